@@ -97,3 +97,29 @@ describe('cli: the checks before a change of AMF, on two nodes', function () {
     expect((await amf('lock', 'safApp=slow')).stdout).to.include('safApp=slow is locked');
   });
 });
+
+describe('cli: chorale amf load on a node without quorum', function () {
+  this.timeout(60_000);
+  let cluster: TestCluster;
+
+  before(async () => {
+    cluster = await TestCluster.make({
+      nodes: 3,
+      quorum: ['provider: corosync_votequorum'],
+      services: ['chorale/amf'],
+    });
+    await cluster.start(1).isWith(cluster, [1]);
+  });
+  after(() => cluster.close());
+
+  it('warns that it cannot probe the other nodes', async () => {
+    const file = join(cluster.directory, 'in.json');
+    writeFileSync(
+      file,
+      JSON.stringify({ applications: { shop: { nodes: ['n1'], components: { one: { agent: DUMMY } } } } }),
+    );
+    const { code, stderr } = await cluster.command(1, 'amf', 'load', file);
+    expect(stderr).to.match(/Warning: new resources are not probed outside their nodes.*no quorum/);
+    expect(code).to.equal(0);
+  });
+});

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { countOption, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
+import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
@@ -24,6 +25,9 @@ interface LoadOptions extends JsonOption {
 }
 
 const POLL_MS = 50;
+/** The time that a starting AMF gets to read its stored configuration. */
+const STORE_MS = 5000;
+const UNKNOWN_CONFIGURATION = ['SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_BAD_OPERATION', 'SA_AIS_ERR_NOT_SUPPORTED'];
 const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
 
 const OPERATIONS = [
@@ -138,7 +142,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
     const preview = options.preview ?? options.dryRun;
     const text = await readFile(file, 'utf8');
     const plan = await withService(daemon(), openAmf, async (amf) => {
-      const source = await sourceOf(amf, text, file, options);
+      const source = await sourceOf(amf, text, file, options, io);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
     });
     warn(io, plan);
@@ -170,17 +174,35 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
 }
 
 /** Throws if the file is invalid, so that it costs the daemons no time. */
-async function sourceOf(amf: OpenAmf, text: string, file: string, { force }: LoadOptions) {
+async function sourceOf(amf: OpenAmf, text: string, file: string, { force }: LoadOptions, io: CommandContext['io']) {
   const hasAgents = usesAgents(readConfiguration(text, file));
-  const editable = (): Promise<Editable> => amf.perform(Operations.editable, {});
   if (hasMaskedPassword(text)) {
-    const current = await editable();
+    const current = await retried(() => amf.perform(Operations.editable, {}));
     text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;
   }
-  // The configuration in use is not known beside an earlier release, or without quorum. A load must work there too.
-  const current = hasAgents && !force ? await editable().catch(() => undefined) : undefined;
-  if (current?.hasQuorum) await retried(() => assertInactiveElsewhere(amf, current, text, file));
+  const obstacle = hasAgents && !force ? await probeElsewhere(amf, text, file) : undefined;
+  if (obstacle !== undefined)
+    io.err(
+      `Warning: new resources are not probed outside their nodes, so check that none is active there: ${obstacle}`,
+    );
   return { file, text };
+}
+
+/**
+ * Throws if a new resource is active outside its nodes. Returns the cause if the configuration in use is unknown, as it is beside an
+ * earlier release, without quorum, or with a failed store. A load must work there too.
+ */
+async function probeElsewhere(amf: OpenAmf, text: string, file: string): Promise<string | undefined> {
+  let current: Editable;
+  try {
+    current = await retried(() => amf.perform(Operations.editable, {}), STORE_MS);
+  } catch (error) {
+    if (error instanceof SaError && UNKNOWN_CONFIGURATION.includes(error.spec)) return error.advice;
+    throw error;
+  }
+  if (!current.hasQuorum) return 'this node has no quorum';
+  await retried(() => assertInactiveElsewhere(amf, current, text, file));
+  return undefined;
 }
 
 function warn(io: CommandContext['io'], reply: Parameters<typeof notStored>[0]): void {

@@ -29,8 +29,8 @@ export function openAmf(where: ConnectOptions, changed?: AmfCallbacks['changed']
 }
 
 /** Repeats `work` for a while if it gets ERR_TRY_AGAIN. */
-export async function retried<T>(work: () => Promise<T>): Promise<T> {
-  for (const deadline = performance.now() + PATIENCE_MS; ; await sleep(RETRY_MS * (1 + Math.random()))) {
+export async function retried<T>(work: () => Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
+  for (const deadline = performance.now() + patienceMs; ; await sleep(RETRY_MS * (1 + Math.random()))) {
     try {
       return await work();
     } catch (error) {
