@@ -188,6 +188,8 @@ export interface AccessConfig extends AccessRule {
   readonly gids: readonly number[];
   /** Absolute path. */
   readonly tokenFile?: string;
+  /** @internal The token also covers the services that are deployed later. Only the development node sets this. */
+  readonly coversDeployments?: true;
 }
 
 /** One `service` section: a plugin to load. */

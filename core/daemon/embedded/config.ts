@@ -15,10 +15,9 @@ export async function embeddedConfig(settings: EmbeddedSettings): Promise<Loaded
   const source = { name: SOURCE_NAME, read: async () => ({ root: sectionsOf(settings) }) };
   const { config, warnings } = await loadConfig(source, await embeddedHost(settings));
   const isEncrypted = key !== undefined && config.totem.keySource !== undefined;
-  return {
-    config: isEncrypted ? { ...config, totem: { ...config.totem, keySource: { bytes: key } } } : config,
-    warnings,
-  };
+  const totem = isEncrypted ? { ...config.totem, keySource: { bytes: key } } : config.totem;
+  const access = config.access?.map((rule) => ({ ...rule, coversDeployments: true as const }));
+  return { config: { ...config, totem, ...(access && { access }) }, warnings };
 }
 
 function sectionsOf({

@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { CsErrorCode, messageOf } from '../../../base/errors.js';
 import type { CsError } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
-import { serviceError } from '../../../client/session/errors.js';
+import { missingService } from '../../../client/session/errors.js';
 import type { SessionBindings } from '../../../client/session/session-client.js';
 import type { AccessConfig } from '../../../config/model.js';
 import { tokenCredentials } from '../../../ipc/authorization.js';
@@ -77,12 +77,15 @@ export class Gateway {
   private linkOf({ file, service }: EncodedCall): Link {
     const caller = this.callers.get(file);
     // The hub checks this too, but a link for every name that a caller makes up would fill the memory.
-    if (caller?.section.services.includes(service) !== true) {
+    const isListed = caller?.section.services.includes(service);
+    if (caller === undefined || !(isListed || caller.section.coversDeployments)) {
       const remedy = 'add it to "services" in the access section';
       throw new ClusterError('ACCESS_DENIED', `the grant of this token lacks service "${service}": ${remedy}`);
     }
+    if (!isListed && !(DEFINITION in (this.host.node.host.service(service)?.plugin ?? {})))
+      throw missingService(service);
     const { section, links } = caller;
-    const connect = async () => this.connectTo(service, section);
+    const connect = async () => this.connectTo(service, { ...section, services: [service] });
     if (!links.has(service)) links.set(service, new Link(service, { ...this.host, connect }));
     return links.get(service)!;
   }
@@ -105,7 +108,7 @@ export class Gateway {
       return node.connect(service, credentials);
     } catch (error) {
       // The hub's message names no remedy.
-      throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? serviceError(service, error) : error;
+      throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? missingService(service) : error;
     }
   }
 }
