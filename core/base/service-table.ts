@@ -44,6 +44,13 @@ export const USER_SERVICE_IDS = { first: 51, last: 63 } as const;
 /** The same range, for error messages. */
 export const USER_SERVICE_IDS_TEXT = `${USER_SERVICE_IDS.first} to ${USER_SERVICE_IDS.last}`;
 
+/** The end of the error for a client whose node lacks the service. */
+export function remedyForMissing(service: string): string {
+  const id = Object.hasOwn(SERVICE_IDS, service) ? SERVICE_IDS[service as keyof typeof SERVICE_IDS] : 0;
+  if (id < SERVICE_IDS.clm || id > SERVICE_IDS.rgmanager) return 'see "chorale status"';
+  return `add a "service" section with "name: chorale/${service}" to corosync.conf, and run "chorale reload"`;
+}
+
 /** Service names in the configurations of Corosync 1.x that mean a bundled plugin. Those of OpenAIS follow a pattern. */
 export const PLUGIN_ALIASES: ReadonlyMap<string, string> = new Map([['corosync_cman', 'chorale/cman']]);
 

@@ -33,7 +33,7 @@ export async function resolveIds(
       );
       unknown[kind].push(value);
     } else if (number === undefined) {
-      const text = `there is no such ${user ? 'user' : 'group'} on this host; create it, correct the name or write a number`;
+      const text = `there is no such ${user ? 'user' : 'group'} on this host, or its name service does not answer; create it, correct the name or write a number`;
       report.problem('parse', { origin, key: `${section}.${kind}`, value }, text);
     } else (user ? uids : gids).add(number);
   }

@@ -14,6 +14,7 @@ import { grantFor, serviceDenial } from '../base/grant.js';
 import type { Grant } from '../base/grant.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
+import { remedyForMissing } from '../base/service-table.js';
 import { MERGED_AT, aligned } from '../protocol/list.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import { RequestPostponed } from './service-engine.js';
@@ -253,7 +254,10 @@ export class ClientHub implements ClientGate {
     if (service === undefined) {
       // An application must not learn the services of others.
       const known = credentials.grant === undefined ? ` (it has: ${this.serviceNames.join(', ') || 'none'})` : '';
-      throw new CsError('ERR_NOT_SUPPORTED', `this node has no service "${name}" for clients${known}`);
+      throw new CsError(
+        'ERR_NOT_SUPPORTED',
+        `this node has no service "${name}" for clients${known}: ${remedyForMissing(name)}`,
+      );
     }
     if (!this.ready && !service.alwaysOpen) {
       throw new CsError('ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet; try again in a second');

@@ -7,7 +7,7 @@ import type { Parsed } from './configuration/parse-task.js';
 import { mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
-import { planOf } from './reconfiguration.js';
+import { firstPlanOf, planOf } from './reconfiguration.js';
 import type { AmfState } from './replicated-state.js';
 
 /** Each holds up to a megabyte. */
@@ -137,7 +137,7 @@ export class Loader {
 
   private *planFor(configuration: ClusterConfiguration): Steps<string[]> {
     const { model } = this.dependencies.state();
-    return model === undefined ? ['AMF begins'] : yield* planOf(model, configuration);
+    return model === undefined ? firstPlanOf(configuration) : yield* planOf(model, configuration);
   }
 
   private parse(source: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {

@@ -230,6 +230,12 @@ export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<stri
   return ['settings change; nothing is restarted, and no SI moves'];
 }
 
+/** The plan for a cluster that has no configuration yet. */
+export function firstPlanOf({ applications }: ClusterConfiguration): string[] {
+  const count = `${applications.length} application${applications.length === 1 ? '' : 's'}`;
+  return ['AMF begins', `${count} will start: "chorale amf watch" shows the progress`];
+}
+
 /** The SUs and the SIs, by distinguished name. */
 function* entitiesOf({
   applications,

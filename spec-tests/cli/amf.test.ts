@@ -37,8 +37,9 @@ describe('cli: chorale amf', function () {
   });
 
   it('loads what is kept up, and shows it', async () => {
-    expect((await amf('load', file, '--preview')).stdout.trim()).to.equal('AMF begins');
-    expect((await amf('load', file)).stdout.trim()).to.equal('AMF begins');
+    const plan = 'AMF begins\n1 application will start: "chorale amf watch" shows the progress';
+    expect((await amf('load', file, '--preview')).stdout.trim()).to.equal(plan);
+    expect((await amf('load', file)).stdout.trim()).to.equal(plan);
     const text = await shown(/shop +fully assigned/);
     expect(text).to.match(/shop\/n1 +n1 +in service +active shop +web/);
     expect(text).to.match(/shop\/n2 +n2 +in service +standby shop +web/);

@@ -1,13 +1,15 @@
 // @slow
 import { once } from 'node:events';
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { defineService } from 'chorale/sdk';
+import { freePort } from '../../core/platform/free-port.js';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, run, start } from '../cli/processes.js';
+import { eventually } from '../support/wait.js';
 
 const SERVICE = `import { defineService } from 'chorale/sdk';
 import step from './step.mjs';
@@ -70,6 +72,36 @@ describe('chorale dev', () => {
       await cluster.close();
       dev.kill('SIGINT');
       expect(await closed).to.deep.equal([0, null]);
+    } finally {
+      dev.kill('SIGKILL');
+      await closed;
+      rmSync(directory, { recursive: true });
+    }
+  });
+
+  it('lets its token call a service that is deployed later, and names the remedy for a missing one', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'chorale-dev-'));
+    const env = { CHORALE_RUN_DIR: directory, TMPDIR: directory };
+    writeFileSync(join(directory, 'sum.mjs'), SERVICE);
+    writeFileSync(join(directory, 'step.mjs'), 'export default 1;');
+    const port = await freePort(['127.0.0.1']);
+    const dev = start(CHORALE, ['dev', '--http', `${port}`], env);
+    const [out, closed] = [new Lines(dev.stdout), once(dev, 'close')];
+    try {
+      await out.find(/is ready/);
+      const token = readFileSync(/ is in (.*)\.$/m.exec(out.text)![1]!, 'utf8').trim();
+      const post = (route: string): Promise<Response> =>
+        fetch(`http://127.0.0.1:${port}/v1/services/${route}`, {
+          method: 'POST',
+          headers: { authorization: `Bearer ${token}` },
+        });
+      const missing = await eventually('the server', () => post('sum/add').catch(() => undefined));
+      expect(missing.status).to.equal(404);
+      expect(await missing.text()).to.include('chorale service deploy');
+      expect(await run(CHORALE, ['service', 'deploy', join(directory, 'sum.mjs')], env)).to.include({ code: 0 });
+      expect(await (await post('sum/add')).json()).to.deep.equal({ result: 1 });
+      for (const other of ['control', 'cpg']) expect((await post(`${other}/add`)).status, other).to.equal(404);
+      expect((await run(CHORALE, ['amf'], env)).stderr).to.include('"service" section with "name: chorale/amf"');
     } finally {
       dev.kill('SIGKILL');
       await closed;

@@ -223,6 +223,13 @@ describe('management: init, join, node and config push on real daemons', () => {
     for (const id of [1, 2, 3]) expect(textOf(id)).to.include('token: 20000');
   });
 
+  it('names an added service in a dry run', async () => {
+    const file = `${fileOf(2)}.new`;
+    writeFileSync(file, `${textOf(2)}service {\nname: chorale/lck\n}\n`);
+    const { stdout } = await chorale(2, 'config', 'push', '--dry-run', file);
+    expect(stdout).to.include('service chorale/lck: added (at once)');
+  });
+
   it('refuses a file that separates nodes or has an unknown directive', async () => {
     const before = textOf(1);
     for (const [from, to, reason] of [

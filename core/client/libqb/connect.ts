@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { ClientConnection } from '../../protocol/client-connection.js';
 import { CsError, CsErrorCode, attempt, messageOf } from '../../base/errors.js';
 import type { CsErrorName } from '../../base/errors.js';
+import { remedyForMissing } from '../../base/service-table.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import { hasHostNames } from '../../protocol/libqb/names.js';
@@ -162,7 +163,10 @@ function listensInThisNetwork(path: string): boolean {
 }
 
 function missingService(service: string): CsError {
-  return new CsError('ERR_NOT_SUPPORTED', `this node has no service "${service}" for clients: see "chorale status"`);
+  return new CsError(
+    'ERR_NOT_SUPPORTED',
+    `this node has no service "${service}" for clients: ${remedyForMissing(service)}`,
+  );
 }
 
 function gone(): CsError {

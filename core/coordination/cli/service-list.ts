@@ -26,7 +26,7 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
         'loaded from files.',
     )
     .action(async (options: JsonOption) => {
-      const services = await withControl(daemon(), async (control): Promise<Listed[]> => {
+      const { services, hasPeers } = await withControl(daemon(), async (control) => {
         const { deployments = [] } = await askDeployments(control, { kind: 'list' });
         const overview = await control.overview();
         const { status, durable } = overview;
@@ -37,7 +37,8 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
           const member = { nodeId: status.nodeId, state: STATES[state] ?? 'failed', ...(text && { text }) };
           listed.push({ service, version, source: 'file', members: [member] });
         }
-        return listed.sort((a, b) => (a.service < b.service ? -1 : 1));
+        listed.sort((a, b) => (a.service < b.service ? -1 : 1));
+        return { services: listed, hasPeers: status.members.length > 1 };
       });
       const table = (): string[] =>
         tableOf(services, io.style, [
@@ -49,7 +50,7 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
           [
             'State',
             ({ members, source }) =>
-              printable(statesOf(members)) + (source === 'file' ? '; others were not asked' : ''),
+              printable(statesOf(members)) + (source === 'file' && hasPeers ? '; the other nodes were not asked' : ''),
           ],
         ]);
       show(io, options, services, () => (services.length === 0 ? 'no defined services' : table().join('\n')));

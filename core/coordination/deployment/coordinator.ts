@@ -158,7 +158,7 @@ export class Coordinator {
       const fromFile = nodes.filter((node) => engine.reportOf(node, service)!.hasReplacedFile);
       if (fromFile.length > 0)
         notes.push(
-          `It ran from a file on ${nodeList(fromFile)}: remove its "service" section, which has no effect now.`,
+          `It ran from a file on ${nodeList(fromFile)}, which has no effect now: remove its "service" section, if it has one.`,
         );
       return this.end(job, { service, release: viewOf(deployment.current), nodes, notes });
     }

@@ -155,7 +155,10 @@ export class Loader {
     log.log('notice', `Node ${nodeId} has loaded ${describeRelease(viewOf(current))} of the deployed service ${name}`);
     if (!replacesFile) return;
     this.replacedFiles.set(name, revision);
-    log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: remove its "service" section`);
+    log.log(
+      'warning',
+      `Node ${nodeId} no longer runs service ${name} from a file: remove its "service" section, if it has one`,
+    );
   }
 
   private problemOf(name: string, { revision, current }: Deployment): string | undefined {

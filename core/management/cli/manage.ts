@@ -121,9 +121,12 @@ export async function pushConfig(
 }
 
 function differenceLine({ key, before, after, needsRestart }: PushDifference): string {
-  return printable(
-    `${key}: ${before ?? 'unset'} -> ${after ?? 'unset'} (${needsRestart ? 'needs a restart' : 'at once'})`,
-  );
+  const effect = needsRestart ? 'needs a restart' : 'at once';
+  // Every "service" section has a version, so that key comes and goes with the section.
+  const [, service] = /^service\.(.+)\.ver$/.exec(key) ?? [];
+  if (service !== undefined && (before === undefined || after === undefined))
+    return printable(`service ${service}: ${before === undefined ? 'added' : 'removed'} (${effect})`);
+  return printable(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'} (${effect})`);
 }
 
 async function readEdited(file: string): Promise<Buffer> {

@@ -24,7 +24,7 @@ const ERROR_OF: Readonly<Record<UnavailableReason, SaErrorName>> = {
 export class Requests {
   readonly proposals: Proposals;
   readonly reads: Reads;
-  availability: Availability = recovering('the node is starting');
+  availability: Availability = recovering('the service is starting');
   /** False from the start, and from any time that the service is unavailable, until it serves. */
   mayServe = false;
   canCommit = true;
