@@ -10,6 +10,7 @@ import { flushAndExit } from '../core/platform/process-end.js';
 import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
+import { otherBuildIn, programsIn } from './compare/other-build.js';
 import { pictureOf } from './compare/picture.js';
 import { nameOf, QUICK, runsOf, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
 import type { Peer, Section, Step } from './compare/plan.js';
@@ -26,6 +27,7 @@ interface Options {
   readonly only?: readonly Section[];
   readonly quick: boolean;
   readonly normalPriority: boolean;
+  readonly against?: string;
   readonly runs?: number;
   readonly otherRuns?: number;
   readonly seconds?: number;
@@ -47,6 +49,7 @@ const command = new Command('bench')
   .addOption(new Option('--only <section,...>', `some of ${SECTIONS.join(', ')} (default: all)`).argParser(sectionsOf))
   .option('--quick', 'one short run of everything, as a smoke test', false)
   .option('--normal-priority', 'run the daemons with sched_rr: no', false)
+  .option('--against <checkout>', 'also alternate with the build in another checkout, such as the last release')
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
@@ -57,6 +60,7 @@ const command = new Command('bench')
       'only',
       'quick',
       'normalPriority',
+      'against',
     ]),
   )
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
@@ -79,7 +83,7 @@ function seconds(text: string): number {
 }
 
 function settingsOf(options: Options): Settings {
-  const { only, runs, otherRuns, seconds, quick } = options;
+  const { only, runs, otherRuns, seconds, quick, against } = options;
   const defaults = quick ? QUICK : DEFAULTS;
   return {
     sections: only ?? SECTIONS,
@@ -87,6 +91,7 @@ function settingsOf(options: Options): Settings {
     seconds: seconds ?? defaults.seconds,
     idleSeconds: defaults.idleSeconds,
     realTime: !options.normalPriority,
+    ...(against !== undefined && { against: otherBuildIn(against) }),
   };
 }
 
@@ -109,7 +114,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
     nats: machine.nats === undefined ? 'nats-server' : undefined,
     redis: machine.redis === undefined ? 'redis-server' : undefined,
   };
-  const steps = stepsOf(jobsOf(settings)).flatMap((step) => {
+  const steps = stepsOf(jobsOf(settings), settings.against !== undefined).flatMap((step) => {
     const needs = missing[step.system];
     if (needs !== undefined) {
       const what = { ring: step.ring.name, system: step.system, run: step.run, needs };
@@ -140,7 +145,7 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   };
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   try {
-    laboratory = new Laboratory(settings.realTime === true);
+    laboratory = new Laboratory(settings.realTime === true, settings.against && programsIn(settings.against.checkout));
     const from = performance.now();
     for (const [i, step] of steps.entries()) {
       if (signal.aborted || performance.now() - from > options.atMost * 60_000) break;

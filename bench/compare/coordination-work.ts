@@ -17,6 +17,7 @@ export class CoordinationWorker implements Worker {
     private readonly system: Peer,
     private readonly directory: string,
     private readonly realTime: boolean,
+    private readonly program = PROGRAM,
   ) {}
 
   async measure(work: Work): Promise<Values> {
@@ -24,7 +25,11 @@ export class CoordinationWorker implements Worker {
     const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
     if (this.realTime) options.push('--real-time');
     const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 21 * work.seconds)}`];
-    const child = this.hosts.spawn(1, [...limit, process.execPath, PROGRAM, ...options], ['ignore', 'pipe', 'pipe']);
+    const child = this.hosts.spawn(
+      1,
+      [...limit, process.execPath, this.program, ...options],
+      ['ignore', 'pipe', 'pipe'],
+    );
     const [printed, complaints] = await Promise.all([text(child.stdout!), text(child.stderr!)]);
     if (printed === '') throw new Error(`${this.system} failed: ${complaints || 'it timed out'}`);
     return JSON.parse(printed, (key, value: unknown) => (key === 'system' ? undefined : value)) as Values;

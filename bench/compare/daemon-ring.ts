@@ -34,12 +34,13 @@ export class DaemonRing {
     private readonly start: (host: number) => DaemonProcess,
   ) {}
 
-  /** Starts the daemons and waits until all are on one ring. */
+  /** Starts the daemons and waits until all are on one ring. `choraled` selects another build's. */
   static async form(
     hosts: Hosts,
     system: System,
     { nodes, transport, isPinned }: Ring,
     realTime: boolean,
+    choraled?: string,
   ): Promise<DaemonRing> {
     if (isPinned === true && nodes > availableParallelism()) throw new Error(`this ring needs ${nodes} CPUs`);
     const directory = mkdtempSync(join(tmpdir(), `${system}-bench-`));
@@ -50,6 +51,7 @@ export class DaemonRing {
     const start = (host: number) =>
       new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`), {
         cpu: isPinned === true ? host - 1 : undefined,
+        choraled,
       });
     const ring = new DaemonRing(directory, start);
     try {

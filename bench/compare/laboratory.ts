@@ -17,16 +17,18 @@ import { CoordinationWorker } from './coordination-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
+import type { Programs } from './other-build.js';
 import {
   COORDINATION_RING,
   DIVIDED_RING,
+  counterpartOn,
   groupWarmUpSeconds,
   isMembersRing,
   isServicesRing,
   nameOf,
   needsWarmUp,
 } from './plan.js';
-import type { Job, Step } from './plan.js';
+import type { Job, Peer, Step } from './plan.js';
 import type { Measurement } from './results.js';
 import { RingsWorker } from './rings-work.js';
 import { ServiceWorker } from './service-work.js';
@@ -66,7 +68,10 @@ export class Laboratory {
   private readonly schedulings: Record<System, Set<string>> = { chorale: new Set(), corosync: new Set() };
 
   /** Throws if the laboratory or libcpg is missing. `realTime` leaves the daemons at their default priority. */
-  constructor(private readonly realTime: boolean) {
+  constructor(
+    private readonly realTime: boolean,
+    private readonly otherBuild?: Programs,
+  ) {
     this.hostsOf(1);
     const compile = (program: string, source: string): void => {
       execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread'], { stdio: 'inherit' });
@@ -119,11 +124,18 @@ export class Laboratory {
     }
   }
 
-  private async form({ ring, system: peer }: Step): Promise<Worker> {
+  /** The other build does the work of one of this build's peers, with its own programs. */
+  private roleIn({ ring, system }: Step): { peer: Exclude<Peer, 'other build'>; programs?: Programs | undefined } {
+    return system === 'other build' ? { peer: counterpartOn(ring)!, programs: this.otherBuild } : { peer: system };
+  }
+
+  private async form(step: Step): Promise<Worker> {
+    const { ring } = step;
+    const { peer, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);
     if (ring === COORDINATION_RING || peer === 'etcd' || peer === 'nats') {
       this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-');
-      return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime);
+      return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime, programs?.coordination);
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
     if (peer === 'redis') return new ServiceWorker(hosts, peer);
@@ -135,11 +147,11 @@ export class Laboratory {
       return new GroupWorker(JGroupsGroup.start(hosts, ring.nodes, encrypted, join(this.directory, 'jgroups')), warmUp);
     }
     const system = peer === 'chorale/cpg' ? 'chorale' : peer;
-    const daemons = await DaemonRing.form(hosts, system, ring, this.realTime);
+    const daemons = await DaemonRing.form(hosts, system, ring, this.realTime, programs?.choraled);
     for (const one of daemons.scheduling) this.schedulings[system].add(one);
     if (!isMembersRing(ring)) return new ClientWorker(this.client, this.reply, daemons);
     try {
-      const program = peer === 'chorale/cpg' ? [process.execPath, MEMBER] : [this.member];
+      const program = peer === 'chorale/cpg' ? [process.execPath, programs?.member ?? MEMBER] : [this.member];
       return new GroupWorker(await MemberGroup.beside(daemons.daemons, ...program), warmUp, daemons);
     } catch (error) {
       await daemons.close();
@@ -147,10 +159,9 @@ export class Laboratory {
     }
   }
 
-  private async load(
-    { ring, system }: Step,
-    { size, seconds, warmUp = 0 }: Job['work'] & { kind: 'load' },
-  ): Promise<Values> {
+  private async load(step: Step, { size, seconds, warmUp = 0 }: Job['work'] & { kind: 'load' }): Promise<Values> {
+    const { ring } = step;
+    const { peer: system, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);
     const { nodes, transport } = ring;
     // The priority is raised only after the ring has formed, because 32 real-time Corosync daemons on two CPUs form none.
@@ -162,7 +173,8 @@ export class Laboratory {
     };
     const options = { nodes, transport, seconds, onFormed };
     if (system === 'chorale') {
-      return valuesOf(await runChorale(hosts, { ...options, warmUp, segmentation: true, nodeFlags: [] }, size));
+      const own = { warmUp, segmentation: true, nodeFlags: [], program: programs?.load };
+      return valuesOf(await runChorale(hosts, { ...options, ...own }, size));
     }
     const kind = `${ring.name} ${size}`;
     const estimate = this.estimates.get(kind) ?? FIRST_ESTIMATE[transport] / size / nodes;

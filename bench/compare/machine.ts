@@ -4,7 +4,6 @@ import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageFolder } from '../../core/platform/package-folder.js';
-import { packageVersion } from '../../core/platform/version.js';
 
 /** The compared versions and the hardware. */
 export interface Machine {
@@ -38,7 +37,7 @@ export function thisMachine(): Machine {
     memoryGigabytes: Math.round(totalmem() / 1e9),
     linux: release(),
     node: process.version.slice(1),
-    chorale: ownVersion(),
+    chorale: versionIn(packageFolder()),
     ...(commit === undefined ? {} : { commit }),
     corosync: /version '([^']+)'/.exec(said('corosync', '-v') ?? '')?.[1] ?? 'unknown',
     knet: versionOf('libknet1') ?? 'unknown',
@@ -50,9 +49,10 @@ export function thisMachine(): Machine {
 }
 
 /** Between two releases, the package still has the number of the earlier one. */
-function ownVersion(): string {
-  const hasChanges = /^## Unreleased$/m.test(readFileSync(join(packageFolder(), 'CHANGELOG.md'), 'utf8'));
-  return hasChanges ? `${packageVersion()} with later changes` : packageVersion();
+export function versionIn(checkout: string): string {
+  const read = (file: string): string => readFileSync(join(checkout, file), 'utf8');
+  const { version } = JSON.parse(read('package.json')) as { version: string };
+  return /^## Unreleased$/m.test(read('CHANGELOG.md')) ? `${version} with later changes` : version;
 }
 
 /** The version of a Debian package; undefined if it is not installed. */

@@ -30,14 +30,15 @@ export type Section = (typeof SECTIONS)[number];
 
 export const SYSTEMS: readonly System[] = ['chorale', 'corosync'];
 
-/** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; or another product. */
-export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'redis' | 'four rings';
+/** The system under test: daemons with libcpg clients, if any; Chorale's daemons with `chorale/cpg` clients; another product; or another build of Chorale. */
+export type Peer = System | 'chorale/cpg' | 'jgroups' | 'etcd' | 'nats' | 'redis' | 'four rings' | 'other build';
 export const MEMBER_PEERS: readonly Peer[] = ['chorale/cpg', 'jgroups', 'chorale', 'corosync'];
 export const COORDINATION_PEERS: readonly Peer[] = ['chorale', 'etcd', 'nats'];
 export const RINGS_PEERS: readonly Peer[] = ['chorale', 'four rings'];
 export const SERVICE_PEERS: readonly Peer[] = ['chorale', 'redis'];
 export const PEERS: readonly Peer[] = [
   ...new Set([...MEMBER_PEERS, ...COORDINATION_PEERS, ...RINGS_PEERS, ...SERVICE_PEERS]),
+  'other build',
 ];
 
 /** The ring that a step's daemons form. */
@@ -220,6 +221,13 @@ export function planOf(options: PlanOptions): Job[] {
   return jobs;
 }
 
+/** The peer that does the same work as the other build, if that takes part on this ring. */
+export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
+  // The program for the SA Forum calls has no warm-up in 0.4.0, and a step on the divided ring takes minutes.
+  if (isServicesRing(on) || on === DIVIDED_RING) return undefined;
+  return isMembersRing(on) ? 'chorale/cpg' : 'chorale';
+}
+
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
@@ -260,13 +268,16 @@ const ORDER: readonly Work['kind'][] = [
  * The steps of all jobs. Each run covers all rings before the next begins, so an interrupted benchmark still has a complete table. The
  * peers alternate within a run, and the last one starts the next run.
  */
-export function stepsOf(jobs: readonly Job[]): Step[] {
+export function stepsOf(jobs: readonly Job[], hasOtherBuild = false): Step[] {
   const steps: Step[] = [];
   const rings = [...new Set(jobs.map((job) => job.ring))];
   const runs = Math.max(0, ...jobs.map((job) => job.runs));
   for (let run = 1; run <= runs; run++) {
     for (const on of rings) {
-      const peers = run % 2 === 1 ? peersOf(on) : [...peersOf(on)].reverse();
+      const peers = peersOf(on).flatMap((peer): Peer[] =>
+        hasOtherBuild && peer === counterpartOn(on) ? ['other build', peer] : [peer],
+      );
+      if (run % 2 === 0) peers.reverse();
       const due = jobs.filter((job) => job.ring === on && job.runs >= run);
       const clients = ORDER.flatMap((kind) => due.filter(({ work }) => work.kind === kind));
       const loads = due.filter(({ work }) => work.kind === 'load').map((job) => [job]);

@@ -1,6 +1,7 @@
 import { renameSync, readFileSync, writeFileSync } from 'node:fs';
 import { rounded } from '../ring/result.js';
 import type { Machine } from './machine.js';
+import type { OtherBuild } from './other-build.js';
 import { planOf } from './plan.js';
 import type { Job, PlanOptions, Section } from './plan.js';
 import { costsOf, rowsOf } from './results.js';
@@ -11,6 +12,7 @@ export type Settings = Omit<PlanOptions, 'sections'> & {
   readonly sections: readonly Section[];
   /** The daemons run at their default priority. */
   readonly realTime?: boolean;
+  readonly against?: OtherBuild;
 };
 
 /** A comparison: its settings, measurements and derived results. */

@@ -1,7 +1,7 @@
 import { median } from '../ring/result.js';
 import { COORDINATION_GOALS, COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
 import type { Figure, Values } from './figures.js';
-import { DIVIDED_RING, PEERS, nameOf, ringFor } from './plan.js';
+import { DIVIDED_RING, PEERS, counterpartOn, nameOf, ringFor } from './plan.js';
 import type { Job, Peer, Work } from './plan.js';
 
 /** One run of a job by one peer. */
@@ -52,6 +52,8 @@ export interface Row {
   readonly besideJGroups?: { readonly ratio: number; readonly met: boolean };
   /** Chorale's median over those of etcd and NATS, with the bound and whether it is kept. */
   readonly besidePeers?: readonly PeerGoal[];
+  /** This build's figure for the same work as the other build's, and the ratio of their medians. */
+  readonly besideOtherBuild?: { readonly ours?: Spread | undefined; readonly ratio?: number | undefined };
   /** Peers that could not be measured. */
   readonly notInstalled?: readonly Peer[];
   readonly failures: Readonly<Partial<Record<Peer, number>>>;
@@ -104,6 +106,7 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
   const goal = goalOf(job, figure);
   const met = goal && isMet(goal, systems[ours]?.median, ratio);
   const beside = ratioOf(systems['chorale/cpg'], systems.jgroups);
+  const counterpart = systems[counterpartOn(job.ring) ?? 'chorale'];
   const failures: Partial<Record<Peer, number>> = {};
   for (const system of PEERS) {
     const count = measurements.filter((one) => one.system === system && one.error !== undefined).length;
@@ -128,6 +131,9 @@ function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): 
       : { besideJGroups: { ratio: beside, met: isAhead(beside, figure) && failures['chorale/cpg'] === undefined } }),
     ...(job.work.kind === 'coordination' && {
       besidePeers: peerGoals(figure, systems, failures.chorale === undefined),
+    }),
+    ...(systems['other build'] && {
+      besideOtherBuild: { ours: counterpart, ratio: ratioOf(counterpart, systems['other build']) },
     }),
     ...(notInstalled.length === 0 ? {} : { notInstalled }),
     failures,

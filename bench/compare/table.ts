@@ -26,6 +26,7 @@ const PEER_NAMES: Readonly<Record<Peer, string>> = {
   nats: 'NATS',
   redis: 'Redis',
   'four rings': 'four rings',
+  'other build': 'the other build',
   chorale: 'libcpg on Chorale',
   corosync: 'libcpg on Corosync',
 };
@@ -112,10 +113,30 @@ function tablesOf(report: Report): Cells[] {
     const special = isOneOf([COORDINATION_RING]) ? coordinationCells : isOneOf([DIVIDED_RING]) ? ringsCells : undefined;
     tables.push({ title: ring, ...(special ?? cellsOf)(rows) });
   }
+  tables.push(...otherBuildTable(report));
   if (report.costs.length === 0) return tables;
   const head = ['ring', 'work', 'CPU µs/delivery', 'peak RSS MB', 'frames retransmitted', 'datagrams dropped'];
   const title = 'Daemon resource usage, Chorale / Corosync';
   return [...tables, { title, head, rows: report.costs.map(costCells) }];
+}
+
+function otherBuildTable({ machine, settings: { against }, rows }: Report): Cells[] {
+  if (against === undefined) return [];
+  const cellsOf = ({ ring, work, figure, systems, besideOtherBuild: beside }: Row): string[][] =>
+    beside === undefined
+      ? []
+      : [
+          [
+            ring,
+            work,
+            figure,
+            spreadText(beside.ours),
+            spreadText(systems['other build']),
+            beside.ratio?.toFixed(2) ?? NONE,
+          ],
+        ];
+  const head = ['ring', 'work', '', machine.chorale, against.version, 'ratio'];
+  return [{ title: `Compared with Chorale ${against.version}`, head, rows: rows.flatMap(cellsOf) }];
 }
 
 function headlineCells(rows: readonly Row[]): Omit<Cells, 'title'> {

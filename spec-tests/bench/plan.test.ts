@@ -11,6 +11,7 @@ import {
   stepsOf,
   DEFAULTS,
 } from '../../bench/compare/plan.js';
+import type { Section } from '../../bench/compare/plan.js';
 import { durationText, Progress } from '../../bench/compare/progress.js';
 import { jobOf, jobsOf } from './fixture.js';
 
@@ -19,6 +20,17 @@ describe('the plan of a comparison', () => {
     expect(runsOf(DEFAULTS, undefined, 5)).to.deep.equal({ mainRuns: 5, otherRuns: 5 });
     expect(runsOf(DEFAULTS, 1)).to.deep.equal({ mainRuns: 1, otherRuns: 1 });
     expect(runsOf(DEFAULTS, 5)).to.deep.equal({ mainRuns: 5, otherRuns: 2 });
+  });
+
+  it('runs another build next to the peer that does the same work, and alternates their order', () => {
+    const peers = (section: Section, run: number): string[] =>
+      stepsOf(jobsOf(section), true)
+        .filter((step) => step.run === run)
+        .map(({ system }) => system);
+    expect(peers('flood', 1)).to.deep.equal(['other build', 'chorale', 'corosync']);
+    expect(peers('flood', 2)).to.deep.equal(['corosync', 'chorale', 'other build']);
+    expect(peers('members', 1).slice(0, 3)).to.deep.equal(['other build', 'chorale/cpg', 'jgroups']);
+    expect(peers('services', 1)).to.not.include('other build');
   });
 
   it('has every work that the specification compares', () => {

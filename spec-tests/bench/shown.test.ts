@@ -27,6 +27,15 @@ describe('the table of a comparison', () => {
     );
   });
 
+  it('compares with another build in a table of its own, under its version', () => {
+    const other = measured(flood, 'other build', 'messagesPerSecond', 200_000);
+    const report = reportWith(['flood'], [...measured(flood, 'chorale', 'messagesPerSecond', 250_000), ...other]);
+    const against = { checkout: '/some/folder', version: '0.4.0' };
+    const text = markdownOf({ ...report, settings: { ...report.settings, against } }, 'picture.svg');
+    expect(text).to.include('Compared with Chorale 0.4.0').and.not.include('/some/folder');
+    expect(text).to.include('| 3 nodes, udpu | flood 64 B | messages/s | 250,000 | 200,000 | 1.25 |');
+  });
+
   it('says how it was measured, and what failed', () => {
     for (const text of [textOf(REPORT), markdownOf(REPORT, 'picture.svg')]) {
       expect(text).to.include('Daemons of both at SCHED_OTHER, nice 0');
