@@ -136,7 +136,7 @@ describe('connect() on real daemons', () => {
 
   it('lets a program exit that waits for nothing, and deletes its session keys', async () => {
     const reader = await client(2);
-    const topics = programsOf('docs/programming/connection.md')[0]!;
+    const topics = programsOf('docs/programming/connection.md')[1]!;
     for (const node of [1, SATELLITE]) {
       const { lines, closed } = program(
         node,
@@ -149,6 +149,16 @@ describe('connect() on real daemons', () => {
       await reader.map.get('here');
       await deleted(reader, 'here');
     }
+  });
+
+  it("runs the manual's program that follows a key, and closes it with SIGTERM", async () => {
+    const writer = await client(2);
+    await writer.map.set('color', 'red');
+    const { child, lines, closed } = program(1, programsOf('docs/programming/connection.md')[0]!);
+    await lines.find(/the color is red/);
+    child.kill('SIGTERM');
+    expect([await closed, lines.all]).to.deep.equal([0, ['connected to node 1', 'the color is red', 'closed']]);
+    await writer.map.delete('color');
   });
 
   it('does not time out a call whose result came while the program was busy', async () => {
