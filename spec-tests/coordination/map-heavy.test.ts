@@ -58,7 +58,7 @@ describe('the map under faults', function () {
 
   for (const nodes of ['durable', 'upgraded'] as const) {
     it(`keeps every acknowledged change of cmap's clients, on ${nodes} nodes`, async () => {
-      for (const seed of seeds(24)) {
+      for (const seed of seeds(24, [10])) {
         expect((await runClusterMap(seed, nodes)).violations, `seed ${seed}`).to.deep.equal([]);
       }
     });

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import { sameValue } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
@@ -8,6 +9,7 @@ import { cmapSize } from '../../coordination/engine/map/cluster-keys.js';
 import type { DurableKeys, DurableListener } from '../../coordination/engine/map/cluster-keys.js';
 import { DurableWrites } from './durable-writes.js';
 import type { Route } from './durable-writes.js';
+import { EarlyValues } from './early-values.js';
 import type { Agreement, ClusterMapDependencies } from './engine.js';
 import { Exporter } from './exporter.js';
 import { Importer } from './importer.js';
@@ -38,6 +40,7 @@ export class Bridge implements DurableListener {
   private readonly exporter: Exporter;
   private readonly timer: Timer;
   private readonly importer: Importer;
+  private readonly early = new EarlyValues(() => this.durable.keys.count);
 
   constructor(
     private readonly dependencies: ClusterMapDependencies,
@@ -45,11 +48,7 @@ export class Bridge implements DurableListener {
     private readonly copy: Copy,
   ) {
     this.writes = new DurableWrites(dependencies, durable, copy, (key) => this.route(key));
-    this.exporter = new Exporter(
-      dependencies,
-      (key) => durable.keys.get(key),
-      () => this.schedule(),
-    );
+    this.exporter = new Exporter(dependencies, durable, () => this.schedule());
     this.importer = new Importer(
       dependencies,
       durable,
@@ -81,7 +80,7 @@ export class Bridge implements DurableListener {
 
   /** The later of the two values of a key. */
   valueOf(key: string): CmapValue | undefined {
-    return this.isNewer(key) ? this.durable.keys.get(key) : this.copied(key);
+    return this.isNewer(key) && !this.early.has(key) ? this.durable.keys.get(key) : this.copied(key);
   }
 
   /** The new copy may share most of its entries with the one before. */
@@ -91,8 +90,15 @@ export class Bridge implements DurableListener {
     for (const key of before.entries.keys()) if (!entries.has(key)) this.compare(key);
   }
 
+  /** The members have agreed on a copy, whose last export may have been cut off before its marker. */
+  agreed({ offers }: Agreement): void {
+    const count = Math.max(...offers.map(({ durable = 0 }) => durable));
+    for (const key of this.differing) if (!this.isNewer(key) || this.early.has(key)) this.early.note(key, count);
+  }
+
   copyChanged(order: Order, sender: number, result: CsErrorNumber): void {
     this.compare(order.key);
+    if (order.key !== MARKER && result !== CsErrorCode.ERR_NO_SPACE) this.early.note(order.key, order.count ?? 0);
     if (order.key === MARKER) this.publishDiffering();
     this.exporter.delivered(order, sender, result);
     this.schedule();
@@ -100,7 +106,9 @@ export class Bridge implements DurableListener {
 
   keyChanged(key: string): void {
     this.compare(key);
+    if (!this.differing.has(key)) this.early.forget(key);
     this.copy.publish(key);
+    for (const other of this.early.takeIfCaughtUp()) this.copy.publish(other);
     this.importer.keyChanged(key);
     this.schedule();
   }

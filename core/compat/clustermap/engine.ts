@@ -203,6 +203,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     const isUpgraded = offers.every(({ durable }) => durable !== undefined);
     this.agreement = { ringId, members, offers, isUpgraded, number, wasOpen };
     this.ending = false;
+    this.bridge?.agreed(this.agreement);
     for (const node of members) this.met.set(node, number);
     this.changes.agreed(taken !== undefined);
     this.quorumChanged();

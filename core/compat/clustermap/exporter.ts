@@ -3,6 +3,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import { Guarantee } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
+import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import { numberValue, ValueType } from '../../protocol/cmap.js';
 import type { CmapValue } from '../../protocol/cmap.js';
 import { Refusals } from '../../services/handlers.js';
@@ -39,7 +40,7 @@ export class Exporter {
   /** @param wake asks for another call of `run` */
   constructor(
     private readonly dependencies: ClusterMapDependencies,
-    private readonly valueOf: (key: string) => CmapValue | undefined,
+    private readonly durable: DurableKeys,
     private readonly wake: () => void,
   ) {
     this.pause = dependencies.clock.timer(wake);
@@ -55,7 +56,7 @@ export class Exporter {
     const { round } = this;
     while (round.keys.length > 0 && round.inFlight < MAX_IN_FLIGHT) {
       const key = round.keys.at(-1)!;
-      if (!this.send(round, key, this.valueOf(key))) return;
+      if (!this.send(round, key, this.durable.keys.get(key))) return;
       round.keys.pop();
     }
     if (round.inFlight > 0) return;
@@ -91,7 +92,8 @@ export class Exporter {
     const { representative, seq } = round.ringId;
     const change =
       value === undefined ? { change: Change.DELETE } : { change: Change.SET, type: value.type, value: value.bytes };
-    const order = Order.encode({ ...CONFIRMATION, ...change, key, representative, seq, run: 0, number: 0 });
+    const { count } = this.durable.keys;
+    const order = Order.encode({ ...CONFIRMATION, ...change, key, representative, seq, run: 0, number: 0, count });
     if (!ring.synchronizing && ring.multicast(ORDER, [order], Guarantee.SAFE)) {
       round.inFlight++;
       return true;

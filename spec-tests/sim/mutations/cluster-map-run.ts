@@ -26,7 +26,7 @@ interface Dump {
   readonly durable?: { readonly status: string; readonly differing: number };
 }
 
-/** The nodes lack the durable map as in release 4eb924b, have it, or get it one by one. */
+/** The nodes lack the durable map as in release 0.2, have it, or get it one by one. */
 type Nodes = 'old' | 'durable' | 'upgraded';
 
 /** Clients on all nodes change the cluster map while the cluster partitions, loses nodes and restarts completely. */
@@ -94,6 +94,30 @@ class ClusterMapRun extends ClusterRun {
     await this.check('in the end');
     await this.restart();
     await this.check('after a restart of all nodes');
+    if (this.nodes === 'durable' && this.votes && this.nodeIds.length > 2) await this.mergeUnderLoad();
+  }
+
+  /** The returning node takes a copy in the middle of an export, and only then catches up with the durable map. */
+  private async mergeUnderLoad(): Promise<void> {
+    const { cluster, random, nodeIds } = this;
+    const [away, ...others] = random.shuffled(nodeIds) as [number, ...number[]];
+    this.part([away]);
+    await cluster.run(SETTLES_MS);
+    let isMerged = false;
+    const writers = [...others, ...others].map(async (node) => {
+      const client = cmapOf(cluster, node);
+      const { signal } = this.running.get(node)!;
+      while (!isMerged) await outcomeOf(client.set(LAST, 'string', `${++this.last}`), signal);
+      client.close();
+    });
+    const enough = this.last + writers.length + WRITES + random.below(WRITES);
+    await cluster.until(() => this.last >= enough, 'the majority has changed the key');
+    cluster.partition();
+    await cluster.formed(...nodeIds);
+    await cluster.run(BREAKS_MS);
+    isMerged = true;
+    await cluster.settled(Promise.all(writers));
+    await this.check('after a merge under load');
   }
 
   private async upgrade(node: number): Promise<void> {
@@ -237,16 +261,15 @@ class ClusterMapRun extends ClusterRun {
 
   /** No two nodes saw two values in opposite orders. */
   private checkOrder(): void {
-    const before = new Set<string>();
-    for (const seen of this.seen.values()) {
-      const values = [...new Set(seen)];
-      for (const [at, later] of values.entries()) for (const one of values.slice(0, at)) before.add(`${one} ${later}`);
-    }
-    for (const pair of before) {
-      const [one, other] = pair.split(' ');
-      if (!before.has(`${other} ${one}`)) continue;
-      this.violate('map: one order', `${one} came before ${other} on one node, and after it on another`);
-      return;
+    const followers = [...this.seen.values()].map((seen) => new Set(seen));
+    for (const [at, one] of followers.entries()) {
+      for (const other of followers.slice(0, at)) {
+        const [own, theirs] = [[...one].filter((it) => other.has(it)), [...other].filter((it) => one.has(it))];
+        const place = own.findIndex((value, i) => value !== theirs[i]);
+        if (place < 0) continue;
+        const text = `${own[place]} came before ${theirs[place]} on one node, and after it on another`;
+        return this.violate('map: one order', text);
+      }
     }
   }
 }

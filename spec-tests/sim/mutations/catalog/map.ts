@@ -41,6 +41,15 @@ export const mapMutations: readonly Mutation[] = [
     runs: 'durablemap',
   },
   {
+    id: 'cluster-map-shows-older-values-in-a-catch-up',
+    breaks: 'a key never returns to a value from before its last export',
+    file: 'core/compat/clustermap/bridge.ts',
+    find: 'this.isNewer(key) && !this.early.has(key) ?',
+    replace: 'this.isNewer(key) ?',
+    properties: ['map: one order'],
+    runs: 'durablemap',
+  },
+  {
     id: 'cluster-map-imports-a-stale-copy',
     breaks: 'the durable map overrides a copy that lacks its changes',
     file: 'core/coordination/engine/map/cluster-keys.ts',
