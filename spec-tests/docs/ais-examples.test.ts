@@ -1,18 +1,16 @@
 // @slow
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { Lines } from '../cli/lines.js';
 import { CHORALE, start } from '../cli/processes.js';
+import { AIS_SERVICES, programsOnPage } from './ais-programs.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const SERVICES = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr'];
-/** A program that names its file, and the next block, which is its output. */
-const EXAMPLE = /^```js\n\/\/ (\w+\.mjs)\n([^]*?)^```\n[^]*?^```text\n([^]*?)^```/gm;
 
 describe("the programs of the SA Forum services' pages", () => {
   let directory: string;
@@ -23,21 +21,21 @@ describe("the programs of the SA Forum services' pages", () => {
     directory = mkdtempSync(join(tmpdir(), 'chorale-pages-'));
     mkdirSync(join(directory, 'node_modules'));
     symlinkSync(ROOT, join(directory, 'node_modules/chorale'));
-    const dev = start(CHORALE, ['dev', ...SERVICES.map((service) => `chorale/${service}`)], env());
+    const dev = start(CHORALE, ['dev', ...AIS_SERVICES.map((service) => `chorale/${service}`)], env());
     const [out, err, closed] = [new Lines(dev.stdout), new Lines(dev.stderr), once(dev, 'close')];
     stop = () => (dev.kill('SIGINT'), closed);
     await out.find(/is ready/).catch(() => expect.fail(err.text));
   });
   after(() => stop().then(() => rmSync(directory, { recursive: true })));
 
-  for (const page of ['ais', ...SERVICES]) {
+  for (const page of ['ais', ...AIS_SERVICES]) {
     it(`of ${page}.md print what it says`, async () => {
-      const examples = [...readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8').matchAll(EXAMPLE)];
+      const examples = programsOnPage(page);
       expect(examples).to.have.length.above(0);
-      for (const [, file, code, output] of examples) {
-        writeFileSync(join(directory, file!), code!);
+      for (const { file, code, output } of examples) {
+        writeFileSync(join(directory, file), code);
         const options = { cwd: directory, env: { ...process.env, ...env() }, timeout: 60_000 };
-        expect(await promisify(execFile)(process.execPath, [file!], options)).to.deep.equal({
+        expect(await promisify(execFile)(process.execPath, [file], options)).to.deep.equal({
           stdout: output,
           stderr: '',
         });

@@ -6,6 +6,8 @@ import { DebianHosts } from './debian-hosts.js';
 
 const IDS = [1, 2, 3];
 const ADDRESS = '10.77.0.100';
+/** The default without fencing: the advised stop timeout of a systemd unit. */
+const TAKEOVER_DELAY_MS = 100_000;
 const UNIT = '[Service]\nExecStart=/bin/sleep infinity\n';
 const FENCE_AGENT = '#!/bin/sh\ncat >/dev/null\n[ ! -e /run/broken ]\n';
 const SCRIPT = `#!/bin/sh
@@ -97,7 +99,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
       await hosts.exec(1, 'kill -9 $(systemctl show choraled -p MainPID --value)');
       await hosts.untilShown(1, WEB, '0 inactive');
       expect(await hosts.exec(2, WEB)).to.equal('0 inactive\n');
-      await runsWeb(2);
+      await hosts.untilShown(2, WEB, '1 active', TAKEOVER_DELAY_MS + 30_000);
     });
   });
 

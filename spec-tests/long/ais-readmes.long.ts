@@ -1,15 +1,14 @@
+// @minutes 0.5
 import { expect } from 'chai';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Lines } from '../cli/lines.js';
 import { TestCluster, start } from '../cli/processes.js';
+import { AIS_SERVICES as SERVICES, programsOnPage } from '../docs/ais-programs.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const SERVICES = ['clm', 'ckpt', 'evt', 'lck', 'msg', 'tmr'];
-const EXAMPLES = ['ais', 'ckpt', 'evt', 'lck', 'msg']
-  .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
-  .flatMap((page) => [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!));
+const PROGRAMS = new Map(SERVICES.map((name) => [name, programsOnPage(name)[0]!]));
 
 /** Runs all examples at once when it is told to, and says of each how it ended. */
 const RUNNER = `
@@ -18,9 +17,8 @@ const RUNNER = `
   for (const name of names) await import('chorale/' + name);
   console.log('ready');
   await once(process.stdin, 'data');
-  const run = (name) => import('./' + name + '.ts').then(() => 'done', String).then((end) => console.log(name + ': ' + end));
+  const run = (name) => import('./' + name + '.mjs').then(() => 'done', String).then((end) => console.log(name + ': ' + end));
   await Promise.all(names.map(run));
-  process.exit();
 `;
 
 describe('the examples of the AIS services’ reference pages', () => {
@@ -34,14 +32,10 @@ describe('the examples of the AIS services’ reference pages', () => {
     // Inside the checkout, where chorale is found.
     directory = mkdtempSync(join(ROOT, 'spec-tests/long/.readmes-'));
     writeFileSync(join(directory, 'runner.ts'), RUNNER);
-    for (const name of SERVICES) {
-      const example = EXAMPLES.find((code) => code.includes(`'chorale/${name}'`));
-      const library = /new \w+Library\(\)/;
-      expect(example).to.match(library);
-      writeFileSync(
-        join(directory, `${name}.ts`),
-        example!.replace(library, (made) => made.replace('()', "({ instance: 'n1' })")),
-      );
+    for (const [name, { code }] of PROGRAMS) {
+      const onNodeOne = code.replace(/(new \w+Library)\(\)/g, "$1({ instance: 'n1' })");
+      expect(onNodeOne).to.not.equal(code);
+      writeFileSync(join(directory, `${name}.mjs`), onNodeOne);
     }
   });
   after(async () => {
@@ -58,11 +52,13 @@ describe('the examples of the AIS services’ reference pages', () => {
     const mark = one!.log.all.length;
     await three!.kill();
     expect(one!.log.since(mark)).to.not.contain('A new membership');
-    runner.stdin.write('go\n');
+    runner.stdin.end('go\n');
     await once(runner, 'close');
     expect(errors.all).to.deep.equal([]);
     expect(heard.all).to.include.members(SERVICES.map((name) => `${name}: done`));
-    expect(heard.all).to.include.members(['I lead', 'paint the fence', 'logged out']);
+    // CLM's page shows a cluster of one node.
+    const outputs = [...PROGRAMS].flatMap(([name, { output }]) => (name === 'clm' ? [] : output.trim().split('\n')));
+    expect(heard.all).to.include.members([...outputs, 'node 1 is a member']);
     await one!.log.find(/A new membership \(.*\) was formed\. Members left: 3/, mark);
   });
 });

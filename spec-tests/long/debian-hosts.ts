@@ -144,14 +144,14 @@ export class DebianHosts {
     }
   }
 
-  async untilShown(host: number, command: string, text: string): Promise<void> {
+  async untilShown(host: number, command: string, text: string, limitMs?: number): Promise<void> {
     let last = '';
     // A command may end with an exit code that says how the node is.
     const shown = async (): Promise<boolean> => {
       last = await this.exec(host, command).catch((error: Error) => error.message);
       return last.includes(text);
     };
-    await eventually(`"${text}" of "${command}" on n${host}`, shown).catch((error: Error) => {
+    await eventually(`"${text}" of "${command}" on n${host}`, shown, limitMs).catch((error: Error) => {
       throw new Error(`${error.message}; it showed\n${last}`);
     });
   }
