@@ -412,9 +412,20 @@ class Collector {
       this.report.problem('parse', { origin: section.origin, key: 'service' }, text);
       return;
     }
+    const raw = { origin: name.origin, key: 'service.name', value: name.value };
     if (name.value === 'pacemaker') {
-      const raw = { origin: name.origin, key: 'service.name', value: name.value };
       this.report.warn(raw, 'is ignored, as Corosync does since version 2: Pacemaker is started by itself');
+      return;
+    }
+    // Some commands add a plugin's section, which a script may then add again.
+    const earlier = this.services.find((service) => service.name === name.value);
+    const hasSettings = assignmentsIn(section.items).some(
+      (one) => one !== name && (one.key !== 'ver' || one.value !== '0'),
+    );
+    if (earlier !== undefined) {
+      const text = `has a section at line ${earlier.origin.line} already`;
+      if (hasSettings) this.report.problem('parse', raw, `${text}; move these settings there`);
+      else this.report.warn(raw, `${text}; remove this one, which is ignored`);
       return;
     }
     const storage = `service.${this.services.length}`;

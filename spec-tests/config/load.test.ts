@@ -234,6 +234,16 @@ describe('loading a configuration', () => {
     expect(dump(config)).to.include.members(['service.0.name (str) = ./my-engine.js', 'service.0.ver (u32) = 3']);
   });
 
+  it('ignores a repeated service section, and refuses one that has settings', async () => {
+    const section = 'service {\nname: chorale/amf\n}\n';
+    await writeFile(file, text + section + section);
+    const { config, warnings } = await loadConfig(file, users);
+    expect(config.services.map(({ name }) => name)).to.deep.equal(['chorale/amf']);
+    expect(JSON.stringify(warnings)).to.match(/has a section at line \d+ already; remove this one/);
+    await writeFile(file, text + section + section.replace('}', 'ver: 2\n}'));
+    expect(await loadConfig(file, users).then(String, String)).to.include('move these settings there');
+  });
+
   it('reads this host', async () => {
     const { config } = await loadConfig(file);
     expect(config.localNode.address).to.equal('127.0.0.1');
