@@ -1,4 +1,5 @@
 // @busy
+// @cpus 2
 // @minutes 45
 // @parts 7
 // @needs root tc corosync-qdevice corosync-qnetd

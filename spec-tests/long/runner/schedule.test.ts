@@ -26,6 +26,12 @@ describe('the schedule of the long tests', () => {
     }
   });
 
+  it('runs only simulations beside a unit that reserves all CPUs', () => {
+    const running = plan(unitsOf('r.long.ts', '// @busy\n// @cpus 2'), []);
+    const queue = [...jobsOf('busy', 1), ...jobsOf('waiting', 1), ...jobsOf('simulation', 1)];
+    expect(started(queue, running)).to.equal('simulation');
+  });
+
   it('plans from the last pass, and starts a unit that has used more CPUs than there are', () => {
     const pass: Entry = {
       unit: 'b.long.ts',

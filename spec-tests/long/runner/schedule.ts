@@ -13,7 +13,7 @@ const MIN_CPUS: Readonly<Record<Kind, number>> = { simulation: 1, waiting: 0.5, 
 /** The longest units come first, so that none is left over at the end. Those that run alone come last. */
 export function plan(units: readonly Unit[], records: readonly Entry[]): Job[] {
   const jobs = units.map((unit): Job => {
-    const cpus = MIN_CPUS[unit.kind];
+    const cpus = Math.max(MIN_CPUS[unit.kind], unit.minCpus);
     const times = lastPass(records, unit)?.times;
     if (times === undefined) return { ...unit, cpus };
     // A simulation's elapsed time depends on what ran beside it.

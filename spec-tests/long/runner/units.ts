@@ -11,6 +11,8 @@ export interface Unit {
   readonly file: string;
   readonly part: string;
   readonly kind: Kind;
+  /** The CPUs to reserve for it, if that is more than its kind gets. */
+  readonly minCpus: number;
   /** Mocha's options that select its tests. */
   readonly filter: readonly string[];
   /** The estimated duration on two idle CPUs. */
@@ -46,12 +48,23 @@ export function unitsOf(file: string, text: string): Unit[] {
   if (!(minutesAlone > 0 && minutesAlone <= minutes))
     throw new Error(`${file}: @minutes-alone takes a positive number, at most that of @minutes`);
   const needs = mark('needs')?.split(' ') ?? [];
+  const minCpus = Number(mark('cpus') ?? 0);
+  if (!(minCpus >= 0)) throw new Error(`${file}: @cpus takes a number`);
 
   const divide = (name: string, kind: Kind, share: number, filter: readonly string[] = []): Unit[] => {
     const count = Math.ceil(parts * (share / minutes));
     return Array.from({ length: count }, (_, at) => {
       const part = `${at + 1}/${count}`;
-      return { name: count === 1 ? name : `${name}:${part}`, file, part, kind, filter, minutes: share / count, needs };
+      return {
+        name: count === 1 ? name : `${name}:${part}`,
+        file,
+        part,
+        kind,
+        minCpus,
+        filter,
+        minutes: share / count,
+        needs,
+      };
     });
   };
   const kind = (/^\/\/ @(simulation|busy)$/m.exec(text)?.[1] ?? 'waiting') as Kind;
