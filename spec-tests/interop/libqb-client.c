@@ -77,9 +77,11 @@ static void live_and_die(void) {
   int point = rand() % 6;
   if (point == 0) {
     struct timespec soon = { 0, rand() % 3000000 };
+    pid_t client = getpid();
     if (fork() == 0) {
       nanosleep(&soon, NULL);
-      kill(getppid(), SIGKILL);
+      /* If the client has ended already, the parent is whichever process has adopted this one. */
+      if (getppid() == client) kill(client, SIGKILL);
       _exit(0);
     }
   }
