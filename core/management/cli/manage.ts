@@ -124,8 +124,8 @@ function differenceLine({ key, before, after, needsRestart }: PushDifference): s
   const effect = needsRestart ? 'needs a restart' : 'at once';
   // Every "service" section has a version, so that key comes and goes with the section.
   const [, service] = /^service\.(.+)\.ver$/.exec(key) ?? [];
-  if (service !== undefined && (before === undefined || after === undefined))
-    return printable(`service ${service}: ${before === undefined ? 'added' : 'removed'} (${effect})`);
+  if (service !== undefined && (before === null || after === null))
+    return printable(`service ${service}: ${before === null ? 'added' : 'removed'} (${effect})`);
   return printable(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'} (${effect})`);
 }
 
