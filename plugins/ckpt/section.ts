@@ -6,22 +6,53 @@ const EMPTY = new Uint8Array(0);
 /** Maximum spare capacity that a section allocates for growth. */
 const MAX_SPARE_BYTES = 16 * 1024 * 1024;
 
+/** Receives a section's copy before its next change. It is weak, because nothing reports that a snapshot has been abandoned. */
+export type Originals = WeakRef<Map<Section, Section>>;
+
 /** A checkpoint section. Its id is held as a string with one character per byte. */
 export class Section {
-  /** The time of the last create, write or overwrite. */
-  lastUpdate: SaTime = 0n;
-  /** The number of the checkpoint change that created the section (see `History`); 0 unless all members support UNITES. */
-  made = 0;
+  private updatedAt: SaTime = 0n;
+  private madeBy = 0;
   /** At least `size` bytes; the excess is undefined. */
   private bytes: Uint8Array = EMPTY;
   size = 0;
   /** A snapshot has the same `bytes`, so a write must not change them. */
   private isShared = false;
+  private originals: Originals | undefined = undefined;
 
   constructor(
     readonly id: string,
-    public expiration: SaTime,
+    private expiresAt: SaTime,
   ) {}
+
+  get expiration(): SaTime {
+    return this.expiresAt;
+  }
+
+  set expiration(time: SaTime) {
+    this.preserve();
+    this.expiresAt = time;
+  }
+
+  /** The time of the last create, write or overwrite. */
+  get lastUpdate(): SaTime {
+    return this.updatedAt;
+  }
+
+  set lastUpdate(time: SaTime) {
+    this.preserve();
+    this.updatedAt = time;
+  }
+
+  /** The number of the checkpoint change that created the section (see `History`); 0 unless all members support UNITES. */
+  get made(): number {
+    return this.madeBy;
+  }
+
+  set made(change: number) {
+    this.preserve();
+    this.madeBy = change;
+  }
 
   /** A view, not a copy. */
   get data(): Uint8Array {
@@ -34,14 +65,35 @@ export class Section {
     return offset === 0 && end === this.bytes.length ? this.bytes : this.bytes.subarray(offset, end);
   }
 
-  /** Returns the memory of the content, which later writes leave as it is. */
-  share(): Uint8Array {
+  /** Takes part in a snapshot, in place of any earlier one. */
+  saveIn(originals: Originals): void {
+    this.originals = originals;
     this.isShared = true;
-    return this.bytes;
+  }
+
+  /** Returns the section as it was at `saveIn`, only for reading. It works once. */
+  takeSaved(originals: Originals): Section {
+    if (this.originals === originals) this.preserve();
+    const saved = originals.deref()!;
+    const original = saved.get(this);
+    if (original === undefined) throw new Error('a later snapshot has replaced this one');
+    saved.delete(this);
+    return original;
+  }
+
+  private preserve(): void {
+    if (this.originals === undefined) return;
+    const original = new Section(this.id, this.expiresAt);
+    original.overwrite(this.data);
+    original.updatedAt = this.updatedAt;
+    original.madeBy = this.madeBy;
+    this.originals.deref()?.set(this, original);
+    this.originals = undefined;
   }
 
   /** Replaces the content and takes ownership of `data`. */
   overwrite(data: Uint8Array): void {
+    this.preserve();
     this.bytes = data;
     this.size = data.length;
     this.isShared = false;
@@ -57,6 +109,7 @@ export class Section {
   /** Grows the section as needed, and fills gaps with zeros. */
   *write(offset: number, data: Uint8Array): Steps {
     if (data.length === 0) return;
+    this.preserve();
     const end = offset + data.length;
     const { length } = this.bytes;
     if (end > length || this.isShared) {
