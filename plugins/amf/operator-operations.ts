@@ -111,7 +111,7 @@ function isSettled({ model, next }: AmfState, name: string): boolean {
 }
 
 function* sendTree(to: ReplyTo, { reply, tree }: Dependencies): Steps {
-  reply(to, Operations.tree, { json: yield* jsonInSteps(yield* tree()) });
+  reply(to, Operations.tree, { json: yield* jsonInSteps(yield* tree()), canEdit: true });
 }
 
 function editable(dependencies: Dependencies): Editable {

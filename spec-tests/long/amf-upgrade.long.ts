@@ -67,6 +67,15 @@ describe("AMF's stored configuration beside other engines", function () {
     const refused = await amf(first, ...add);
     expect([refused.code, /0\.4\.0/.test(refused.stderr)], refused.stderr).to.deep.equal([1, true]);
 
+    // The new command is installed before its daemon restarts.
+    expect(await change(second, 'load', larger)).to.match(
+      /not probed outside their nodes.*this node runs release 0\.4\.0/,
+    );
+    for (const words of [add, ['export'], ['move', 'blog'], ['remove', 'blog']]) {
+      const { code, stderr } = await amf(second, ...words);
+      expect([code, stderr.includes('this node runs release 0.4.0')], stderr).to.deep.equal([1, true]);
+    }
+
     for (const daemon of [second, third]) {
       await daemon.stop();
       daemon.program = program;
