@@ -11,7 +11,7 @@ import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { defaultSource } from '../config/sources/default.js';
 import { isWarning } from '../config/validation/faults.js';
-import { SOURCE_NAME as EMBEDDED } from '../daemon/embedded/config.js';
+import { EMBEDDED_SOURCE } from '../protocol/embedded-settings.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport, diskSpace } from '../daemon/node-report.js';
 import { readKeys } from '../daemon/node-transport.js';
@@ -129,7 +129,7 @@ async function localDaemon({ socket: path, timeoutMs, instance }: DoctorOptions)
 }
 
 async function load(file: string, instance: string | undefined): Promise<LoadedConfig | Finding[]> {
-  if (file === EMBEDDED) {
+  if (file === EMBEDDED_SOURCE) {
     return [unchecked('configuration', 'an embedded node has no file', 'name one with the same settings in --config')];
   }
   try {

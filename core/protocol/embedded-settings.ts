@@ -1,6 +1,9 @@
 /** Apart from the messages, so that the public types of `startNode` do not depend on Node's. */
 import type { Severity } from '../base/logger.js';
 
+/** Stands for the configuration file, in messages and in the overview. Plugins are looked up in its directory, the working directory. */
+export const EMBEDDED_SOURCE = 'startNode()';
+
 export interface EmbeddedPeer {
   readonly id: number;
   readonly name: string;

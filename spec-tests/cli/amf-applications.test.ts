@@ -1,9 +1,12 @@
 // @slow
 // @needs /usr/lib/ocf/resource.d/heartbeat/Dummy
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { TestCluster } from './processes.js';
+import { Lines } from './lines.js';
+import { CHORALE, TestCluster, run, start } from './processes.js';
 
 const DUMMY = 'ocf:heartbeat:Dummy';
 const PGSQL = 'ocf:heartbeat:pgsql';
@@ -42,6 +45,25 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect([path('a'), path('b')].map(existsSync)).to.deep.equal([false, true]);
     expect((await amf('remove', 'shop')).code).to.equal(0);
     expect(existsSync(path('b'))).to.equal(false);
+  });
+});
+
+describe('cli: chorale amf add on an embedded node', () => {
+  it('does not look for a corosync.conf', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'chorale-dev-'));
+    const env = { CHORALE_RUN_DIR: directory, TMPDIR: directory };
+    const dev = start(CHORALE, ['dev', 'chorale/amf'], env);
+    const closed = once(dev, 'close');
+    try {
+      await new Lines(dev.stdout).find(/is ready/);
+      const { stdout, stderr } = await run(CHORALE, ['amf', 'add', 'shop', DUMMY, `state=${directory}/shop`], env);
+      expect(stdout, stderr).to.include('shop runs on');
+      expect(stderr).not.to.include('corosync.conf');
+    } finally {
+      dev.kill();
+      await closed;
+      rmSync(directory, { recursive: true, force: true });
+    }
   });
 });
 

@@ -3,16 +3,15 @@ import type { Section } from '../../config/directive-tree.js';
 import { loadConfig } from '../../config/load.js';
 import type { LoadedConfig } from '../../config/load.js';
 import type { EmbeddedSettings } from '../../protocol/embedded.js';
+import { EMBEDDED_SOURCE } from '../../protocol/embedded-settings.js';
 import { embeddedHost } from './host.js';
 
-/** Stands for the file in messages. Its directory is the working directory, where plugins are looked up. */
-export const SOURCE_NAME = 'startNode()';
-const ORIGIN = { file: SOURCE_NAME, line: 0 };
+const ORIGIN = { file: EMBEDDED_SOURCE, line: 0 };
 
 /** The configuration of an embedded node, checked like a corosync.conf. Throws a ConfigError. */
 export async function embeddedConfig(settings: EmbeddedSettings): Promise<LoadedConfig> {
   const { key } = settings;
-  const source = { name: SOURCE_NAME, read: async () => ({ root: sectionsOf(settings) }) };
+  const source = { name: EMBEDDED_SOURCE, read: async () => ({ root: sectionsOf(settings) }) };
   const { config, warnings } = await loadConfig(source, await embeddedHost(settings));
   const isEncrypted = key !== undefined && config.totem.keySource !== undefined;
   const totem = isEncrypted ? { ...config.totem, keySource: { bytes: key } } : config.totem;

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/errors.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { failed, withControl } from '../../command/context.js';
+import { EMBEDDED_SOURCE } from '../../protocol/embedded-settings.js';
 import type { PushReply } from '../../protocol/management.js';
 import { ask } from './manage.js';
 
@@ -21,6 +22,8 @@ export async function editFile(
   { allowDown = false, force = false, dryRun = false }: EditOptions,
 ): Promise<PushReply | undefined> {
   const { configFile: name } = await withControl(context.daemon(), (control) => control.overview());
+  if (name === EMBEDDED_SOURCE)
+    throw failed('this node is embedded, and has no file: change the options of its program', 'CS_ERR_NOT_EXIST');
   const send = (kind: 'push' | 'check', text: string, isForced: boolean): Promise<PushReply> =>
     ask({ kind, name, text: Buffer.from(text, 'latin1').toString('base64'), allowDown, force: isForced }, context);
   // Latin-1 keeps every byte.

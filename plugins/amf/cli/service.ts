@@ -29,6 +29,8 @@ export async function loadForGood(context: CommandContext, allowDown: boolean): 
     if (await editClusterFile(context, withSection, { allowDown })) context.io.err('Loaded AMF on all nodes.');
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
+    // An embedded node gets AMF from its program at every start.
+    if (wasLoaded && error.code === 'CS_ERR_NOT_EXIST') return;
     const text = `"service { name: chorale/amf }" cannot be added to corosync.conf: ${error.message}`;
     if (!wasLoaded) throw new CommandError(error.exitCode, text, error.code);
     context.io.err(`Warning: ${text}`);
