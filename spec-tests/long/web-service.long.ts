@@ -28,6 +28,9 @@ describe("a floating address and Debian's nginx, with a client that keeps asking
       await manager.settled();
       await run(manager);
       expect(site.mostHolders, 'hosts with the address').to.equal(1);
+    } catch (error) {
+      for (const { host, output } of manager.daemons) console.log(`The log of host ${host}:\n${output.text}`);
+      throw error;
     } finally {
       await manager.close?.();
       await site.close();

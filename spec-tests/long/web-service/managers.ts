@@ -60,6 +60,8 @@ export class ChoraleManager implements Manager {
   async settled(): Promise<void> {
     const isWhole = () => this.command('rgmanager', 'status', 'web').catch(() => false as const);
     await eventually('the service, and no warning', isWhole);
+    // A host that an overloaded machine has stalled is fenced, and the next fault would then cost the quorum.
+    await this.site.lab.oneRing();
   }
 
   relocate(to: number): Promise<string> {
