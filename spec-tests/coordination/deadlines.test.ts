@@ -25,6 +25,22 @@ describe('deadlines', () => {
     expect(cluster.now - due).to.be.below(500);
   });
 
+  scenario('are on time on a node that replays several with one anchor', async ({ two, cluster, sleep }) => {
+    await cluster.leave(1);
+    await cluster.formed(2, 3);
+    // The first marks of an epoch come sooner.
+    await two.map.set('old', 1, { ttlMs: 600_000 });
+    await sleep(2000);
+    await two.map.set('first', 1, { ttlMs: 12_000 });
+    const due = cluster.now + 12_000;
+    await sleep(900);
+    await two.map.set('second', 1, { ttlMs: 12_000 });
+    await sleep(2000);
+    cluster.start();
+    for await (const { value } of two.map.watch('first')) if (value === undefined) break;
+    expect(cluster.now - due).to.be.within(-10, 400);
+  });
+
   for (const cause of ['disks', 'node']) {
     scenario(
       `count short stalls of the ${cause}, which expire no refreshed key`,

@@ -3,13 +3,16 @@ import type { Deadline, ExpiriesOptions, Origin } from '../expiries.js';
 import { DeadlineRecord } from '../messages.proto.js';
 import { encodeEach } from '../records.js';
 import { TimeRecord } from './messages.proto.js';
-import type { TimeMark } from './messages.proto.js';
+import type { EntryAge, TimeMark } from './messages.proto.js';
 import { Outages } from './outages.js';
 import type { Outage } from './outages.js';
 import { ServiceTime } from './service-time.js';
 
 /** A smaller gain does not justify a pass over all deadlines, or an entry in the log. */
 export const TOLERANCE_MS = 100;
+
+/** Deadlines that start within this time get the age of the last one, so a node that has replayed them is late by as much. */
+const AGE_STEP_MS = 250;
 
 /** The origin of a snapshot's dated deadlines, whose delay is their expiry in service time. */
 const TIME_ZERO: Origin = { index: 0, isInherited: false, at: -Infinity, anchor: 0, time: 0 };
@@ -99,23 +102,23 @@ export class DurableExpiries extends Expiries {
   }
 
   /** This node's view of the service time. With `dates` it is an anchor, if a deadline needs one. */
-  mark(dates: boolean): Pick<TimeMark, 'anchor' | 'elapsed' | 'through' | 'age'> {
+  mark(dates: boolean): Pick<TimeMark, 'anchor' | 'elapsed' | 'through' | 'age' | 'earlier'> {
     const { anchor, elapsed } = this.time;
-    const { applied } = this.host.position();
-    const last = dates ? this.undated.findLast(({ index }) => index <= applied) : undefined;
-    if (last === undefined) return { anchor, elapsed, age: 0 };
-    return { anchor, elapsed, through: last.index, age: this.clock.now() - last.at };
+    const ages = dates ? this.agesOfUndated() : [];
+    return { anchor, elapsed, age: 0, ...ages.at(-1), earlier: ages.slice(0, -1) };
   }
 
   /** @param sentAt of this node's own mark */
   applyMark(mark: TimeMark, node: number, sentAt: number | undefined): void {
     const { applied } = this.host.position();
     const time = this.time.apply(mark, applied, sentAt);
-    const { through = -1, wall } = mark;
-    for (const origin of this.undated.splice(0, this.undated.findLastIndex(({ index }) => index <= through) + 1)) {
-      origin.anchor = applied;
-      origin.time = time - mark.age;
-      this.alignedOffset = Math.max(this.alignedOffset, origin.at - origin.time);
+    const { wall } = mark;
+    for (const { through = -1, age } of [...mark.earlier, mark]) {
+      for (const origin of this.undated.splice(0, this.undated.findLastIndex(({ index }) => index <= through) + 1)) {
+        origin.anchor = applied;
+        origin.time = time - age;
+        this.alignedOffset = Math.max(this.alignedOffset, origin.at - origin.time);
+      }
     }
     for (const bytes of mark.imported) {
       const record = DeadlineRecord.decode(bytes);
@@ -196,6 +199,21 @@ export class DurableExpiries extends Expiries {
     const origin = undatedOrigin(index, now, !isApplying);
     if (this.undated.push(origin) === 1) this.host.needsAnchor();
     return origin;
+  }
+
+  private agesOfUndated(): EntryAge[] {
+    const { applied } = this.host.position();
+    const now = this.clock.now();
+    const ages: EntryAge[] = [];
+    let stepBegan = -Infinity;
+    for (const { index, at } of this.undated) {
+      if (index > applied) break;
+      // An age holds for all origins with its index, and an entry can have two.
+      if (at - stepBegan > AGE_STEP_MS && index !== ages.at(-1)?.through) stepBegan = at;
+      else ages.pop();
+      ages.push({ through: index, age: now - at });
+    }
+    return ages;
   }
 
   private dueOf({ due, origin, delayMs }: Deadline): number {

@@ -21,7 +21,7 @@ const ANSWER_MS = 250;
 /** A stop or a backup waits no longer for its mark. */
 const RECORD_MS = 500;
 
-const BLANK: TimeMark = { key: MARK_KEY, anchor: 0, elapsed: 0, age: 0, asks: false, imported: [] };
+const BLANK: TimeMark = { key: MARK_KEY, anchor: 0, elapsed: 0, age: 0, asks: false, imported: [], earlier: [] };
 
 export type TimedReplica = Pick<Replica<unknown>, 'requests' | 'logged' | 'applied' | 'currentEntry'>;
 

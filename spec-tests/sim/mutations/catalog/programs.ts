@@ -48,7 +48,7 @@ export const programMutations: readonly Mutation[] = [
     ', host.serviceClock',
     '',
   ),
-  time('is-not-replayed', 'marks date the deadlines', 'durable-expiries.ts', 'origin.time = time - mark.age;', ''),
+  time('is-not-replayed', 'marks date the deadlines', 'durable-expiries.ts', 'origin.time = time - age;', ''),
   time('is-not-in-snapshots', 'a snapshot has the service time', 'service-time.ts', 'this.anchor = anchor;', ''),
   time('omits-outages-for-jobs', 'a delay runs while all nodes are down', 'outages.ts', 'Math.min(...lengths)', '0'),
   time('trusts-one-clock', 'two wall clocks measure an outage', 'outages.ts', 'WITNESSES = 2', 'WITNESSES = 1', [
