@@ -33,10 +33,10 @@ export function serviceError(service: string, thrown: unknown, hangsUp = false):
   const code = thrown instanceof CsError ? thrown.code : undefined;
   const isMissing =
     code === CsErrorCode.ERR_NOT_SUPPORTED || isAbsentDaemon(thrown) || (hangsUp && code === CsErrorCode.ERR_LIBRARY);
-  return isMissing ? missingService(service) : connectError(thrown);
+  return isMissing ? notServedError(service) : connectError(thrown);
 }
 
-export function missingService(service: string): ClusterError {
+export function notServedError(service: string): ClusterError {
   const remedy =
     'run "chorale service deploy FILE", or load it with a "service" section, "chorale dev FILE" or the option "services" of startNode';
   return new ClusterError('NOT_SUPPORTED', `the node does not serve "${service}": ${remedy}, or see "chorale status"`);

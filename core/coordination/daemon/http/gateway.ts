@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { CsErrorCode, messageOf } from '../../../base/errors.js';
 import type { CsError } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
-import { missingService } from '../../../client/session/errors.js';
+import { notServedError } from '../../../client/session/errors.js';
 import type { SessionBindings } from '../../../client/session/session-client.js';
 import type { AccessConfig } from '../../../config/model.js';
 import { tokenCredentials } from '../../../ipc/authorization.js';
@@ -83,7 +83,7 @@ export class Gateway {
       throw new ClusterError('ACCESS_DENIED', `the grant of this token lacks service "${service}": ${remedy}`);
     }
     if (!isListed && !(DEFINITION in (this.host.node.host.service(service)?.plugin ?? {})))
-      throw missingService(service);
+      throw notServedError(service);
     const { section, links } = caller;
     const connect = async () => this.connectTo(service, { ...section, services: [service] });
     if (!links.has(service)) links.set(service, new Link(service, { ...this.host, connect }));
@@ -108,7 +108,7 @@ export class Gateway {
       return node.connect(service, credentials);
     } catch (error) {
       // The hub's message names no remedy.
-      throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? missingService(service) : error;
+      throw (error as CsError).code === CsErrorCode.ERR_NOT_SUPPORTED ? notServedError(service) : error;
     }
   }
 }
