@@ -56,9 +56,10 @@ export function withSlowTransfers(plugin: Plugin): Plugin {
     const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
       if (fn !== DurableFn.PART && (fn !== Fn.CHUNK || ring.synchronizing)) return ring.multicast(fn, parts, guarantee);
       const body = concat(parts).slice();
-      const receiver = fn === Fn.CHUNK ? 0 : doubleAt(body, EPOCH_BYTES);
-      if (!streams.has(receiver)) streams.set(receiver, new Stream(context, fn));
       const chunk = fn === Fn.CHUNK ? Chunk.decode(body) : undefined;
+      // Each joiner fetches its own copy, and each catch-up takes the same time, however many there are.
+      const receiver = chunk === undefined ? doubleAt(body, EPOCH_BYTES) : (chunk.join?.piece?.node ?? 0);
+      if (!streams.has(receiver)) streams.set(receiver, new Stream(context, fn));
       streams.get(receiver)!.send(chunk?.seq ?? doubleAt(body, 0), body, chunk?.join !== undefined);
       return true;
     };
