@@ -28,6 +28,7 @@ export class Domain {
     readonly members: readonly number[],
     readonly nodes: Map<number, DomainNode>,
     private readonly effects: DomainEffects,
+    private readonly generation: number,
   ) {}
 
   /** The members that may run agents, by ascending node id. */
@@ -135,6 +136,8 @@ export class Domain {
     const waiters = record.case?.waiters ?? [];
     delete record.case;
     record.state = 'fenced';
+    // The agent has hit this run, so only a later one is a restart.
+    if (this.hasServed(nodeId)) record.run = this.nodes.get(nodeId)!.run;
     record.lastFence = { ...cause, how };
     delete record.lastRejoin;
     this.publish({ ...cause, nodeId, kind: 'fenced', how, text });
@@ -194,8 +197,14 @@ export class Domain {
   }
 
   private hasRestarted(nodeId: number, record: NodeRecord): boolean {
+    // No earlier run of a victim of startup fencing is known, so one that has done work may be the one that was fenced.
+    if (record.run === 0 && this.hasServed(nodeId)) return false;
     const node = this.nodes.get(nodeId);
     return node === undefined || (node.run !== record.run && !node.hasKernelState);
+  }
+
+  private hasServed(nodeId: number): boolean {
+    return this.generation >= 1 && this.nodes.get(nodeId)?.served === true;
   }
 
   private avert(nodeId: number, one: Case, cause: Cause): void {

@@ -19,7 +19,7 @@ import { checkFencing } from './departure.js';
 import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
 import { Domain } from './domain.js';
-import type { Cause } from './domain.js';
+import type { Cause, DomainEffects } from './domain.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
 import { LocalNode } from './local-node.js';
@@ -33,6 +33,8 @@ import { isUnprotected } from './warnings.js';
 
 /** It starts before the services that wait for it, and stops after them. */
 const PRIORITY = 8;
+/** 1: a fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. */
+const GENERATION = 1;
 const STOP_MARGIN_MS = 3000;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
 const encoder = new TextEncoder();
@@ -62,7 +64,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     private readonly context: PluginContext,
     source: ConfigurationSource,
   ) {
-    super(context, { ...SERVICE, priority: PRIORITY, catchUp: false }, new DomainState());
+    super(context, { ...SERVICE, priority: PRIORITY, generation: GENERATION, catchUp: false }, new DomainState());
     const server = this.operationServer();
     this.local = new LocalNode(context, source, {
       state: () => this.state,
@@ -223,11 +225,12 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     const { members } = this.ringChange!;
     // Each side of a merge sees other nodes join, so the states decide.
     const hasJoins = members.some((nodeId) => this.state.records.get(nodeId)?.run !== (nodes.get(nodeId)?.run ?? 0));
-    const domain = new Domain(this.state, formatRingId(ringId), members, nodes, {
+    const effects: DomainEffects = {
       event: (happened) => this.publish(happened),
       answer: (to, error) =>
         error === undefined ? this.reply(to, Operations.fence, {}) : this.refuse(to, 'ERR_FAILED_OPERATION', error),
-    });
+    };
+    const domain = new Domain(this.state, formatRingId(ringId), members, nodes, effects, this.generation);
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
     domain.install(hasJoins, this.localCause);

@@ -139,6 +139,25 @@ describe('fence: the rules', () => {
     await state(world, 3)('fenced');
   });
 
+  for (const when of ['before', 'after']) {
+    it(`does not readmit a running node that it first meets ${when} its startup fencing`, async () => {
+      const fence = (id: number) => [methods([device('fabric', { port: `${id}`, action: 'off' })])];
+      const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence });
+      await world.shutDown(1);
+      world.cluster.partition([1], [2]);
+      world.start(1);
+      await declared(world, 2);
+      if (when === 'after') await state(world, 2)('fenced');
+      world.cluster.partition();
+      await world.cluster.run(30_000);
+      expect(words(world)).to.deep.equal(['1: fabric off 2']);
+      expect([world.engine(1).stateOf(2), world.engine(2).mayStartWork]).to.deep.equal(['fenced', false]);
+      await world.shutDown(2);
+      world.start(2);
+      await state(world, 2)('member');
+    });
+  }
+
   it('tries the methods in order, and needs every device of one', async () => {
     const port = (name: string, action: string, nodeId: number) => device(name, { port: `${nodeId}`, action });
     const fence = (id: number) => [
