@@ -127,6 +127,10 @@ async function measure(lab: Lab, what: string, change: () => Promise<unknown>): 
     peakRssMB: Math.max(...running.map(({ daemon }) => peakRssMB(daemon))),
   };
   console.log(`      ${what}: ${JSON.stringify(cost)}`);
+  if (pauseMs > MAX_PAUSE_MS)
+    for (const { daemon, lines } of before)
+      for (const line of daemon.output.since(lines).filter((one) => one.includes('[TOTEM ]')))
+        console.log(`        ${daemon.name}: ${line}`);
   return cost;
 }
 
