@@ -14,6 +14,12 @@ export interface Fencing {
   stateOf(nodeId: number): FenceState;
   /** This node may begin to take work: it is an unfenced member, and startup fencing is complete. */
   readonly mayStartWork: boolean;
+  /**
+   * The domain is new, and still waits for absent nodes: it has neither allowed work nor begun to fence.
+   *
+   * @internal
+   */
+  readonly isProvisional?: boolean;
   /** This node has been fenced and is still running, as after fabric fencing. It must stop its work. */
   readonly isExcluded: boolean;
   /**

@@ -32,6 +32,13 @@ export interface QuorumView {
   readonly quorate: boolean;
   /** Whether the last synchronized ring was quorate when it ended. This ranks its state when partitions merge. Default: `quorate`. */
   readonly wasQuorate?: boolean;
+  /**
+   * The partition cannot have used its quorum yet. A state that has never been quorate does not become so meanwhile, and therefore
+   * loses a merge with one that has.
+   *
+   * @internal
+   */
+  readonly isProvisional?: boolean;
 }
 
 /** The argument of `create`: all dependencies of an engine. A module injects the same ones through `tokens`. */

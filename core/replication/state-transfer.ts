@@ -146,7 +146,7 @@ export class StateTransfer<S> {
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     // Quorum is recalculated before the services synchronize, so after an interrupted synchronization it describes the new ring.
-    if (this.settled) this.quorate = this.wasQuorate;
+    if (this.settled) this.quorate = this.ranksAsQuorate;
     this.noteQuorum();
     this.activeRing = undefined;
     this.settled = false;
@@ -169,7 +169,7 @@ export class StateTransfer<S> {
 
   /** Records the current ring if it is quorate now, because quorum may be lost before the ring ends. */
   noteQuorum(): void {
-    if (this.activeRing === undefined || !this.wasQuorate) return;
+    if (this.activeRing === undefined || !this.ranksAsQuorate) return;
     this.lastQuorate = this.activeRing;
     this.activeRing = undefined;
   }
@@ -392,6 +392,11 @@ export class StateTransfer<S> {
   /** Whether the last ring that was synchronized was quorate at its end. */
   private get wasQuorate(): boolean {
     return this.context.quorum.wasQuorate ?? this.context.quorum.quorate;
+  }
+
+  /** See `QuorumView.isProvisional`. The hello carries only the result, so members of all releases rank the branches alike. */
+  private get ranksAsQuorate(): boolean {
+    return this.wasQuorate && (this.lastQuorate !== undefined || this.context.quorum.isProvisional !== true);
   }
 
   /** The records are read incrementally, and the state does not change meanwhile. */

@@ -1,4 +1,4 @@
-import { ReplicatedEngine, assertPrivileged, formatRingId, ringExtension } from 'chorale/sdk/engine';
+import { LeasedQuorum, ReplicatedEngine, assertPrivileged, formatRingId, ringExtension } from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,
@@ -22,6 +22,7 @@ import { Domain } from './domain.js';
 import type { Cause, DomainEffects } from './domain.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
+import { inheritStartup } from './inherit-startup.js';
 import { LocalNode } from './local-node.js';
 import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
@@ -33,7 +34,10 @@ import { isUnprotected } from './warnings.js';
 
 /** It starts before the services that wait for it, and stops after them. */
 const PRIORITY = 8;
-/** 1: a fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. */
+/**
+ * 1: a fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. Startup fencing
+ *    outlasts a lost merge.
+ */
 const GENERATION = 1;
 const STOP_MARGIN_MS = 3000;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
@@ -64,7 +68,9 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     private readonly context: PluginContext,
     source: ConfigurationSource,
   ) {
-    super(context, { ...SERVICE, priority: PRIORITY, generation: GENERATION, catchUp: false }, new DomainState());
+    // The same side must win a merge here and in the services that wait for this one.
+    const ranked = new LeasedQuorum(context, () => true).inContext();
+    super(ranked, { ...SERVICE, priority: PRIORITY, generation: GENERATION, catchUp: false }, new DomainState());
     const server = this.operationServer();
     this.local = new LocalNode(context, source, {
       state: () => this.state,
@@ -89,7 +95,13 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   get mayStartWork(): boolean {
-    return !this.isIsolated && this.local.mayStartWork;
+    // Quorum returns earlier in a synchronization than the state that may make this node wait.
+    return !this.isIsolated && this.local.isCurrent && this.local.mayStartWork;
+  }
+
+  /** @internal */
+  get isProvisional(): boolean {
+    return this.state.isProvisional;
   }
 
   get isExcluded(): boolean {
@@ -212,6 +224,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   /** The side that was quorate last has decided. What the others saw as failures were their own isolation. */
   protected override merge([first, ...others]: readonly Branch<DomainState>[]): DomainState {
     const { state } = first!;
+    if (this.generation >= 1) for (const other of others) inheritStartup(first!, other.state, this.ringChange!.members);
     const waiters = others.flatMap((other) => other.state.cases.flatMap(([, one]) => one.waiters));
     const kept = new Set(state.cases.flatMap(([, one]) => one.waiters.map(({ owner, call }) => `${owner}#${call}`)));
     this.dropped = waiters.filter(({ owner, call }) => !kept.has(`${owner}#${call}`));

@@ -44,7 +44,7 @@ export class LocalNode {
   private readonly wait: WatchdogWait;
   private readonly settling: Timer;
   /** `domain` is that of the present ring. */
-  private isCurrent = false;
+  isCurrent = false;
   wantsToJoin = true;
   /** Other nodes may count this one as a member. */
   private isAnnounced = false;
@@ -88,9 +88,8 @@ export class LocalNode {
   }
 
   get mayStartWork(): boolean {
-    const state = this.replica.state();
-    if (!state.isStarted || !this.unfencing.isDone || !this.watchdog.allowsWork) return false;
-    return this.isMember && !state.cases.some(([, { reason }]) => reason === 'startup');
+    if (!this.unfencing.isDone || !this.watchdog.allowsWork) return false;
+    return this.isMember && !this.replica.state().awaitsStartup;
   }
 
   announce(): Announcement {

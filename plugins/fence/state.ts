@@ -100,6 +100,17 @@ export class DomainState {
     return record?.state === 'fenced' && record.run === 0 && record.lastFence?.how === 'watchdog';
   }
 
+  /** No node may take work yet. */
+  get awaitsStartup(): boolean {
+    return !this.isStarted || this.cases.some(([, { reason }]) => reason === 'startup');
+  }
+
+  /** See `Fencing.isProvisional`. */
+  get isProvisional(): boolean {
+    if (!this.awaitsStartup || this.cases.some(([, { attempt }]) => attempt !== undefined)) return false;
+    return !this.history.some(({ kind }) => kind === 'failed' || kind === 'fenced');
+  }
+
   get cases(): [nodeId: number, Case][] {
     return [...this.records].flatMap(([nodeId, record]) => (record.case ? [[nodeId, record.case]] : []));
   }

@@ -139,14 +139,15 @@ describe('fence: the rules', () => {
     await state(world, 3)('fenced');
   });
 
-  for (const when of ['before', 'after']) {
+  for (const when of ['during', 'after']) {
     it(`does not readmit a running node that it first meets ${when} its startup fencing`, async () => {
       const fence = (id: number) => [methods([device('fabric', { port: `${id}`, action: 'off' })])];
       const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence });
       await world.shutDown(1);
       world.cluster.partition([1], [2]);
       world.start(1);
-      await declared(world, 2);
+      world.behaviour = ({ action }) => (action === 'off' ? 'late' : 'works');
+      await world.until(() => world.cutOff.has(2), 'the attempt');
       if (when === 'after') await state(world, 2)('fenced');
       world.cluster.partition();
       await world.cluster.run(30_000);

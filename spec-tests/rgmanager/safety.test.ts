@@ -35,6 +35,23 @@ describe('rgmanager: safety', () => {
     expect(world.calls.findLast(({ action }) => action === 'start')!.at - world.fencings.at(-1)!.at).to.be.within(0, 5);
   });
 
+  it('leaves a service on its node when the other node restarts, and is quorate alone for a moment', async () => {
+    const world = await started([service('web')], { nodes: 2, quorum: { two_node: 1, wait_for_all: 0 } });
+    await world.shutDown(1);
+    await world.reaches('web', 'started', 2);
+    await crash(world, WEB);
+    const { actions } = world;
+    world.cluster.partition([1], [2]);
+    world.start(1);
+    await world.cluster.formed(1);
+    await world.cluster.run(100);
+    world.cluster.partition();
+    await world.cluster.run(20_000);
+    expect(world.fencings).to.deep.equal([]);
+    expect(world.actions).to.deep.equal(actions);
+    expect(world.status('web')).to.include({ state: 'started', owner: 2, restarts: 1 });
+  });
+
   it('does not fail over without the fence service, and adopts the service when the daemon is back', async () => {
     const world = await started([service('web')], { hasFence: false });
     world.killDaemon(1);

@@ -1,3 +1,4 @@
+import type { Fencing } from '../../base/fencing.js';
 import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
 import type { AuthorityLease, Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
@@ -24,6 +25,11 @@ export class LeasedQuorum implements QuorumView {
     return (quorum.wasQuorate ?? quorum.quorate) && this.lease?.isHeld !== false;
   }
 
+  /** @internal */
+  get isProvisional(): boolean {
+    return this.context.service?.<Fencing>('fence')?.isProvisional === true;
+  }
+
   /** Why a node that the provider calls quorate has no authority. */
   get obstacle(): string | undefined {
     if (!this.context.quorum.quorate || this.lease?.exclusiveAt !== Infinity) return undefined;
@@ -42,7 +48,10 @@ export class LeasedQuorum implements QuorumView {
     return lease === undefined || this.context.clock.now() >= lease.exclusiveAt + delayMs;
   }
 
-  /** The context for a `ReplicatedEngine`, so that the state of the side with the lease wins a merge. */
+  /**
+   * The context for a `ReplicatedEngine`, so that the side that may have done work wins a merge: the one with the lease, and not one
+   * that has only waited for its startup fencing.
+   */
   inContext(): PluginContext {
     return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
   }

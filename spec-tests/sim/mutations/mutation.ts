@@ -33,6 +33,7 @@ export interface Mutation {
     | 'fence'
     | 'rgmanager'
     | 'race'
+    | 'lone-start'
     | 'watchdog'
     | 'trees'
     | 'fulldisk'

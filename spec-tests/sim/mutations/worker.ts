@@ -41,6 +41,7 @@ const SCENARIOS: Record<
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
+  'lone-start': async (seed) => (await import('../../fence/lone-start-run.js')).runLoneStart(seed),
   race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   fulldisk: async (seed) => (await import('./full-disk-run.js')).runFullDisk(seed),

@@ -3,6 +3,7 @@ import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('fence', 'plugins', 'fence');
 const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);
+const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
 /** Bugs in fencing (docs/operating/fencing.md). */
@@ -110,7 +111,7 @@ export const fenceMutations: readonly Mutation[] = [
     'work-before-unfencing',
     'a node is unfenced before it works',
     'fence/local-node.ts',
-    ' || !this.unfencing.isDone',
+    '!this.unfencing.isDone || ',
     '',
     ['fence: a node is unfenced'],
   ),
@@ -214,4 +215,45 @@ export const fenceMutations: readonly Mutation[] = [
   watchdogMutation('stays-armed', 'a graceful stop disarms', 'watchdog.ts', 'this.armed.device.close();', '', [
     'fence: a watchdog resets no',
   ]),
+  loneStartMutation(
+    'wins',
+    'a provisional domain loses a merge',
+    'engine.ts',
+    'return this.state.isProvisional;',
+    'return false;',
+  ),
+  loneStartMutation(
+    'second-peer',
+    'a peer without quorum is spared if it arrives after another',
+    'inherit-startup.ts',
+    '!winner.quorate &&',
+    'winner.quorate &&',
+  ),
+  loneStartMutation(
+    'forgets-absent',
+    'startup fencing outlasts a lost merge',
+    'inherit-startup.ts',
+    'if (!loser.isProvisional) return;',
+    'if (loser.isProvisional) return;',
+    ['fence: absent nodes'],
+  ),
+  loneStartMutation(
+    'stale-permission',
+    'no work starts by the state from before a merge',
+    'engine.ts',
+    'this.local.isCurrent && ',
+    '',
+    ['fence: absent nodes'],
+  ),
+  {
+    ...loneStartMutation(
+      'amf-wins',
+      'AMF ranks the sides as the fence service does',
+      '',
+      'super(quorum.inContext(),',
+      'super(context,',
+      ['fence: the work of that peer'],
+    ),
+    file: 'plugins/amf/engine.ts',
+  },
 ];
