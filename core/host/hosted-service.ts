@@ -19,6 +19,7 @@ import { checkGrantable, guardedRequests } from './request-rights.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { Inbox } from './turns/inbox.js';
+import { refuseUnknownRequest } from './unknown-request.js';
 
 const TRACE_LINES = 12;
 const NONE: ReadonlySet<number> = new Set();
@@ -347,9 +348,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
    */
   request(id: number, client: Client, request: MessageView): void {
     const handler = this.requests[id];
-    if (handler === undefined) {
-      throw new CsError('ERR_INVALID_PARAM', `service ${this.name} has no request ${id}; use its own client library`);
-    }
+    if (handler === undefined) return refuseUnknownRequest(this.engine, id, client, request);
     const outer = this.watch.enter(this.requestSites[id]!);
     try {
       handler.call(this.engine, client, request);

@@ -123,7 +123,7 @@ export const REPLY_PART = notice<Uint8Array>(2 ** 31 - 1, {
 
 /** Requests up to this length are encoded without allocation. */
 const SHORT_REQUEST_BYTES = 4096;
-const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
+export const REQUEST_HEAD_BYTES = REQUEST_HEADER_BYTES + CALL_BYTES;
 
 /** Encodes requests. Each result is valid until the next call. */
 export class RequestWriter {

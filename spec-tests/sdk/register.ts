@@ -182,6 +182,11 @@ export class Register extends AisHandle<RegisterCallbacks> {
     return this.call(Operations.put, { key, value, held, ttl }, timeout === undefined ? {} : { timeout });
   }
 
+  /** A call of a later version, which the engine lacks. */
+  async remove(key: string): Promise<void> {
+    await this.call(ordered(9, Get, Nothing), { key });
+  }
+
   async get(key: string): Promise<string> {
     return (await this.call(Operations.get, { key })).value;
   }

@@ -79,6 +79,16 @@ describe('an engine with replicated state', () => {
     expect(await all.settled(refused(register.get('x')))).to.equal('SA_AIS_ERR_NOT_EXIST');
   });
 
+  it('refuses at once an operation that it lacks, and serves the next', async () => {
+    const all = new Registers([1]);
+    await all.start();
+    const { register } = await all.program(1);
+    const askedAt = all.cluster.now;
+    expect(await all.settled(refused(register.remove('a')))).to.equal('SA_AIS_ERR_NOT_SUPPORTED');
+    expect(all.cluster.now - askedAt).to.be.below(100);
+    expect(await all.settled(register.put('a', 'one'))).to.include({ value: 'one' });
+  });
+
   it('drops what a dead client held, on all nodes, and answers who waited for it', async () => {
     const all = new Registers([1, 2]);
     await all.start();
