@@ -13,7 +13,8 @@ describe('cli: chorale status', () => {
     expect(statusText(overview({ nodes }), plainStyle))
       .to.match(/^versions +0\.3 on node 1; /m)
       .and.match(/^waiting for Chorale 0\.3 on node 3: leases/m)
-      .and.match(/^waiting for Chorale 0\.4 on node 1, 3: key rotate/m);
+      .and.match(/^waiting for Chorale 0\.4 on node 1, 3: key rotate/m)
+      .and.match(/^waiting for Chorale 0\.5 on node 1, 3: service deploy/m);
     expect(warningsOf(overview({ nodes }))).to.deep.equal([]);
   });
 
