@@ -346,7 +346,7 @@ export class ClientSession implements Client, ClientPort {
   readonly uid: number;
   readonly gid: number;
   readonly satellite: number | undefined;
-  /** @internal */
+  /** See `Client.grant`. */
   grant: Grant | undefined;
   private open = true;
   private batching: 'no' | 'offered' | 'used' = 'no';
