@@ -11,6 +11,8 @@ export interface Release {
   readonly hasDurableState: boolean;
   /** Whether it has defined services, owner records and start records. write-service-state.ts records them. */
   readonly hasServiceState?: boolean;
+  /** Whether it stores deployed services and AMF's configuration. write-deployed-state.ts records them. */
+  readonly hasDeployments?: boolean;
 }
 
 /** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
