@@ -6,7 +6,7 @@ const FEATURES: readonly (readonly [version: string, features: readonly string[]
   ['0.2', ['CPG batches', 'the cluster map on all nodes']],
   ['0.3', ['leases', 'durable state on all nodes', 'join', 'node remove', 'config push']],
   ['0.4', ['key rotate', 'automatic rollback of a push', 'the token on demand', 'the relay', 'safe tie breaking']],
-  ['0.5', ['service deploy', "AMF's stored configuration", 'idempotency keys']],
+  ['0.5', ['service deploy', 'stored applications', 'idempotency keys']],
 ];
 
 export interface WaitingFeatures {
