@@ -6,6 +6,7 @@ import type { ClusterConfiguration } from './configuration/types.js';
 import type { Inspection } from './inspection.js';
 import type { Loader } from './loader.js';
 import type { Editable, Move } from './messages.proto.js';
+import { whyUnstable } from './model/administration.js';
 import { entityOf } from './model/administration.js';
 import { Instance, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
@@ -144,7 +145,7 @@ function move(model: AmfModel, request: Move): void {
     throw refuse(`${request.unit} is not an SU that protects ${request.instance}`);
   const { group } = instance;
   if (group.configuration.model !== '2n') throw refuse(`${group.name} is not a 2N group: use "swap" or "lock"`);
-  if (!model.isStable(group)) throw new SaError('ERR_TRY_AGAIN', `SIs of ${group.name} are being reassigned`);
+  if (!model.isStable(group)) throw new SaError('ERR_TRY_AGAIN', whyUnstable(group.name, [group]));
   const [active] = instance.holders(HaState.ACTIVE);
   if (active === undefined) throw refuse(`${instance.name} does not run: see "chorale amf"`);
   if (!unit.isInService) throw refuse(`${unit.name} is out of service: see "chorale amf"`);

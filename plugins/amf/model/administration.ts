@@ -1,5 +1,5 @@
 import { SaError } from 'chorale/sdk/library';
-import { AdminOperation, AdminState, HaState } from '../states.js';
+import { AdminOperation, AdminState, HaState, Presence } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
 import type { Effects } from './effects.js';
 import type { Entity } from './entities.js';
@@ -29,7 +29,7 @@ export class Administration {
     const endsShutdown = operation === AdminOperation.LOCK || operation === AdminOperation.UNLOCK;
     const isShuttingDown = !(entity instanceof Component) && entity.state.admin === SHUTTING_DOWN;
     if (isUnderWay && !(endsShutdown && isShuttingDown) && operation !== AdminOperation.REPAIRED) {
-      throw new SaError('ERR_TRY_AGAIN', `SIs of ${name} are being reassigned; try again when that is done`);
+      throw new SaError('ERR_TRY_AGAIN', whyUnstable(name, this.groupsOf(entity)));
     }
     if (operation === AdminOperation.RESTART) return this.restart(entity);
     if (operation === AdminOperation.SI_SWAP) return this.swap(entity);
@@ -161,6 +161,15 @@ const WORDS: Readonly<Record<AdminState, string>> = {
   [LOCKED_INSTANTIATION]: 'locked for instantiation',
   [SHUTTING_DOWN]: 'shutting down',
 };
+
+/** Why an operation on the entity `name` has to wait for these SGs. Waiting does not help after a failed termination. */
+export function whyUnstable(name: string, groups: readonly Group[]): string {
+  const blocks = ({ assignments, components }: Unit): boolean =>
+    assignments.length > 0 && components.some(({ state }) => state.presence === Presence.TERMINATION_FAILED);
+  const failed = groups.flatMap(({ units }) => units).find(blocks)?.name;
+  if (failed === undefined) return `SIs of ${name} are being reassigned; try again when that is done`;
+  return `${failed} has failed to terminate, and blocks its SG: stop what it runs by hand, then: chorale amf repaired ${failed}`;
+}
 
 function isLock(operation: AdminOperation): boolean {
   return operation === AdminOperation.LOCK || operation === AdminOperation.LOCK_INSTANTIATION;

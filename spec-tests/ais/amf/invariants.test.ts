@@ -1,6 +1,7 @@
 // @simulation
+import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import { RecommendedRecovery } from '../../../plugins/amf/index.js';
+import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { runApplications } from '../../sim/mutations/application-run.js';
 import { seeds } from '../../support/effort.js';
 import { AmfCluster } from './cluster.js';
@@ -35,7 +36,27 @@ describe('AMF: whole clusters under faults', function () {
     expect(wasAlone[0]).to.equal(true);
   });
 
-  for (const seed of seeds(240)) {
+  it('an operation that only a repair can allow is refused with that remedy', async () => {
+    const at = await AmfCluster.of();
+    // The restart's cleanup works. Its instantiation fails, and so does the cleanup after that.
+    let commands = 0;
+    at.machines.get(1)!.behaves = () => (++commands === 1 ? 'well' : 'exit');
+    await at.outcome(() =>
+      at.amf.componentErrorReport(at.process('C1').name, 0n, RecommendedRecovery.COMPONENT_RESTART),
+    );
+    await at.quiet(5000);
+    const [failed, standby] = [(await at.unit('U1')).name, (await at.unit('U2')).name];
+    await rejects(at.administer(AdminOperation.LOCK, standby), {
+      spec: 'SA_AIS_ERR_TRY_AGAIN',
+      message: new RegExp(`chorale amf repaired ${failed}$`),
+    });
+    at.machines.get(1)!.behaves = () => 'well';
+    await at.administer(AdminOperation.REPAIRED, failed);
+    await at.administer(AdminOperation.LOCK, standby);
+  });
+
+  // With seed 2773291, one SU is locked while another has failed to terminate.
+  for (const seed of seeds(240, [2773291])) {
     it(`work has one owner at a time, and in the end all is done, with seed ${seed}`, async () => {
       expect((await runApplications(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });

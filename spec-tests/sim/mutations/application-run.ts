@@ -203,10 +203,11 @@ class ApplicationRun extends ClusterRun {
       await cluster.settled(amf.administer(operation, name));
       await cluster.run(1000);
     };
-    for (const { name, operational, admin } of this.trees()[0]!.applications[0]!.groups[0]!.units) {
-      if (admin !== 'UNLOCKED') await operate(AdminOperation.UNLOCK, name);
+    const { units } = this.trees()[0]!.applications[0]!.groups[0]!;
+    // Such a unit blocks all other operations in its SG.
+    for (const { name, operational } of units)
       if (operational === 'DISABLED') await operate(AdminOperation.REPAIRED, name);
-    }
+    for (const { name, admin } of units) if (admin !== 'UNLOCKED') await operate(AdminOperation.UNLOCK, name);
     await cluster.run(CALM_MS);
   }
 
