@@ -210,8 +210,10 @@ class JoinRun extends ClusterRun {
   }
 
   private async watchUntil(isDone: () => boolean): Promise<void> {
-    for (const end = this.cluster.now + 60_000; !isDone(); await this.cluster.run(POLL_MS)) {
-      if (this.cluster.now > end) throw new Error(`no progress: ${isDone.toString()}`);
+    // The ring carries the state once for each joiner. With this latency and lost frames, each copy takes over half a minute.
+    const limitMs = 60_000 * (this.hasUnicasts ? 1 : this.joiners.length);
+    for (const end = this.cluster.now + limitMs; !isDone(); await this.cluster.run(POLL_MS)) {
+      if (this.cluster.now > end) throw new Error(`not within ${limitMs} ms: ${isDone.toString()}`);
       for (const wait of this.waiting) {
         if (!this.holders.includes(wait.node) || !this.isOperational(wait.node)) continue;
         if ((wait.ms += POLL_MS) === MAX_WAIT_MS && this.isCalm) this.violate(SERVED, `on node ${wait.node}`);
