@@ -1,6 +1,7 @@
 // @minutes 3
 // @busy
 // @minutes-alone 2
+import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
@@ -78,7 +79,10 @@ async function caughtUp(...daemons: Daemon[]): Promise<void> {
   for (const control of controls.values()) control.close();
 }
 
-async function measure(lab: Lab, what: string, change: () => Promise<unknown>): Promise<Cost> {
+/** `nextPing` resolves when a further CPG message has got through. */
+type Change = (nextPing: () => Promise<unknown>) => Promise<unknown>;
+
+async function measure(lab: Lab, what: string, change: Change): Promise<Cost> {
   const cpg = await openCpg({ path: lab.daemons[0]!.socket });
   let last = performance.now();
   let pauseMs = 0;
@@ -87,11 +91,13 @@ async function measure(lab: Lab, what: string, change: () => Promise<unknown>): 
   const firstCpu = members.map(cpuMs);
   let lastCpu = firstCpu;
   let pauseCpuMs = 0;
+  const deliveries = new EventEmitter();
   cpg.listen(({ kind }) => {
     if (kind !== 'message') return;
     pauseMs = Math.max(pauseMs, performance.now() - last);
     last = performance.now();
     delivered++;
+    deliveries.emit('ping');
     const cpu = members.map(cpuMs);
     pauseCpuMs = Math.max(pauseCpuMs, ...cpu.map((ms, at) => (ms ?? 0) - (lastCpu[at] ?? Infinity)));
     lastCpu = cpu;
@@ -104,7 +110,7 @@ async function measure(lab: Lab, what: string, change: () => Promise<unknown>): 
     bytes: daemon.running ? bytesSent(daemon) : undefined,
   }));
   try {
-    await change();
+    await change(() => once(deliveries, 'ping'));
     const seen = delivered;
     await eventually('further pings', () => delivered > seen + 10);
   } finally {
@@ -167,11 +173,13 @@ describe('membership changes with a large state, on encrypted knet', function ()
         await three.kill();
         await caughtUp(one, two);
       });
-      const join = await measure(lab, 'join, with a kill -9 during the catch-up', async () => {
+      const join = await measure(lab, 'join, with a kill -9 during the catch-up', async (nextPing) => {
         const from = three.output.count;
         three.start();
         if (state.service === undefined) await caughtUp(one, two, three);
         else await three.output.find(new RegExp(`${state.service} transfers its state`), from, three.name);
+        // That line comes before the end of synchronization, and the limit is for one membership change.
+        await nextPing();
         await two.kill();
         await caughtUp(one, three);
       });
