@@ -28,4 +28,13 @@ export const RELEASES: readonly Release[] = [
     hasDurableState: true,
     hasServiceState: true,
   },
+  {
+    version: '0.5.0',
+    commit: 'd0e71a93',
+    report: 'd0e71a93.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+    hasDeployments: true,
+  },
 ];
