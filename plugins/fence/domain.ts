@@ -1,5 +1,6 @@
-import type { ReplyTo } from 'chorale/sdk/engine';
-import type { Membership, Result } from './messages.proto.js';
+import { formatRingId } from 'chorale/sdk/engine';
+import type { ReplyTo, RingId } from 'chorale/sdk/engine';
+import type { LiveNode, Membership, Result } from './messages.proto.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
 
 /** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
@@ -22,14 +23,18 @@ export interface DomainEffects {
  * that order: a quorate node confirms victims and begins attempts by messages.
  */
 export class Domain {
+  readonly ring: string;
+
   constructor(
     readonly state: DomainState,
-    readonly ring: string,
+    readonly ringId: RingId,
     readonly members: readonly number[],
     readonly nodes: Map<number, DomainNode>,
     private readonly effects: DomainEffects,
     private readonly generation: number,
-  ) {}
+  ) {
+    this.ring = formatRingId(ringId);
+  }
 
   /** The members that may run agents, by ascending node id. */
   get executors(): number[] {
@@ -51,6 +56,16 @@ export class Domain {
 
   get needsConfirmation(): boolean {
     return !this.state.isStarted || this.state.cases.some(([, one]) => !one.isConfirmed);
+  }
+
+  /** Startup fencing applies again to an absent node whose record is outdated. Call it before `install`. */
+  distrust({ node: nodeId, watchdogMs }: LiveNode): void {
+    const record = this.recordOf(nodeId);
+    const one = record.case ?? this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
+    // An open case keeps its progress.
+    record.case = { ...one, reason: 'startup', before: 'outside' };
+    Object.assign(record, { run: 0, bootId: '', watchdogMs });
+    this.state.wasOutdated = true;
   }
 
   /** Call it once, when the ring is synchronized. `hasJoins`: the change has added nodes. */

@@ -1,4 +1,4 @@
-import { LeasedQuorum, ReplicatedEngine, assertPrivileged, formatRingId, ringExtension } from 'chorale/sdk/engine';
+import { LeasedQuorum, ReplicatedEngine, assertPrivileged, ringExtension } from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,
@@ -22,7 +22,8 @@ import { Domain } from './domain.js';
 import type { Cause, DomainEffects } from './domain.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
-import { inheritStartup } from './inherit-startup.js';
+import { inheritStartup, unfinishedStartup } from './inherit-startup.js';
+import { missedNodes } from './last-ring.js';
 import { LocalNode } from './local-node.js';
 import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
@@ -37,8 +38,9 @@ const PRIORITY = 8;
 /**
  * 1: a fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. Startup fencing
  *    outlasts a lost merge.
+ * 2: startup fencing applies to the absent members of a quorate ring that the domain has missed.
  */
-const GENERATION = 1;
+const GENERATION = 2;
 const STOP_MARGIN_MS = 3000;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
 const encoder = new TextEncoder();
@@ -224,7 +226,13 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   /** The side that was quorate last has decided. What the others saw as failures were their own isolation. */
   protected override merge([first, ...others]: readonly Branch<DomainState>[]): DomainState {
     const { state } = first!;
-    if (this.generation >= 1) for (const other of others) inheritStartup(first!, other.state, this.ringChange!.members);
+    const { members } = this.ringChange!;
+    for (const other of others) {
+      // The stored rings decide again whether the winner is outdated too.
+      if (this.generation >= 2 && !other.state.isNew) continue;
+      if (this.generation >= 1) inheritStartup(first!, other.state, members);
+      else for (const [nodeId] of unfinishedStartup(other.state, members)) this.warnOfSkipped(nodeId);
+    }
     const waiters = others.flatMap((other) => other.state.cases.flatMap(([, one]) => one.waiters));
     const kept = new Set(state.cases.flatMap(([, one]) => one.waiters.map(({ owner, call }) => `${owner}#${call}`)));
     this.dropped = waiters.filter(({ owner, call }) => !kept.has(`${owner}#${call}`));
@@ -243,9 +251,10 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
       answer: (to, error) =>
         error === undefined ? this.reply(to, Operations.fence, {}) : this.refuse(to, 'ERR_FAILED_OPERATION', error),
     };
-    const domain = new Domain(this.state, formatRingId(ringId), members, nodes, effects, this.generation);
+    const domain = new Domain(this.state, ringId, members, nodes, effects, this.generation);
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
+    this.checkForMissedRing(domain);
     domain.install(hasJoins, this.localCause);
     // Local knowledge may change the state only on a ring of one.
     if (members.length === 1 && this.local.executor.hasInterruptedCommand)
@@ -266,6 +275,29 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   protected override clientGone(owner: OwnerId): void {
     this.followers.delete(owner);
+  }
+
+  private checkForMissedRing(domain: Domain): void {
+    const rings = [...domain.nodes.values()].flatMap(({ lastRing }) => lastRing ?? []);
+    const missed = this.generation >= 2 ? missedNodes(rings, domain.members, this.state.isNew) : [];
+    if (missed.length === 0) return;
+    for (const node of missed) domain.distrust(node);
+    const names = [...new Set(missed.map(({ node }) => this.nameOf(node)))].join(', ');
+    this.log.log(
+      'warning',
+      `The fence domain may have missed a quorate ring, so startup fencing applies again to ${names}`,
+    );
+  }
+
+  /** No message makes a node of 0.4.0 hold its work back. */
+  private warnOfSkipped(nodeId: number): void {
+    const name = this.nameOf(nodeId);
+    const cause = `Work does not wait for the startup fencing of ${name}, because a member runs 0.4.0 or earlier`;
+    this.log.log('warning', `${cause}. Unless ${name} has stopped, run "chorale fence node ${name}"`);
+  }
+
+  private nameOf(nodeId: number): string {
+    return this.local.configuration.nodes.find((one) => one.nodeId === nodeId)?.name ?? `${nodeId}`;
   }
 
   private operationServer(): OperationServer {
@@ -296,9 +328,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   private publish(happened: FenceEvent): void {
     const json = JSON.stringify(happened);
     for (const follower of this.followers) this.notify(follower, event, { json });
-    const { name = `${happened.nodeId}` } =
-      this.local.configuration.nodes.find((one) => one.nodeId === happened.nodeId) ?? {};
-    const line = logLineOf(happened, name);
+    const line = logLineOf(happened, this.nameOf(happened.nodeId));
     if (line !== undefined) this.log.log(...line);
   }
 

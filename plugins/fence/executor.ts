@@ -57,6 +57,14 @@ export class Executor {
     return clock.now() < this.interruptedAt + configuration().agentTimeoutMs;
   }
 
+  /** The configured nodes that startup fencing applies to. */
+  get startupNodes(): number[] {
+    const hasWatchdog = this.dependencies.watchdogMs() > 0;
+    const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
+    const wanted = nodes.filter(({ methods }) => methods.length > 0 || hasWatchdog || !skipUndefined);
+    return cleanStart ? [] : wanted.map(({ nodeId }) => nodeId);
+  }
+
   /** The time until the victim's next attempt; undefined before it is confirmed. */
   waitMsOf(nodeId: number, one: Case): number | undefined {
     const schedule = this.schedules.get(nodeId);
@@ -101,11 +109,8 @@ export class Executor {
 
   private confirm({ ring }: Domain): void {
     const watchdogMs = this.dependencies.watchdogMs();
-    const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
-    const wanted = nodes.filter(({ methods }) => methods.length > 0 || watchdogMs > 0 || !skipUndefined);
-    const startup = cleanStart ? [] : wanted.map(({ nodeId }) => nodeId);
     this.isConfirming = true;
-    this.dependencies.command(NodeOperations.confirm, { ring, watchdogMs, startup });
+    this.dependencies.command(NodeOperations.confirm, { ring, watchdogMs, startup: this.startupNodes });
   }
 
   private schedule({ state }: Domain): void {

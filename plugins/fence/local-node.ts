@@ -7,6 +7,7 @@ import type { ConfigurationSource, FenceConfiguration } from './configuration/ty
 import { DeviceMonitor } from './device-monitor.js';
 import type { Domain } from './domain.js';
 import { Executor } from './executor.js';
+import { LastRingStore } from './last-ring.js';
 import type { Announcement, Membership } from './messages.proto.js';
 import { NodeOperations } from './operations.js';
 import { otherFencersOf } from './other-fencers.js';
@@ -42,6 +43,7 @@ export class LocalNode {
   private readonly monitor: DeviceMonitor;
   private readonly watchdog: SelfFencing;
   private readonly wait: WatchdogWait;
+  private readonly lastRing: LastRingStore;
   private readonly settling: Timer;
   /** `domain` is that of the present ring. */
   isCurrent = false;
@@ -85,6 +87,7 @@ export class LocalNode {
       isQuorateMember: () => this.isSettled && quorum.quorate && this.isMember,
     });
     this.wait = new WatchdogWait(common);
+    this.lastRing = new LastRingStore(context);
   }
 
   get mayStartWork(): boolean {
@@ -96,7 +99,8 @@ export class LocalNode {
     this.isAnnounced = true;
     const { hasKernelState } = this;
     const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
-    return { ...this.membership, served: this.hasServed, hasKernelState, bootId };
+    const lastRing = this.lastRing.announce(this.executor.startupNodes);
+    return { ...this.membership, served: this.hasServed, hasKernelState, bootId, ...(lastRing && { lastRing }) };
   }
 
   get status(): FenceStatus {
@@ -114,6 +118,7 @@ export class LocalNode {
   }
 
   start(): void {
+    this.lastRing.load();
     // A reload that loads this service creates it before the new keys are in place.
     this.readConfiguration();
     const reload = this.context.clock.timer(() => {
@@ -181,6 +186,7 @@ export class LocalNode {
     this.monitor.update(this.isPrepared && quorate && this.domain?.executors[0] === nodeId);
     if (!this.isDeclaring) this.watchdog.update(state.records.get(nodeId)?.watchdogMs ?? 0);
     this.hasServed ||= quorate && this.mayStartWork;
+    if (this.isCurrent) this.lastRing.update(this.domain!.ringId.seq, this.domain!.members, state, quorate);
     if (this.isCurrent) this.declare(state);
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);

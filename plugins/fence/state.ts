@@ -72,6 +72,8 @@ export type DomainNode = Announcement & { readonly run: number };
 export class DomainState {
   /** The cluster has had quorum, and the victims of startup fencing are declared. */
   isStarted = false;
+  /** Startup fencing has been applied again, because the domain may have missed a quorate ring. */
+  wasOutdated?: true;
   records = new Map<number, NodeRecord>();
   /** Oldest first. */
   history: FenceEvent[] = [];
@@ -103,6 +105,11 @@ export class DomainState {
   /** No node may take work yet. */
   get awaitsStartup(): boolean {
     return !this.isStarted || this.cases.some(([, { reason }]) => reason === 'startup');
+  }
+
+  /** It awaits its first startup fencing. */
+  get isNew(): boolean {
+    return this.awaitsStartup && this.wasOutdated !== true;
   }
 
   /** See `Fencing.isProvisional`. */

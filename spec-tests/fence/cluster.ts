@@ -43,6 +43,8 @@ export interface FenceClusterOptions {
   readonly amf?: boolean;
   readonly plugins?: (nodeId: number) => Plugin[];
   readonly capabilities?: (nodeId: number) => Capabilities;
+  /** The engine of an earlier release, for the nodes that run one. */
+  readonly engine?: (nodeId: number) => typeof FenceEngine | undefined;
   /** The actions in the agents' metadata; `on!` is `on` with `on_target`. With none, the agents have no metadata. */
   readonly actions?: readonly string[];
 }
@@ -64,6 +66,7 @@ export class FenceCluster {
   readonly ids: number[];
   readonly cluster: SimulatedCluster;
   readonly runs: AgentRun[] = [];
+  readonly log: string[] = [];
   /** The nodes that have power and a daemon, frozen or not. */
   readonly up = new Set<number>();
   /** The nodes whose fabric port is off. */
@@ -90,6 +93,7 @@ export class FenceCluster {
     this.cluster = new SimulatedCluster({
       nodes: this.ids,
       seed: options.seed ?? 1,
+      log: (line) => void this.log.push(line),
       coreServices: options.hasQuorum ?? true,
       parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
       plugins: (nodeId) => [
@@ -207,7 +211,8 @@ export class FenceCluster {
       read: () => configurationOf(this.document),
       follow: (changed: () => void) => void this.reloads.set(nodeId, changed),
     };
-    return definePlugin({ ...fencePlugin, create: (context) => new FenceEngine(context, source) });
+    const Engine = this.options.engine?.(nodeId) ?? FenceEngine;
+    return definePlugin({ ...fencePlugin, create: (context) => new Engine(context, source) });
   }
 
   private capabilities(nodeId: number): Capabilities {

@@ -34,6 +34,7 @@ export interface Mutation {
     | 'rgmanager'
     | 'race'
     | 'lone-start'
+    | 'outdated-domain'
     | 'watchdog'
     | 'trees'
     | 'fulldisk'

@@ -4,6 +4,7 @@ import type { Mutation } from '../mutation.js';
 const mutation = mutationsOf('fence', 'plugins', 'fence');
 const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);
 const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
+const outdatedMutation = mutationsOf('fence-outdated', 'plugins/fence', 'outdated-domain', ['fence: an outdated']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
 /** Bugs in fencing (docs/operating/fencing.md). */
@@ -215,6 +216,27 @@ export const fenceMutations: readonly Mutation[] = [
   watchdogMutation('stays-armed', 'a graceful stop disarms', 'watchdog.ts', 'this.armed.device.close();', '', [
     'fence: a watchdog resets no',
   ]),
+  outdatedMutation(
+    'trusted',
+    'restarted nodes remember their last quorate ring',
+    'local-node.ts',
+    'this.lastRing.load();',
+    '',
+  ),
+  outdatedMutation(
+    'no-wait',
+    'work waits for the members of a missed ring',
+    'domain.ts',
+    "...one, reason: 'startup',",
+    "...one, reason: 'failed',",
+  ),
+  outdatedMutation(
+    'fences-stopped',
+    'a node that has left the missed ring is spared',
+    'last-ring.ts',
+    "state === 'member' || state === 'victim'",
+    "state !== 'fenced'",
+  ),
   loneStartMutation(
     'wins',
     'a provisional domain loses a merge',
@@ -233,8 +255,8 @@ export const fenceMutations: readonly Mutation[] = [
     'forgets-absent',
     'startup fencing outlasts a lost merge',
     'inherit-startup.ts',
-    'if (!loser.isProvisional) return;',
-    'if (loser.isProvisional) return;',
+    'if (!loser.isProvisional) return [];',
+    'if (loser.isProvisional) return [];',
     ['fence: absent nodes'],
   ),
   loneStartMutation(
