@@ -19,7 +19,7 @@ import { checkGrantable, guardedRequests } from './request-rights.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { Inbox } from './turns/inbox.js';
-import { refuseUnknownRequest } from './unknown-request.js';
+import { refuseUnknownRequest } from './refusals.js';
 
 const TRACE_LINES = 12;
 const NONE: ReadonlySet<number> = new Set();

@@ -1,15 +1,14 @@
-import { CsError, CsErrorCode } from '../base/errors.js';
+import { CsError } from '../base/errors.js';
 import { operatorDenial } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { USER_SERVICE_IDS } from '../base/service-table.js';
-import { EventWriter, callOf } from '../protocol/operations.js';
+import { refuseOperation } from './refusals.js';
 import { RequestPostponed } from './service-engine.js';
 import type { Client, RequestHandler, ServiceEngine } from './service-engine.js';
 
 type Caller = Pick<Client, 'pid' | 'uid' | 'satellite'>;
 
 const NONE: readonly number[] = [];
-const encoder = new TextEncoder();
 
 export function describeClient({ pid, uid, satellite }: Caller): string {
   return `uid ${uid}, pid ${pid}${satellite ? ` on satellite ${satellite}` : ''}`;
@@ -48,9 +47,7 @@ export function guardedRequests(engine: ServiceEngine, log: Logger): (RequestHan
       if (client.grant !== undefined && !isGranted) {
         const reason = operatorDenial(engine.name, id);
         if (engine.takesBatches !== true) throw new CsError('ERR_ACCESS', reason);
-        return client.event(
-          new EventWriter().completion(callOf(request), [encoder.encode(reason)], CsErrorCode.ERR_ACCESS),
-        );
+        return refuseOperation(client, request, 'ERR_ACCESS', reason);
       }
       let isPostponed = false;
       try {

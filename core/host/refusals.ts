@@ -10,7 +10,17 @@ export function refuseUnknownRequest(engine: ServiceEngine, id: number, client: 
   if (!servesOnlyOperations(engine) || request.length < REQUEST_HEAD_BYTES)
     throw new CsError('ERR_INVALID_PARAM', `service ${engine.name} has no request ${id}; use its own client library`);
   const cause = `service ${engine.name} on this node has no operation ${id}: upgrade it to the version of this client`;
-  client.event(new EventWriter().completion(callOf(request), [encoder.encode(cause)], CsErrorCode.ERR_NOT_SUPPORTED));
+  refuseOperation(client, request, 'ERR_NOT_SUPPORTED', cause);
+}
+
+/** The caller of an operation waits for a completion event, and not for a response. */
+export function refuseOperation(
+  client: Client,
+  request: MessageView,
+  error: keyof typeof CsErrorCode,
+  cause: string,
+): void {
+  client.event(new EventWriter().completion(callOf(request), [encoder.encode(cause)], CsErrorCode[error]));
 }
 
 function servesOnlyOperations({ takesBatches, requests = [], unanswered }: ServiceEngine): boolean {
