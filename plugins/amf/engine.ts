@@ -475,7 +475,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private get circumstances(): Circumstances {
     const { quorum, awaitingFence, state } = this;
-    return { quorate: quorum.quorate, awaitingFence, hasLeftovers: ({ group }) => state.leftovers.blocks(group) };
+    return {
+      quorate: quorum.quorate,
+      awaitingFence,
+      isHeldByFencing: this.fencing?.mayStartWork === false,
+      hasLeftovers: ({ group }) => state.leftovers.blocks(group),
+    };
   }
 
   /** The members that do not serve get no orders, and have to report what they may have active. */

@@ -8,6 +8,8 @@ export interface Circumstances {
   readonly quorate: boolean;
   /** The lost nodes that keep their assignments until they are fenced. */
   readonly awaitingFence: readonly number[];
+  /** The fence service lets this node take no work yet, as during startup fencing. */
+  readonly isHeldByFencing: boolean;
   hasLeftovers(instance: Instance): boolean;
 }
 
@@ -31,6 +33,8 @@ export function outageOf(instance: Instance, circumstances: Circumstances): stri
   const { units } = instance.group;
   const lost = units.find(({ node }) => circumstances.awaitingFence.includes(node.state.member!));
   if (lost !== undefined) return `it waits until ${hostOf(lost)} is fenced`;
+  if (circumstances.isHeldByFencing && !units.some(({ node }) => node.isUp))
+    return 'it waits for fencing, see "chorale fence status"';
   const stuck = units.find(({ components }) => components.some(hasFailedToStop));
   if (stuck !== undefined)
     return `it has failed to stop on ${hostOf(stuck)}, and waits for a stop or for chorale fence node ${hostOf(stuck)}`;

@@ -79,7 +79,7 @@ export async function until(
     const result = verdict(tree, done);
     if (result !== undefined) return result;
     const elapsed = performance.now() - began;
-    const state = stateOf(applicationIn(tree, name));
+    const state = stateOf(tree, name);
     if (elapsed > (daemon().timeout ?? Infinity) * 1000)
       throw failed(`AMF is still changing ${name} (${state}): see "chorale amf"`);
     if (elapsed > reports * PROGRESS_MS) io.err(`Waiting (${(reports++ * PROGRESS_MS) / 1000} s): ${state}`);
@@ -103,8 +103,12 @@ export function reasonOf({ groups, instances }: Application): string {
   return printable([...errors, ...instances.map((one) => one.outage)].find(Boolean) ?? 'see the log');
 }
 
-function stateOf(application: Application | undefined): string {
-  const changing = (application ? unitsOf(application) : []).flatMap(({ node, components }) =>
+/** What a command for the application waits for. */
+export function stateOf(tree: Partial<AmfTree>, applicationName: string): string {
+  const application = applicationIn(tree, applicationName);
+  const isLost = ({ node }: Unit): boolean => tree.nodes?.find(({ name }) => name === node)?.awaitsFencing === true;
+  const units = (application ? unitsOf(application) : []).filter((unit) => !isLost(unit));
+  const changing = units.flatMap(({ node, components }) =>
     components
       .filter(({ presence }) => presence.endsWith('ING'))
       .map(
