@@ -93,10 +93,13 @@ export class Domain {
       this.recordOf(nodeId).watchdogMs = watchdogMs;
     }
     state.isStarted = true;
+    const atStartup = state.wasOutdated
+      ? 'it may have work from a ring that the domain has missed'
+      : 'it has not joined since the cluster started';
     for (const [nodeId, one] of state.cases) {
       if (one.isConfirmed) continue;
       one.isConfirmed = true;
-      const text = one.reason === 'startup' ? 'it has not joined since the cluster started' : 'it has failed';
+      const text = one.reason === 'startup' ? atStartup : 'it has failed';
       this.publish({ ...cause, nodeId, kind: 'pending', text });
     }
   }

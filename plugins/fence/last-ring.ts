@@ -18,16 +18,19 @@ export class LastRingStore {
     this.key = `node${context.nodeId}.ring`;
   }
 
-  /** An I/O error fails the start: this may be the only node that knows of an absent member. */
-  load(): void {
+  /**
+   * This may be the only node that knows of an absent member. So an I/O error fails the start, and a damaged record stands for the
+   * latest ring, with all of `fenceable`.
+   */
+  load(fenceable: LiveNode[]): void {
     const bytes = this.context.store.load(this.key);
     if (bytes === undefined) return;
     const stored = attempt(() => parse(new TextDecoder().decode(bytes)));
-    if (stored !== undefined) this.ring = { ...stored, isRestored: true, isCurrent: false };
-    else {
-      const effect = "the other nodes' copies apply, and this node writes a new one when it has quorum";
-      this.context.log.log('error', `fence.${this.key} in the state directory is damaged: ${effect}`);
-    }
+    this.ring = { seq: Number.MAX_SAFE_INTEGER, live: fenceable, ...stored, isRestored: true, isCurrent: false };
+    if (stored !== undefined) return;
+    const effect =
+      'Unless this node joins a quorate ring, startup fencing applies to all absent nodes. It then writes a new file';
+    this.context.log.log('error', `fence.${this.key} in the state directory is damaged. ${effect}`);
   }
 
   /** `fenceable`: the nodes that startup fencing applies to. */

@@ -118,9 +118,9 @@ export class LocalNode {
   }
 
   start(): void {
-    this.lastRing.load();
     // A reload that loads this service creates it before the new keys are in place.
     this.readConfiguration();
+    this.lastRing.load(this.executor.startupNodes.map((node) => ({ node, watchdogMs: this.watchdog.configuredMs })));
     const reload = this.context.clock.timer(() => {
       this.readConfiguration();
       if (this.isPrepared) this.monitor.restart();

@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import type { AmfEngine } from '../../plugins/amf/engine.js';
 import { missedNodes } from '../../plugins/fence/last-ring.js';
 import type { LastRing } from '../../plugins/fence/messages.proto.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
@@ -85,6 +86,34 @@ describe('fence: the last quorate ring', () => {
     world.cluster.partition();
     await world.cluster.run(20_000);
     expect(world.engine(2).stateOf(1)).to.equal('outside');
+  });
+
+  it('gives the cause in the history and in the outage of an application', async () => {
+    const world = await outdated({ amf: true });
+    world.start(2);
+    await world.cluster.run(5000);
+    const [pending] = world.engine(2).history.filter(({ nodeId }) => nodeId === 1);
+    expect(pending!.text).to.equal('it may have work from a ring that the domain has missed');
+    const { workloads } = world.cluster.node(2).host.service('amf')!.engine as AmfEngine;
+    expect(workloads[0]!.outage!.cause).to.equal('it waits for fencing, see "chorale fence status"');
+  });
+
+  it('takes a damaged record for a missed ring of all nodes', async () => {
+    const world = await outdated();
+    world.behaviour = () => 'works';
+    world.cluster.disk(2).put(FILE, Buffer.alloc(0));
+    world.start(2);
+    await serves(world);
+    expect([...world.up]).to.have.members([2, 3]);
+  });
+
+  it('ignores a damaged record beside nodes that have kept their quorum', async () => {
+    const world = await FenceCluster.started({ nodes: 5 });
+    for (const node of [1, 2]) await world.shutDown(node);
+    world.cluster.disk(2).put(FILE, Buffer.alloc(0));
+    world.start(2);
+    await serves(world);
+    expect(world.switches).to.deep.equal([]);
   });
 
   it('fences nothing with clean_start', async () => {

@@ -219,9 +219,9 @@ export const fenceMutations: readonly Mutation[] = [
   outdatedMutation(
     'trusted',
     'restarted nodes remember their last quorate ring',
-    'local-node.ts',
-    'this.lastRing.load();',
-    '',
+    'last-ring.ts',
+    'if (bytes === undefined) return;',
+    'if (bytes !== null) return;',
   ),
   outdatedMutation(
     'no-wait',
