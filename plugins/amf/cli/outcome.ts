@@ -103,7 +103,7 @@ export function reasonOf({ groups, instances }: Application): string {
   return printable([...errors, ...instances.map((one) => one.outage)].find(Boolean) ?? 'see the log');
 }
 
-/** What a command for the application waits for. */
+/** The changes or the outage that a command for the application waits for. */
 export function stateOf(tree: Partial<AmfTree>, applicationName: string): string {
   const application = applicationIn(tree, applicationName);
   const isLost = ({ node }: Unit): boolean => tree.nodes?.find(({ name }) => name === node)?.awaitsFencing === true;
