@@ -19,15 +19,14 @@ export class LastRingStore {
   }
 
   /**
-   * This may be the only node that knows of an absent member. So an I/O error fails the start, and a damaged record stands for the
-   * latest ring, with all of `fenceable`.
+   * This may be the only node that knows of an absent member. So an I/O error fails the start, and a missing or damaged record
+   * stands for the latest ring, with all of `fenceable`.
    */
   load(fenceable: LiveNode[]): void {
     const bytes = this.context.store.load(this.key);
-    if (bytes === undefined) return;
-    const stored = attempt(() => parse(new TextDecoder().decode(bytes)));
+    const stored = bytes && attempt(() => parse(new TextDecoder().decode(bytes)));
     this.ring = { seq: Number.MAX_SAFE_INTEGER, live: fenceable, ...stored, isRestored: true, isCurrent: false };
-    if (stored !== undefined) return;
+    if (bytes === undefined || stored !== undefined) return;
     const effect =
       'Unless this node joins a quorate ring, startup fencing applies to all absent nodes. It then writes a new file';
     this.context.log.log('error', `fence.${this.key} in the state directory is damaged. ${effect}`);

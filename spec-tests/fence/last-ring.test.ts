@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import type { SimDisk } from '../../core/sim/sim-disk.js';
 import type { AmfEngine } from '../../plugins/amf/engine.js';
 import { missedNodes } from '../../plugins/fence/last-ring.js';
 import type { LastRing } from '../../plugins/fence/messages.proto.js';
@@ -8,6 +9,10 @@ import { FenceCluster } from './cluster.js';
 import type { FenceClusterOptions } from './cluster.js';
 
 const FILE = 'fence.node2.ring';
+const LOSSES = {
+  damaged: (disk: SimDisk) => disk.put(FILE, Buffer.alloc(0)),
+  missing: (disk: SimDisk) => disk.clear(),
+};
 
 /** Node 3 has missed a ring of the nodes 1 and 2. Node 1 hangs, and node 2 is off. */
 async function outdated(options: FenceClusterOptions = {}): Promise<FenceCluster> {
@@ -98,23 +103,25 @@ describe('fence: the last quorate ring', () => {
     expect(workloads[0]!.outage!.cause).to.equal('it waits for fencing, see "chorale fence status"');
   });
 
-  it('takes a damaged record for a missed ring of all nodes', async () => {
-    const world = await outdated();
-    world.behaviour = () => 'works';
-    world.cluster.disk(2).put(FILE, Buffer.alloc(0));
-    world.start(2);
-    await serves(world);
-    expect([...world.up]).to.have.members([2, 3]);
-  });
+  for (const [kind, lose] of Object.entries(LOSSES)) {
+    it(`takes a ${kind} record for a missed ring of all nodes`, async () => {
+      const world = await outdated();
+      world.behaviour = () => 'works';
+      lose(world.cluster.disk(2));
+      world.start(2);
+      await serves(world);
+      expect([...world.up]).to.have.members([2, 3]);
+    });
 
-  it('ignores a damaged record beside nodes that have kept their quorum', async () => {
-    const world = await FenceCluster.started({ nodes: 5 });
-    for (const node of [1, 2]) await world.shutDown(node);
-    world.cluster.disk(2).put(FILE, Buffer.alloc(0));
-    world.start(2);
-    await serves(world);
-    expect(world.switches).to.deep.equal([]);
-  });
+    it(`ignores a ${kind} record beside nodes that have kept their quorum`, async () => {
+      const world = await FenceCluster.started({ nodes: 5 });
+      for (const node of [1, 2]) await world.shutDown(node);
+      lose(world.cluster.disk(2));
+      world.start(2);
+      await serves(world);
+      expect(world.switches).to.deep.equal([]);
+    });
+  }
 
   it('fences nothing with clean_start', async () => {
     const world = await outdated({ daemon: { clean_start: '1' } });

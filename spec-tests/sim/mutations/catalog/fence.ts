@@ -220,8 +220,8 @@ export const fenceMutations: readonly Mutation[] = [
     'trusted',
     'restarted nodes remember their last quorate ring',
     'last-ring.ts',
-    'if (bytes === undefined) return;',
-    'if (bytes !== null) return;',
+    '...stored, isRestored: true',
+    '...{ seq: 0 }, isRestored: true',
   ),
   outdatedMutation(
     'no-wait',
