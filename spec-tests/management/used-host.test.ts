@@ -1,5 +1,5 @@
 // @slow
-import { readFileSync, readdirSync, rmSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -73,5 +73,12 @@ describe('management: "init --force" on a host that has data', () => {
     const { code, stderr } = await run(CHORALED, ['-c', at('used/corosync.conf')], { CHORALE_RUN_DIR: at('run') });
     expect(code, stderr).to.equal(0);
     expect(await chorale(0, 'used', 'map', 'get', 'color')).to.equal('red\n');
+  });
+
+  it('keeps the last quorate ring of the earlier cluster out of the new one', async () => {
+    await kill();
+    writeFileSync(at('state/fence.node1.ring'), '{"seq":900,"live":[]}\n');
+    expect(await init(0, 'used', '--no-start')).to.match(/Moved .*fence\.node1\.ring/);
+    expect(readdirSync(at('state'))).not.to.include('fence.node1.ring');
   });
 });

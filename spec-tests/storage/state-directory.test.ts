@@ -157,7 +157,7 @@ describe('a state directory', () => {
     const cluster = await TestCluster.make({
       system,
       quorum: ['provider: corosync_votequorum'],
-      services: ['chorale/rgmanager'],
+      services: ['chorale/rgmanager', 'chorale/fence'],
     });
     const start = () => run(CHORALED, ['-f', ...cluster.daemonArguments(1)], cluster.env);
     try {
@@ -165,7 +165,7 @@ describe('a state directory', () => {
       const { code, stderr } = await start();
       expect([code, readdirSync(directory)], stderr).to.deep.equal([16, ['lock', 'lock_1', 'owner_1']]);
       await unlock();
-      for (const name of ['lease_1', 'clustermap.node1.keys-test', 'rgmanager.flags']) {
+      for (const name of ['lease_1', 'clustermap.node1.keys-test', 'rgmanager.flags', 'fence.node1.ring']) {
         symlinkSync('unmounted/file', join(directory, name));
         expect((await start()).stderr)
           .to.include(`${name} cannot be read`)
