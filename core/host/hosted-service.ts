@@ -15,11 +15,11 @@ import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
 import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { Plugin } from './plugin.js';
+import { refuseUnknownRequest } from './refusals.js';
 import { checkGrantable, guardedRequests } from './request-rights.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
 import type { Inbox } from './turns/inbox.js';
-import { refuseUnknownRequest } from './refusals.js';
 
 const TRACE_LINES = 12;
 const NONE: ReadonlySet<number> = new Set();

@@ -186,8 +186,10 @@ export class LocalNode {
     this.monitor.update(this.isPrepared && quorate && this.domain?.executors[0] === nodeId);
     if (!this.isDeclaring) this.watchdog.update(state.records.get(nodeId)?.watchdogMs ?? 0);
     this.hasServed ||= quorate && this.mayStartWork;
-    if (this.isCurrent) this.lastRing.update(this.domain!.ringId.seq, this.domain!.members, state, quorate);
-    if (this.isCurrent) this.declare(state);
+    if (this.isCurrent) {
+      this.lastRing.update(this.domain!.ringId.seq, this.domain!.members, state, quorate);
+      this.declare(state);
+    }
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
     this.replica.updated();

@@ -18,7 +18,7 @@ const LAYOUTS: readonly (readonly [nodes: number, QuorumKeys])[] = [
   [6, {}],
   [5, { last_man_standing: 1, last_man_standing_window: 1000 }],
 ];
-/** What the witness last saw of the absent node, and what that node did afterwards. */
+/** The absent node's last state as the isolated node knows it, and its behaviour afterwards. */
 const HISTORIES = [
   ['left', 'hangs'],
   ['left', 'stays away'],
@@ -30,7 +30,7 @@ const HISTORIES = [
 /** AMF prefers it. */
 const ABSENT = 1;
 
-/** One node, the witness, is cut off and cannot be fenced. The others go on, restart, and then get the witness's state. */
+/** One node is isolated and cannot be fenced. The others go on, restart, and then get the isolated node's state. */
 class OutdatedDomainRun extends ClusterRun {
   protected readonly nodeIds: readonly number[];
   protected readonly cluster: SimulatedCluster;
@@ -60,15 +60,15 @@ class OutdatedDomainRun extends ClusterRun {
     if (before === 'fenced') world.powerOff(ABSENT);
     else await world.shutDown(ABSENT);
     await cluster.run(5000);
-    // The witness then knows it as a member without work.
+    // The isolated node then knows it as a member without work.
     if (before === 'member') world.start(ABSENT);
     await cluster.run(2000);
 
-    const witness = nodeIds.findLast((node) => !world.active.includes(node))!;
-    const restarted = nodeIds.filter((node) => node !== ABSENT && node !== witness);
-    world.behaviour = ({ target }) => (target === witness ? 'fails' : 'works');
-    this.part([witness]);
-    if (random.chance(0.5)) world.freeze(witness);
+    const isolated = nodeIds.findLast((node) => !world.active.includes(node))!;
+    const restarted = nodeIds.filter((node) => node !== ABSENT && node !== isolated);
+    world.behaviour = ({ target }) => (target === isolated ? 'fails' : 'works');
+    this.part([isolated]);
+    if (random.chance(0.5)) world.freeze(isolated);
     await cluster.run(5000);
     if (afterwards !== 'stays away' && before !== 'member') world.start(ABSENT);
     await cluster.run(10_000);
@@ -80,7 +80,7 @@ class OutdatedDomainRun extends ClusterRun {
     this.part([ABSENT]);
     world.start(...restarted);
     await cluster.run(random.logUniform(1, 2000));
-    world.thaw(witness);
+    world.thaw(isolated);
     if (random.chance(0.5)) await this.restartAgain(restarted[0]!);
     await cluster.run(20_000);
     await this.serve([...world.up]);
