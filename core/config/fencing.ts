@@ -21,6 +21,7 @@ const PATH: Form = [/^\//, 'an absolute path'];
 const SETTINGS: Readonly<Record<string, Form>> = {
   post_fail_delay: DELAY,
   post_join_delay: DELAY,
+  startup_wait: DELAY,
   clean_start: FLAG,
   skip_undefined: FLAG,
   override_time: SECONDS,

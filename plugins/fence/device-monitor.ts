@@ -1,5 +1,6 @@
 import type { AgentWork } from './agents/agents.js';
-import { fencingUsesOf, monitorDevice } from './agents/queries.js';
+import { fencingUsesOf } from './agents/arguments.js';
+import { monitorDevice } from './agents/queries.js';
 import type { Dependencies } from './dependencies.js';
 import { NodeOperations } from './operations.js';
 

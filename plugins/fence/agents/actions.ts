@@ -1,6 +1,7 @@
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
 import { actionOf, switchesOff } from './arguments.js';
+import { unfenceUsesOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, missingAction } from './metadata.js';
 
@@ -49,15 +50,14 @@ function* switchAll(
 }
 
 /** Tries all devices, and succeeds if all do. A line without an action gets `on`, because the agent's default would fence. */
-export function* unfenceNode(
-  { name, unfence, unfenceProblem }: ConfiguredNode,
-  inventory: Inventory,
-): AgentWork<Outcome> {
-  const errors = unfenceProblem === undefined ? [] : [unfenceProblem];
-  for (const use of unfence) {
+export function* unfenceNode(node: ConfiguredNode, inventory: Inventory): AgentWork<Outcome> {
+  const uses = yield* unfenceUsesOf(node, inventory);
+  if (typeof uses === 'string') return { ok: false, text: uses };
+  const errors: string[] = [];
+  for (const use of uses) {
     const wanted = actionOf(use) || 'on';
     const action = actionFor(wanted, yield* inventory.metadataOf(use.device));
-    const result = action === undefined ? undefined : yield { use, nodeName: name, action, isUrgent: true };
+    const result = action === undefined ? undefined : yield { use, nodeName: node.name, action, isUrgent: true };
     if (result?.exitCode !== 0) errors.push(result?.text ?? missingAction(use.device, wanted));
   }
   return { ok: errors.length === 0, text: errors.join('; ') };
@@ -69,7 +69,9 @@ export function* unfenceOtherNode(node: ConfiguredNode, inventory: Inventory): A
     ok: false,
     text: `${cause}: run "chorale fence unfence" on ${node.name}`,
   });
-  for (const use of node.unfence) {
+  const uses = yield* unfenceUsesOf(node, inventory);
+  if (typeof uses === 'string') return { ok: false, text: uses };
+  for (const use of uses) {
     if (!(yield* inventory.ensureMetadata(use.device))) return refusal(`${use.device.agent} does not answer`);
     const metadata = yield* inventory.metadataOf(use.device);
     const action = actionFor(actionOf(use) || 'on', metadata) ?? '';

@@ -1,5 +1,5 @@
 import { secretsIn } from 'chorale/sdk/engine';
-import type { DeviceUse, Parameters } from '../configuration/types.js';
+import type { ConfiguredNode, DeviceUse, Parameters } from '../configuration/types.js';
 
 /** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
 export const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
@@ -20,6 +20,17 @@ export function switchesOff(use: DeviceUse): boolean {
   return FENCING_ACTIONS.includes(actionOf(use));
 }
 
+/** The lines that switch the node off. Dual power supplies name each port twice. */
+export function fencingUsesOf({ methods }: ConfiguredNode): DeviceUse[] {
+  return methods.flatMap(({ uses }) => uses.filter(switchesOff));
+}
+
+/** The line without the action of either of its elements. */
+export function withoutAction({ device, parameters }: DeviceUse): DeviceUse {
+  const others = (all: Parameters) => all.filter(([name]) => name !== 'action' && name !== 'option');
+  return { device: { ...device, parameters: others(device.parameters) }, parameters: others(parameters) };
+}
+
 /** The time for which the agent waits before it fences. */
 export function delayMsOf(use: DeviceUse): number {
   return Math.max(0, 1000 * Number(valueOf(use, 'delay')) || 0);
@@ -30,14 +41,13 @@ export function delayMsOf(use: DeviceUse): number {
  * nothing else, so a line with `option` gets both.
  */
 export function argumentsOf(use: DeviceUse, nodeName?: string, action = actionOf(use)): Parameters {
-  const others = (parameters: Parameters) => parameters.filter(([name]) => name !== 'action' && name !== 'option');
-  const own = others(use.parameters);
+  const { device, parameters: own } = withoutAction(use);
   const actionNames = valueOf(use, 'option') === undefined ? ['action'] : ['action', 'option'];
   return [
     ...own,
     ...(nodeName === undefined || own.some(([name]) => name === 'nodename') ? [] : [['nodename', nodeName] as const]),
     ...(action === '' ? [] : actionNames.map((name) => [name, action] as const)),
-    ...others(use.device.parameters),
+    ...device.parameters,
   ];
 }
 

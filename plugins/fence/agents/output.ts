@@ -18,3 +18,9 @@ export function wasAlreadyOff(output: string): boolean {
 export function hasChangedState(output: string): boolean {
   return /^Success: (Powered OFF|Rebooted)/m.test(output) && !wasAlreadyOff(output);
 }
+
+/** The answer to `status`, or to `monitor` on a device with one outlet; undefined for an error. */
+export function portStateOf({ exitCode }: { readonly exitCode: number | undefined }): 'on' | 'off' | undefined {
+  if (exitCode === 0) return 'on';
+  return exitCode === 2 ? 'off' : undefined;
+}

@@ -1,23 +1,16 @@
 import type { ConfiguredNode, Device, DeviceUse } from '../configuration/types.js';
 import type { Outcome } from './actions.js';
 import type { AgentResult, AgentWork } from './agents.js';
-import { switchesOff } from './arguments.js';
+import { fencingUsesOf, switchesOff } from './arguments.js';
 import type { Inventory } from './inventory.js';
 import { hasAction, missingAction } from './metadata.js';
+import { portStateOf } from './output.js';
 import { portsIn, sharedPlug } from './plugs.js';
 import type { Port } from './plugs.js';
 
-/** The exit code of `status`, and of `monitor` on a device with one outlet, for "off". */
-const OFF = 2;
-
 /** Whether the device has answered `status` or `monitor`. */
-export function isAnswer({ exitCode }: AgentResult): boolean {
-  return exitCode === 0 || exitCode === OFF;
-}
-
-/** The lines that switch the node off. Dual power supplies name each port twice. */
-export function fencingUsesOf({ methods }: ConfiguredNode): DeviceUse[] {
-  return methods.flatMap(({ uses }) => uses.filter(switchesOff));
+export function isAnswer(result: AgentResult): boolean {
+  return portStateOf(result) !== undefined;
 }
 
 /** Checks that the device answers, and that it lists the nodes' plugs. */
@@ -86,7 +79,7 @@ function* checkPort(
   const ports = inventory.portsOf(use);
   const error = inventory.plugError(use) ?? sharedPlug(use, node, nodes, metadata, ports);
   if (error !== undefined) return { status: 'error', error };
-  return result && { status: result.exitCode === OFF ? 'off' : 'on' };
+  return result && { status: portStateOf(result)! };
 }
 
 /** The ports of a device, or the error. */

@@ -96,16 +96,18 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
   const flag = (name: string): boolean => read(name, false, '0 or 1', flagOf);
   const time = (name: string, defaultValue: number): number =>
     read(name, defaultValue, 'a number of seconds', millisecondsOf);
-  const delay = (name: string, defaultValue: number): number =>
-    read(name, defaultValue, 'a number of seconds, or -1 for no end', (text) =>
+  const delay = <T>(name: string, defaultValue: T): number | T =>
+    read<number | T>(name, defaultValue, 'a number of seconds, or -1 for no end', (text) =>
       text === '-1' ? Infinity : millisecondsOf(text),
     );
   const path = <T>(name: string, defaultValue: T): string | T =>
     read<string | T>(name, defaultValue, 'an absolute path', (text) => (text.startsWith('/') ? text : undefined));
+  const postJoinDelayMs = delay('post_join_delay', undefined);
   return {
     cleanStart: flag('clean_start'),
     skipUndefined: flag('skip_undefined'),
-    postJoinDelayMs: delay('post_join_delay', 6000),
+    postJoinDelayMs: postJoinDelayMs ?? 6000,
+    startupWaitMs: delay('startup_wait', postJoinDelayMs ?? 75_000),
     postFailDelayMs: delay('post_fail_delay', 0),
     twoNodeDelayMs: time('two_node_delay', 5000),
     retryMs: Math.max(MIN_RETRY_MS, time('override_time', 3000)),

@@ -38,6 +38,8 @@ export interface FenceSettings {
   /** The delays may be Infinity. */
   readonly postJoinDelayMs: number;
   readonly postFailDelayMs: number;
+  /** The wait for absent nodes after a graceful stop of the cluster. */
+  readonly startupWaitMs: number;
   /** In a cluster of two, the time between the commands of the two nodes; see `Race`. */
   readonly twoNodeDelayMs: number;
   /** The pause after a failed attempt (`override_time`). */

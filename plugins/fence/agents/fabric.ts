@@ -1,0 +1,69 @@
+import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
+import type { AgentWork } from './agents.js';
+import { fencingUsesOf, withoutAction } from './arguments.js';
+import type { Inventory } from './inventory.js';
+import type { AgentMetadata } from './metadata.js';
+import { portStateOf } from './output.js';
+import { addressOf } from './plugs.js';
+
+export interface OwnPortStatus {
+  readonly state: 'none' | 'on' | 'off' | 'unsupported' | 'error';
+  /** The cause of `off`, `unsupported` and `error`. */
+  readonly text: string;
+}
+
+/** Whether the line cuts the node off from its storage, and leaves it running. */
+export function isFabric(use: DeviceUse, node: ConfiguredNode, metadata: AgentMetadata | undefined): boolean {
+  return metadata?.needsUnfencing === true || hasUnfenceLine(use, node);
+}
+
+/** A file may define one switch twice, with the actions `off` and `on`. */
+function hasUnfenceLine(use: DeviceUse, { unfence }: ConfiguredNode): boolean {
+  return unfence.some(
+    (one) => one.device === use.device || (one.device.agent === use.device.agent && addressOf(one) === addressOf(use)),
+  );
+}
+
+/** The node's fabric lines, or the error if an agent has not told its kind. */
+function* fabricUsesOf(node: ConfiguredNode, inventory: Inventory): AgentWork<DeviceUse[] | string> {
+  const found: DeviceUse[] = [];
+  for (const use of fencingUsesOf(node)) {
+    const { device } = use;
+    if (!(yield* inventory.ensureMetadata(device)))
+      return `${device.agent} (device ${device.name}) does not answer the action "metadata": check that it is installed in the daemon's PATH`;
+    if (isFabric(use, node, yield* inventory.metadataOf(device))) found.push(use);
+  }
+  return found;
+}
+
+/** The written unfence lines and those that follow from the agents' metadata, or the error. */
+export function* unfenceUsesOf(node: ConfiguredNode, inventory: Inventory): AgentWork<DeviceUse[] | string> {
+  const fabric = node.unfenceProblem ?? (yield* fabricUsesOf(node, inventory));
+  if (typeof fabric === 'string') return fabric;
+  return [...node.unfence, ...fabric.filter((use) => !hasUnfenceLine(use, node)).map(withoutAction)];
+}
+
+/** A string is the error if that is unknown. It calls no agent whose metadata is known. */
+export function* needsUnfencing(node: ConfiguredNode, inventory: Inventory): AgentWork<boolean | string> {
+  const uses = yield* unfenceUsesOf(node, inventory);
+  return typeof uses === 'string' ? uses : uses.length > 0;
+}
+
+/** Asks for the state of this node's fabric ports. `off` outranks `error`, which outranks `unsupported`. */
+export function* ownPortStatus(node: ConfiguredNode, inventory: Inventory): AgentWork<OwnPortStatus> {
+  const uses = yield* fabricUsesOf(node, inventory);
+  if (typeof uses === 'string') return { state: 'error', text: uses };
+  let status: OwnPortStatus = { state: uses.length === 0 ? 'none' : 'on', text: '' };
+  for (const use of uses) {
+    const { agent, name } = use.device;
+    if ((yield* inventory.metadataOf(use.device))?.actions.includes('status') !== true) {
+      if (status.state === 'on') status = { state: 'unsupported', text: `${agent} has no action "status"` };
+      continue;
+    }
+    const result = yield { use, nodeName: node.name, action: 'status', isUrgent: true };
+    const state = portStateOf(result);
+    if (state === 'off') return { state, text: `device ${name} reports ${node.name} as off` };
+    if (state === undefined) status = { state: 'error', text: result.text };
+  }
+  return status;
+}
