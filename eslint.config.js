@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import tseslint from 'typescript-eslint';
-import { allowedImports, noImportCycle } from './packaging/lint/imports.js';
+import { allowedImports } from './packaging/lint/imports.js';
 
 const foldersOf = (path) =>
   readdirSync(new URL(path, import.meta.url), { withFileTypes: true })
@@ -245,7 +245,6 @@ const chorale = {
     'no-plugin-names': noPluginNames,
     'no-lost-output': noLostOutput,
     'allowed-imports': allowedImports,
-    'no-import-cycle': noImportCycle,
   },
 };
 
@@ -266,11 +265,13 @@ export default tseslint.config(
       '@typescript-eslint/no-non-null-assertion': 'off',
       '@typescript-eslint/no-unused-expressions': 'off',
       '@typescript-eslint/consistent-type-imports': 'error',
+      // Oxlint checks this much faster.
+      '@typescript-eslint/no-unused-vars': 'off',
       eqeqeq: 'error',
     },
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
-  { plugins: { chorale }, rules: { 'chorale/no-import-cycle': 'error' } },
+  { plugins: { chorale } },
   // A new folder needs an entry in the tables.
   mayImport('core', ['core/base']),
   ...layers.map(([path, others]) =>

@@ -26,7 +26,8 @@ const SHARED_DIRECTORY = 0o1002;
 
 /** It cannot be replaced by a rename. */
 export type Stream =
-  { readonly kind: 'descriptor'; readonly fd: number } | { readonly kind: 'special'; readonly path: string };
+  | { readonly kind: 'descriptor'; readonly fd: number }
+  | { readonly kind: 'special'; readonly path: string };
 /** The `path` of a file is no link, and need not exist. */
 export type NamedFile = Stream | { readonly kind: 'file'; readonly path: string };
 

@@ -31,7 +31,8 @@ export interface BlockingCalls {
 
 /** A place to which a native thread can write a line. */
 export type LineTarget =
-  { readonly kind: 'file' | 'datagram'; readonly path: string } | { readonly kind: 'descriptor'; readonly fd: number };
+  | { readonly kind: 'file' | 'datagram'; readonly path: string }
+  | { readonly kind: 'descriptor'; readonly fd: number };
 
 /** `prefix` is a format of strftime(3), in which `{ms}` stands for the milliseconds. */
 export type LineDestination = LineTarget & { readonly prefix: string };

@@ -5,7 +5,15 @@ import type { RingTuning } from '../base/ring.js';
  * that the ring is installed but its services are not synchronized yet, and `operational` that they are.
  */
 export type NodeState =
-  'new' | 'waiting' | 'gather' | 'commit' | 'recovery' | 'synchronizing' | 'operational' | 'left' | 'crashed';
+  | 'new'
+  | 'waiting'
+  | 'gather'
+  | 'commit'
+  | 'recovery'
+  | 'synchronizing'
+  | 'operational'
+  | 'left'
+  | 'crashed';
 
 /** A summary of a node's state, for `chorale status` and the demo. */
 export interface NodeStatus {

@@ -46,7 +46,7 @@ class QuotaEngine extends DurableEngine<State> {
     context: PluginContext,
     private readonly release: Release,
   ) {
-    // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the plugin's version is not the engine's
+    // oxlint-disable-next-line no-unused-vars -- the plugin's version is not the engine's
     const { version: _version, factor = 1, ballast = 2, ...identity } = release;
     super(context, { ...JOURNAL, ...identity }, new Map(Array.from({ length: ballast }, (_, at) => [`${at}`, at])));
     this.serve(Quota.take, (taken) => {

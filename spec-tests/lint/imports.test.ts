@@ -3,7 +3,6 @@ import { expect } from 'chai';
 import { ESLint } from 'eslint';
 
 const LEVELS = 'chorale/allowed-imports';
-const CYCLE = 'chorale/no-import-cycle';
 
 /** A file, its text, and the rule that rejects it. */
 const CASES: Readonly<Record<string, readonly (readonly [string, string, string?])[]>> = {
@@ -38,11 +37,6 @@ const CASES: Readonly<Record<string, readonly (readonly [string, string, string?
     ['plugins/lck/a.ts', "import '../../core/sdk/index.js';", LEVELS],
     ['plugins/lck/a.ts', "import '../msg/index.js';", LEVELS],
     ['plugins/lck/a.ts', "import 'chorale/cpg';", LEVELS],
-  ],
-  'run-time imports form no cycle': [
-    ['core/daemon/parts/network.ts', "export { cmapPart } from './cmap.js';", CYCLE],
-    ['core/daemon/parts/network.ts', "await import('./cmap.js');", CYCLE],
-    ['core/daemon/parts/network.ts', "export type { cmapPart } from './cmap.js';"],
   ],
 };
 

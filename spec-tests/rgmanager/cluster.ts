@@ -56,7 +56,12 @@ export interface Call {
  * manager completes even if its agent is killed, and no stop or check sees it until then. `dead` is an init script's status 1.
  */
 export type Behaviour =
-  'works' | 'fails' | 'hangs' | 'dead' | { readonly afterMs: number; readonly via?: 'child' | 'manager' } | number;
+  | 'works'
+  | 'fails'
+  | 'hangs'
+  | 'dead'
+  | { readonly afterMs: number; readonly via?: 'child' | 'manager' }
+  | number;
 
 export interface ManagerClusterOptions {
   /** The children of `<rm>`. */

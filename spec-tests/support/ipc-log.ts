@@ -17,7 +17,8 @@ const KINDS = { 'REQ  >': 'request', 'RES  <': 'response', 'EVENT<': 'event' } a
 export function readIpcLog(name: string): LoggedMessage[] {
   const messages: LoggedMessage[] = [];
   let current:
-    { message: Omit<LoggedMessage, 'bytes'>; bytes: Uint8Array; filled: number; repeat: boolean } | undefined;
+    | { message: Omit<LoggedMessage, 'bytes'>; bytes: Uint8Array; filled: number; repeat: boolean }
+    | undefined;
   const finish = (): void => {
     if (current) messages.push({ ...current.message, bytes: current.bytes.subarray(0, current.filled) });
     current = undefined;

@@ -114,7 +114,8 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
 
 /** The result of a call: a reply or an error. */
 export type Outcome<R> =
-  { readonly error?: undefined; readonly reply: R } | { readonly error: SaError; readonly reply?: undefined };
+  | { readonly error?: undefined; readonly reply: R }
+  | { readonly error: SaError; readonly reply?: undefined };
 
 export interface CallOptions<R> {
   /** Default: SA_TIME_END. */

@@ -20,7 +20,8 @@ export class Connector {
   private delayMs = FIRST_DELAY_MS;
   private cause = 'the node does not answer: see its log';
   private opening:
-    { resolve(): void; reject(thrown: unknown): void; isPatient: boolean; errorOf: typeof connectError } | undefined;
+    | { resolve(): void; reject(thrown: unknown): void; isPatient: boolean; errorOf: typeof connectError }
+    | undefined;
   private refusals = 0;
   private isClosed = false;
 

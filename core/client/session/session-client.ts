@@ -35,7 +35,14 @@ export type { SessionBindings, SessionOptions } from './bindings.js';
  * - `expired`: the session had ended before it was attached again.
  */
 export type SessionEvent =
-  'connected' | 'disconnected' | 'available' | 'unavailable' | 'attached' | 'detached' | 'expired' | 'closed';
+  | 'connected'
+  | 'disconnected'
+  | 'available'
+  | 'unavailable'
+  | 'attached'
+  | 'detached'
+  | 'expired'
+  | 'closed';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 const DEFAULT_SESSION_TIMEOUT_MS = 10_000;

@@ -8,7 +8,12 @@ export const ValueTag = { BYTES: 0, STRING: 1, JSON: 2 } as const;
 export const MAX_VALUE_BYTES = 1024 * 1024;
 
 export type JsonValue =
-  null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue | undefined };
+  | null
+  | boolean
+  | number
+  | string
+  | readonly JsonValue[]
+  | { readonly [key: string]: JsonValue | undefined };
 
 /** The values that the cluster stores and sends. Any binary buffer or view comes back as a Uint8Array. */
 export type Value = JsonValue | Uint8Array;

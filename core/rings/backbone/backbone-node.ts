@@ -50,7 +50,8 @@ export class BackboneNode {
   /** Why the link cannot be opened. */
   problem: string | undefined;
   private running:
-    { readonly link: BackboneLink; readonly transport: PacedTransport; readonly node: ChoraleNode } | undefined;
+    | { readonly link: BackboneLink; readonly transport: PacedTransport; readonly node: ChoraleNode }
+    | undefined;
   private engine: BackboneEngine | undefined;
   private readonly retrying: Timer;
   private isStopped = false;

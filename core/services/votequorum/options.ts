@@ -1,6 +1,7 @@
 /** Selects the winner of an even split. */
 export type TieBreaker =
-  { readonly kind: 'none' | 'lowest' | 'highest' } | { readonly kind: 'list'; readonly nodeIds: readonly number[] };
+  | { readonly kind: 'none' | 'lowest' | 'highest' }
+  | { readonly kind: 'list'; readonly nodeIds: readonly number[] };
 
 export interface VotequorumOptions extends FixedOptions {
   /** Votes of this node. */

@@ -124,7 +124,7 @@ export class SingleRing implements RingPort, FrameReceiver {
   }
 
   /** @deprecated Does nothing: the members agree on leases when they form a ring. */
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars
+  // oxlint-disable-next-line no-unused-vars
   promised(_ringId: RingId, _node: number, _hostTimeoutMs: number): void {}
 
   /** Undefined if this node has no lease agent. */

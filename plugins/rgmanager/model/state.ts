@@ -20,7 +20,16 @@ export interface Task {
  * - Without a task: `failed`, `partial`, `whole`, or `outdated` if the service runs with an earlier password.
  */
 export type Finding =
-  'ok' | 'failed' | 'running' | 'stopped' | 'mixed' | 'unknown' | 'stayed' | 'partial' | 'whole' | 'outdated';
+  | 'ok'
+  | 'failed'
+  | 'running'
+  | 'stopped'
+  | 'mixed'
+  | 'unknown'
+  | 'stayed'
+  | 'partial'
+  | 'whole'
+  | 'outdated';
 
 export interface Report {
   readonly service: string;

@@ -39,7 +39,8 @@ export type Presence = 'running' | 'stopped' | 'mixed' | 'dead' | 'unclear' | 'd
 
 /** `isStillRunning`: the machine is known to run on this node as before. Otherwise its state is unknown on both nodes. */
 export type Migration =
-  { readonly ok: true } | { readonly ok: false; readonly reason: string; readonly isStillRunning: boolean };
+  | { readonly ok: true }
+  | { readonly ok: false; readonly reason: string; readonly isStillRunning: boolean };
 
 export interface RunnerEvents {
   /** A running service has failed beyond local repair. Its checks have ended, and it awaits `stop`. */

@@ -16,7 +16,8 @@ export interface Sent {
 }
 
 export type Seen = { readonly at: number } & (
-  CpgMembershipEvent | { readonly kind: 'message'; readonly message: Sent }
+  | CpgMembershipEvent
+  | { readonly kind: 'message'; readonly message: Sent }
 );
 
 /** A program in one group. It sends libcpg's bytes straight to the node, without promises, so that hundreds of them are cheap. */

@@ -162,7 +162,10 @@ export class PacedMember implements ClientChannel {
     }
     this.refusedAt = undefined;
     const message = request(RequestId.MCAST, Size.REQUEST_MCAST + messageBytes);
-    message.u32(24, CpgGuarantee.AGREED).u32(32, messageBytes).u32(Size.REQUEST_MCAST, this.sent++);
+    message
+      .u32(24, CpgGuarantee.AGREED)
+      .u32(32, messageBytes)
+      .u32(Size.REQUEST_MCAST, this.sent++);
     this.submit(message.bytes);
     return true;
   }

@@ -57,7 +57,8 @@ export class Probe implements ServiceEngine {
   /** The state was synchronized among all members of the last regular configuration. */
   private agreed = false;
   private synchronizing:
-    { ring: string; seq: number; members: readonly number[]; states: Map<number, State> } | undefined;
+    | { ring: string; seq: number; members: readonly number[]; states: Map<number, State> }
+    | undefined;
 
   constructor(
     private readonly serviceRing: ServiceRing,

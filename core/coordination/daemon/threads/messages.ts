@@ -49,7 +49,9 @@ export type ImportResult =
 
 /** A buffer is an encoded `Outcome`. */
 export type FromThread =
-  ArrayBuffer | ImportResult | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' }>;
+  | ArrayBuffer
+  | ImportResult
+  | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' }>;
 
 /** Posts only these bytes, and not the pool of which they may be a part. */
 export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {

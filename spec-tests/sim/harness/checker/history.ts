@@ -92,7 +92,14 @@ export interface NoteEvent extends EventBase {
 }
 
 export type HistoryEvent =
-  QueueEvent | DeliverEvent | InstallEvent | EndEvent | MarkEvent | QuorumEvent | PauseEvent | NoteEvent;
+  | QueueEvent
+  | DeliverEvent
+  | InstallEvent
+  | EndEvent
+  | MarkEvent
+  | QuorumEvent
+  | PauseEvent
+  | NoteEvent;
 
 /** Everything that happened in a run, in the order in which it did. */
 export interface History {
