@@ -18,15 +18,21 @@ export function decodeText(bytes: Buffer): DecodedText {
     wide === undefined
       ? narrowText(bytes)
       : { text: new TextDecoder(wide).decode(bytes), byteLines: new Set<number>() };
-  const bare = text.replace(/^\ufeff+/, '');
-  // Old Macintosh editors end lines with a carriage return alone.
-  const carriageReturns = !bare.includes('\n') && /\r[^\r]/.test(bare);
   const oddities: Oddity[] = [];
   if (wide !== undefined) oddities.push('utf-16');
-  else if (bare !== text) oddities.push('byte-order mark');
-  if (carriageReturns) oddities.push('carriage returns');
-  return { text: carriageReturns ? bare.replaceAll('\r', '\n') : bare, byteLines, oddities };
+  else if (text.startsWith('\ufeff')) oddities.push('byte-order mark');
+  if (hasOnlyCarriageReturns(text)) oddities.push('carriage returns');
+  return { text: normalizedText(text), byteLines, oddities };
 }
+
+/** The text without a byte-order mark, and with a newline between its lines. */
+export function normalizedText(text: string): string {
+  const bare = text.replace(/^\ufeff+/, '');
+  return hasOnlyCarriageReturns(bare) ? bare.replaceAll('\r', '\n') : bare;
+}
+
+/** Old Macintosh editors end lines with a carriage return alone. */
+const hasOnlyCarriageReturns = (text: string): boolean => !text.includes('\n') && /\r[^\r]/.test(text);
 
 /** UTF-16 has a byte-order mark, or every other byte of its first letters is zero. */
 function wideEncodingOf(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {

@@ -16,6 +16,8 @@ export interface Section {
   /** Empty for the whole file. */
   readonly name: string;
   readonly origin: Origin;
+  /** The line of its `}`, if it was parsed and has one. */
+  lastLine?: number;
   readonly items: (Assignment | Section)[];
 }
 

@@ -14,7 +14,7 @@ import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import { SYSTEM_DIRECTIVES } from './directives/system.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
 import { heartbeatOf } from './links.js';
-import { HIDDEN } from './values.js';
+import { HIDDEN } from './errors.js';
 import type {
   ClusterConfig,
   CmapEntry,

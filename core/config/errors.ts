@@ -1,6 +1,9 @@
 import type { ClusterConfig } from './model.js';
 import { visible } from './text/invisible.js';
 
+/** Replaces a secret in messages. */
+export const HIDDEN = '(not shown)';
+
 /** A location in a configuration. Line 0 means the whole file. */
 export interface Origin {
   readonly file: string;

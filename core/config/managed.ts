@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { interfaceEntries } from '../platform/interfaces.js';
 import type { ConfigText } from './config-text.js';
+import type { DirectivePath } from './directives/index.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';
 
@@ -18,8 +19,10 @@ export function useHostSettings(text: ConfigText, settings: HostSettings): void 
   for (const path of HOST_DIRECTIVES) text.set(path, settings(path));
 }
 
-const HTTP_FILES = ['token', 'admin_token', 'cert', 'key', 'ca'].map((name) => `system.http_${name}_file`);
-const LISTENERS = ['system.http', 'satellites.listen', 'rings.listen'];
+const HTTP_FILES = (['token', 'admin_token', 'cert', 'key', 'ca'] as const).map(
+  (name) => `system.http_${name}_file` as const,
+);
+const LISTENERS = ['system.http', 'satellites.listen', 'rings.listen'] as const;
 
 /** The address in a listener's value, unless every host can bind it. */
 function hostAddressIn(value = 'no'): string | undefined {
@@ -33,7 +36,7 @@ function hostAddressIn(value = 'no'): string | undefined {
 const isOfThisHost = (host: string): boolean => interfaceEntries().some(({ address }) => address === host);
 
 /** Puts this node's paths, and the listeners that are tied to a host, into a pushed file. Returns a note for each changed value. */
-export function keepOwnSettings(text: ConfigText, own: (path: string) => string | undefined): string[] {
+export function keepOwnSettings(text: ConfigText, own: (path: DirectivePath) => string | undefined): string[] {
   const listeners = LISTENERS.filter((path) => {
     const [pushed, mine] = [text.get(path), own(path)].map(hostAddressIn);
     // The pushed file may have removed the listener's section.

@@ -2,6 +2,7 @@ import { malformedAddress, bareValue, DECORATIONS, octalAddress } from './text/d
 import { firstInvisible } from './text/invisible.js';
 import { meantWord } from './text/words.js';
 import { defaultOf } from './directives/fields.js';
+import { HIDDEN } from './errors.js';
 import type { Assignment } from './directive-tree.js';
 import type { Directive } from './directives/index.js';
 import type { ProblemStage, Report } from './errors.js';
@@ -15,9 +16,6 @@ const RANGES: Record<Exclude<CmapType, 'str'>, readonly [bigint, bigint]> = {
   u64: [0n, 18446744073709551615n],
   i32: [-2147483648n, 2147483647n],
 };
-
-/** Replaces a secret in messages. */
-export const HIDDEN = '(not shown)';
 
 /** A whole decimal number as strtoll takes it, or undefined. */
 export function parseInteger(text: string): bigint | undefined {

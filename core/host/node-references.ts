@@ -1,16 +1,4 @@
-/** A `key: value` line of corosync.conf. */
-export interface ConfigLine {
-  readonly kind: 'assignment';
-  readonly key: string;
-  readonly value: string;
-}
-
-/** A section of corosync.conf, or the whole file. */
-export interface ConfigSection {
-  readonly kind: 'section';
-  readonly name: string;
-  readonly items: readonly (ConfigLine | ConfigSection)[];
-}
+import type { ConfigLine, ConfigSection } from '../base/config-tree.js';
 
 /** A line or section that names a removed node. It is deleted, unless the line gets another `value`. */
 export interface NodeReference {

@@ -29,7 +29,8 @@ export { fieldLines, tableLines } from '../command/table.js';
 export { addressText } from '../client/cfg/address-text.js';
 
 // The cluster's configuration file
-export { editClusterFile } from '../cli/commands/edit-cluster-file.js';
+export { ConfigText } from '../config/config-text.js';
+export { editClusterConfig, editClusterFile } from '../cli/commands/edit-cluster-file.js';
 
 // The machine, for commands that run beside the daemon
 export { readClusterConf } from '../cli/commands/cluster-conf-file.js';

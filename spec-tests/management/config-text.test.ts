@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { ConfigText } from '../../core/config/config-text.js';
 import { dropUnusableListeners, keepOwnSettings, useHostSettings } from '../../core/config/managed.js';
+import { sectionsAt, valueIn } from '../../core/config/syntax/tree.js';
 
 const FILE = `# Our cluster { really }
 totem {
@@ -74,6 +75,43 @@ describe('management: editing corosync.conf', () => {
       useHostSettings(text, (path) => (path === 'totem.keyfile' ? '/b/key' : undefined)),
     );
     expect(result.toString()).to.equal('totem {\n  keyfile: /b/key\n}\nsystem {\n}\n');
+  });
+
+  it('edits nested and repeated sections, which stay valid while the lines above them change', () => {
+    const result = edited('pool {\n\tdisk {\n\t\tname: a\n\t}\n}\npool {\n}\n', (text) => {
+      const [first, second] = sectionsAt(text.root, 'pool');
+      const path = text.addSection(text.addSection(second!, 'disk'), 'path', [['lun', 1]]);
+      text.addSection(first!, 'disk', [['name', 'b']]);
+      text.setIn(path, 'lun', 2);
+      text.remove(sectionsAt(first!, 'disk')[0]!);
+      text.setIn(path, 'host', 'ü');
+      expect(sectionsAt(text.root, 'pool.*.path').map((one) => valueIn(one, 'lun'))).to.deep.equal(['2']);
+    });
+    const second = 'pool {\n  disk {\n    path {\n      lun: 2\n      host: ü\n    }\n  }\n}\n';
+    expect(result.toString()).to.equal(`pool {\n\tdisk {\n\t\tname: b\n\t}\n}\n${second}`);
+  });
+
+  it('refuses a removed section, instead of editing the one that has its lines now', () => {
+    const text = new ConfigText(Buffer.from('a {\n}\nb {\n}\n'), 'file');
+    const [removed] = sectionsAt(text.root, 'a');
+    text.remove(removed!);
+    expect(() => text.remove(removed!)).to.throw('was removed');
+    expect(() => text.setIn(removed!, 'key', 1)).to.throw('was removed');
+  });
+
+  it('refuses what the format cannot express, without quoting the value or changing the text', () => {
+    const text = new ConfigText(Buffer.from(FILE), 'file');
+    for (const value of ['a{hidden', 'hidden\nkey: 1', ' hidden', 'hidden ', 'hidden'.repeat(90)]) {
+      expect(() => text.set('system.state_dir', value)).to.throw(/^(?!.*hidden)file/);
+      expect(() => text.set('totem.token', value)).to.throw(/^(?!.*hidden)file/);
+    }
+    expect(() => text.addSection(text.root, '# a')).to.throw('not a valid name');
+    expect(text.bytes.toString()).to.equal(FILE);
+  });
+
+  it('does not compile with a misspelt directive', () => {
+    // @ts-expect-error The directive is `seed`.
+    expect(new ConfigText(Buffer.from('rings {\nseed: a\n}'), 'file').get('rings.seeds')).to.equal(undefined);
   });
 
   it('refuses a file with wrong syntax, and names the line', () => {

@@ -1,4 +1,8 @@
-import type { editFile } from '../../management/cli/edit-file.js';
+import type { CommandContext } from '../../command/command-io.js';
+import { failed } from '../../command/context.js';
+import { ConfigText } from '../../config/config-text.js';
+import { ConfigError } from '../../config/errors.js';
+import type { EditOptions, editFile } from '../../management/cli/edit-file.js';
 
 /**
  * Changes the managed corosync.conf of all nodes, as `chorale config push` does. `edit` gets the local node's file, one character for
@@ -9,3 +13,26 @@ import type { editFile } from '../../management/cli/edit-file.js';
  */
 export const editClusterFile: typeof editFile = async (...args) =>
   (await import('../../management/cli/edit-file.js')).editFile(...args);
+
+/**
+ * Changes the managed corosync.conf of all nodes, as `chorale config push` does. `edit` gets the local node's file, and is called again
+ * if another push comes between. Resolves to undefined if it changes nothing. Rejects with a CommandError, except that a dry run
+ * resolves with its `refusal`. The error's code is CS_ERR_NOT_EXIST if the node is embedded.
+ */
+export function editClusterConfig(
+  context: CommandContext,
+  edit: (file: ConfigText) => void,
+  options: EditOptions = {},
+): Promise<{ readonly version: number; readonly notes: readonly string[]; readonly refusal?: string } | undefined> {
+  const change = (text: string): string => {
+    try {
+      const file = new ConfigText(Buffer.from(text, 'latin1'), 'corosync.conf');
+      const before = file.bytes;
+      edit(file);
+      return file.bytes.equals(before) ? text : file.bytes.toString('latin1');
+    } catch (error) {
+      throw error instanceof ConfigError ? failed(error.message) : error;
+    }
+  };
+  return editClusterFile(context, change, options);
+}

@@ -3,8 +3,8 @@ import { joinPath } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { findDirective } from '../directives/index.js';
-import { MAX_LINE_BYTES } from '../parser.js';
-import { HIDDEN } from '../values.js';
+import { MAX_LINE_BYTES } from '../syntax/parser.js';
+import { HIDDEN } from '../errors.js';
 
 /** Formats sections as corosync.conf. Values that the format cannot represent are omitted with a warning. */
 export function corosyncConfText(root: Section, report: Report): string {

@@ -1,10 +1,9 @@
-import type { Directive } from './directive.js';
 import { directivesOf } from './directive.js';
 
 const list = { default: '-', own: true } as const;
 
 /** The `access` sections. Each key except `token_file` takes a list of words, and may be repeated. */
-export const ACCESS_DIRECTIVES: readonly Directive[] = directivesOf('access', {
+export const ACCESS_DIRECTIVES = directivesOf('access', {
   uid: { ...list, meaning: 'The users, by name or number, whose programs get the [grant](../operating/access.md).' },
   gid: { ...list, meaning: 'The groups whose members get it, as their primary or a supplementary group.' },
   token_file: { ...list, meaning: 'A file with a bearer token. HTTP requests with that token get the grant.' },

@@ -1,13 +1,17 @@
 import { AIS_LIMITS, limitSettingsOf, minOf, parseSize, sizeText } from '../../base/ais-limits.js';
 import type { LimitSetting, LimitedService } from '../../base/ais-limits.js';
-import type { Directive } from './directive.js';
+import type { DirectiveAt } from './directive.js';
+
+type LimitPath = {
+  [Service in LimitedService]: `${Service}.${keyof (typeof AIS_LIMITS)[Service] & string}`;
+}[LimitedService];
 
 /** The limits of the SA Forum services, whose engines read them from cmap. */
-export const AIS_DIRECTIVES: readonly Directive[] = (Object.keys(AIS_LIMITS) as LimitedService[]).flatMap((service) =>
-  limitSettingsOf(service).map(([name, limit]) => directiveOf(`${service}.${name}`, limit)),
+export const AIS_DIRECTIVES = (Object.keys(AIS_LIMITS) as LimitedService[]).flatMap((service) =>
+  limitSettingsOf(service).map(([name, limit]) => directiveOf(`${service}.${name}` as LimitPath, limit)),
 );
 
-function directiveOf(path: string, limit: LimitSetting): Directive {
+function directiveOf(path: LimitPath, limit: LimitSetting): DirectiveAt<LimitPath> {
   const { max, meaning } = limit;
   const min = minOf(limit);
   const row = { path, min, max, meaning, own: true, status: 'supported' } as const;

@@ -61,25 +61,37 @@ export interface Directive {
   readonly replacedBy?: string;
 }
 
+/** A directive whose path the compiler knows. */
+export interface DirectiveAt<Path extends string> extends Directive {
+  readonly path: Path;
+}
+
+/** Keeps only the paths in the type of a table that defines no fields. */
+export function tableOf<Rows extends readonly Directive[]>(rows: Rows): readonly DirectiveAt<Rows[number]['path']>[] {
+  return rows;
+}
+
 /** A directive as a table lists it. Unless the row says otherwise, it is supported and a string, and a switch takes `yes` or `no`. */
 export type Row = Partial<Omit<Directive, 'path'>> & Pick<Directive, 'meaning'>;
 
 /** The directives of a table, each with the literal types of its row. */
-type Completed<Rows> = { [Key in keyof Rows]: Rows[Key] & Omit<Directive, keyof Rows[Key]> }[keyof Rows];
+type Completed<Section extends string, Rows> = {
+  [Key in keyof Rows & string]: Rows[Key] & Omit<DirectiveAt<`${Section}.${Key}`>, keyof Rows[Key]>;
+}[keyof Rows & string];
 
 /** The values of a switch that Corosync stores as a string. */
 export const YES_NO = ['yes', 'no'] as const;
 
 /** Completes the rows of a section, which are listed by key. */
-export function directivesOf<const Rows extends Readonly<Record<string, Row>>>(
-  section: string,
+export function directivesOf<const Section extends string, const Rows extends Readonly<Record<string, Row>>>(
+  section: Section,
   rows: Rows,
-): readonly Completed<Rows>[] {
+): readonly Completed<Section, Rows>[] {
   return Object.entries(rows).map(([key, row]): Directive => ({
     path: `${section}.${key}`,
     type: 'str',
     status: 'supported',
     ...(typeof row.value === 'boolean' && { values: YES_NO }),
     ...row,
-  })) as unknown as Completed<Rows>[];
+  })) as unknown as Completed<Section, Rows>[];
 }

@@ -1,5 +1,6 @@
 import { ACCESS_DIRECTIVES } from './access.js';
 import { AIS_DIRECTIVES } from './ais.js';
+import { tableOf } from './directive.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
 import { FREE_SECTIONS, OTHER_DIRECTIVES } from './other.js';
@@ -13,7 +14,7 @@ import type { Directive } from './directive.js';
 export type { Directive } from './directive.js';
 
 /** Every directive of Corosync 3.1.7 and Chorale's own. */
-export const DIRECTIVES: readonly Directive[] = [
+export const DIRECTIVES = tableOf([
   ...TOTEM_DIRECTIVES,
   ...INTERFACE_DIRECTIVES,
   ...OTHER_DIRECTIVES,
@@ -24,9 +25,17 @@ export const DIRECTIVES: readonly Directive[] = [
   ...RINGS_DIRECTIVES,
   ...AIS_DIRECTIVES,
   ...ACCESS_DIRECTIVES,
-];
+]);
 
-const byPath = new Map(DIRECTIVES.map((directive) => [directive.path, directive]));
+/** The path of a directive, such as `totem.token`. It includes the keys of corosync-qdevice that Chorale reads. */
+export type DirectivePath =
+  | (typeof DIRECTIVES)[number]['path']
+  | `quorum.device.net.${'algorithm' | 'host' | 'port' | 'tie_breaker'}`;
+
+/** The keys of the directives in a section. */
+export type KeyIn<Section extends string, Path = DirectivePath> = Path extends `${Section}.${infer Key}` ? Key : never;
+
+const byPath = new Map<string, Directive>(DIRECTIVES.map((directive) => [directive.path, directive]));
 const withWildcard = DIRECTIVES.filter(({ path }) => path.includes('*'));
 
 /** In `pattern`, `*` stands for one name. */

@@ -1,5 +1,4 @@
-import type { Directive } from './directive.js';
-import { directivesOf } from './directive.js';
+import { directivesOf, tableOf } from './directive.js';
 
 const SWITCH = ['yes', 'no', 'on', 'off'] as const;
 const ON_OFF = ['on', 'off'] as const;
@@ -111,8 +110,10 @@ export const LOG_FORMAT = directivesOf('logging', {
   },
 });
 
+type OfSubsystem<Path> = Path extends `logging.${infer Key}` ? `logging.logger_subsys.${Key}` : never;
+
 /** The `logging` section; `logger_subsys` sections are stored as `logging.logger_subsys.NAME.KEY`. */
-export const LOGGING_DIRECTIVES: readonly Directive[] = [
+export const LOGGING_DIRECTIVES = tableOf([
   ...LOG_FORMAT,
   ...LOG_TARGETS,
   ...directivesOf('logging.logger_subsys', {
@@ -125,7 +126,7 @@ export const LOGGING_DIRECTIVES: readonly Directive[] = [
   }),
   ...LOG_TARGETS.map((directive) => ({
     ...directive,
-    path: directive.path.replace('logging', 'logging.logger_subsys'),
+    path: directive.path.replace('logging', 'logging.logger_subsys') as OfSubsystem<typeof directive.path>,
     default: directive.path.endsWith('debug') ? 'off, also if debug is on in `logging`' : 'as in `logging`',
   })),
   ...directivesOf('logging.logging_daemon', {
@@ -137,4 +138,4 @@ export const LOGGING_DIRECTIVES: readonly Directive[] = [
       meaning: 'The subsystem of that daemon.',
     },
   }),
-];
+]);

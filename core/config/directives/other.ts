@@ -1,5 +1,8 @@
-import type { Directive } from './directive.js';
-import { directivesOf } from './directive.js';
+import { directivesOf, tableOf } from './directive.js';
+
+const FURTHER_LINKS = [1, 2, 3, 4, 5, 6, 7] as const;
+
+export type LinkNumber = 0 | (typeof FURTHER_LINKS)[number];
 
 const flag = { type: 'u8', default: '0' } as const;
 
@@ -10,7 +13,7 @@ const nozzle = {
 } as const;
 
 /** The nodelist, quorum, uidgid, service and remaining sections. */
-export const OTHER_DIRECTIVES: readonly Directive[] = [
+export const OTHER_DIRECTIVES = tableOf([
   ...directivesOf('nodelist.node', {
     ring0_addr: {
       form: 'address',
@@ -18,14 +21,16 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
       meaning: 'Name or address of the node on link 0. On one link all nodes must have addresses of one family.',
     },
   }),
-  ...[1, 2, 3, 4, 5, 6, 7].flatMap((link) =>
-    directivesOf('nodelist.node', {
-      [`ring${link}_addr`]: {
+  ...FURTHER_LINKS.map(
+    (link) =>
+      ({
+        path: `nodelist.node.ring${link}_addr`,
+        type: 'str',
+        status: 'supported',
         default: '-',
         form: 'address',
         meaning: 'Name or address of the node on this link (knet only). Every node needs one on each link.',
-      },
-    }),
+      }) as const,
   ),
   ...directivesOf('nodelist.node', {
     nodeid: {
@@ -175,7 +180,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
       meaning: 'Watchdog timeout in seconds, 2 to 120. The device is fed twice in this time.',
     },
   }),
-  ...['system', 'process'].flatMap((kind) =>
+  ...(['system', 'process'] as const).flatMap((kind) =>
     directivesOf(`resources.${kind}.*`, {
       poll_period: {
         type: 'u64',
@@ -220,7 +225,7 @@ export const OTHER_DIRECTIVES: readonly Directive[] = [
     ipprefix: { ...nozzle, meaning: 'Prefix length of the device.' },
     macaddr: { ...nozzle, meaning: 'MAC address of the device.' },
   }),
-];
+]);
 
 /** Sections whose keys other programs define and read from cmap, so no key in them is reported as unknown. */
 export const FREE_SECTIONS: readonly string[] = [

@@ -1,4 +1,4 @@
-import { trimInvisible, firstInvisible } from './invisible.js';
+import { trimInvisible, firstInvisible, visibleWord } from './invisible.js';
 
 /** A value stripped of quotes, comments and similar decorations, which Corosync would keep. */
 export interface BareValue {
@@ -49,7 +49,7 @@ export function bareValue(value: string, isText: boolean): BareValue {
 /** Free text is only trimmed; numbers and keywords also lose zero-width characters inside. */
 function withoutInvisible(text: string, isText: boolean): string {
   if (firstInvisible(text) === undefined) return text;
-  return trimInvisible(isText ? text : text.replace(/\p{Cf}/gu, ''));
+  return isText ? trimInvisible(text) : visibleWord(text);
 }
 
 /** The address that the resolver reads from an IPv4 address with leading zeros, if octal notation changes it. */

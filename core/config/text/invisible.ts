@@ -14,6 +14,11 @@ export function trimInvisible(text: string): string {
   return rest;
 }
 
+/** Like `trimInvisible`, but a name, number or keyword also loses the zero-width characters inside it. */
+export function visibleWord(text: string): string {
+  return trimInvisible(text.replace(/\p{Cf}/gu, ''));
+}
+
 /** The first invisible character, formatted like U+00A0, or undefined. */
 export function firstInvisible(text: string): string | undefined {
   const char = first.exec(text)?.[0];

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../base/errors.js';
 import { ConfigText } from '../../config/config-text.js';
+import type { DirectivePath } from '../../config/directives/index.js';
 import { findDirective } from '../../config/directives/index.js';
 import { HOST_DIRECTIVES } from '../../config/managed.js';
 import type { CommandContext } from '../../command/command-io.js';
@@ -41,7 +42,7 @@ export async function init(
   const settings = (options.set ?? []).map(directiveOf);
   const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
   const own = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
-  for (const setting of settings) own.set(...setting);
+  for (const [path, value] of settings) own.set(path as DirectivePath, value);
   const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
   const sections = plugins.map((name) => Buffer.from(`\nservice {\n  name: ${name}\n}\n`));
   const text = new ConfigText(Buffer.concat([own.bytes, ...sections]), node.file);

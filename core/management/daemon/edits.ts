@@ -1,5 +1,6 @@
 import { sum } from '../../base/sum.js';
 import type { ConfigText } from '../../config/config-text.js';
+import type { LinkNumber } from '../../config/directives/other.js';
 import type { ClusterConfig, NodeConfig } from '../../config/model.js';
 import type { NodeReferences } from '../../host/node-references.js';
 import { ChangeKind, NodeState } from '../engine/messages.proto.js';
@@ -76,7 +77,9 @@ function editSections(
   // corosync-qdevice, and the default of its votes, need one vote on every listed node.
   const keepsVote = running.quorum.device.canOperate !== undefined;
   if (kind === ChangeKind.ADD) {
-    const links = addresses.flatMap((address, link) => (address ? [[`ring${link}_addr`, address] as const] : []));
+    const links = addresses.flatMap((address, link) =>
+      address ? [[`ring${link as LinkNumber}_addr`, address] as const] : [],
+    );
     const votes = keepsVote ? 1 : 0;
     text.addNode([['name', name], ['nodeid', nodeId], ...links, ['quorum_votes', votes], ['state', 'joining']]);
     return votes;

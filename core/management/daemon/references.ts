@@ -1,4 +1,5 @@
-import type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from '../../host/node-references.js';
+import type { ConfigLine, ConfigSection } from '../../base/config-tree.js';
+import type { NodeReference, NodeReferences } from '../../host/node-references.js';
 
 /** The places outside the nodelist where the daemon's own directives name a node. */
 export const coreReferences: NodeReferences = (file, { nodeId, name, addresses }) => {

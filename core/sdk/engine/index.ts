@@ -28,7 +28,7 @@ export type {
 } from '../../host/service-engine.js';
 export { stays } from '../../host/departure.js';
 export type { Departure, DepartureAnswer } from '../../host/departure.js';
-export type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from '../../host/node-references.js';
+export type { NodeReference, NodeReferences } from '../../host/node-references.js';
 export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';
 export type { SyncParticipant } from '../../sync/participant.js';
@@ -92,6 +92,12 @@ export { ProgramSupervisor, processEndText } from '../../supervision/program-sup
 export type { ActionDone, SupervisedProgram } from '../../supervision/program-supervisor.js';
 export { QuorumGate } from '../../supervision/quorum-gate.js';
 export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
+
+// corosync.conf
+export { directiveWord, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
+export type { ParsedConfig } from '../../config/syntax/tree.js';
+export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
+export type { DirectivePath } from '../../config/directives/index.js';
 
 // cluster.conf
 export { isSecretParameter, maskedValue, secretsIn, withoutSecrets } from '../../base/passwords.js';

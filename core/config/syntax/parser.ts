@@ -1,0 +1,207 @@
+import { isSecretParameter } from '../../base/passwords.js';
+import { joinPath, MAX_PATH_BYTES } from '../directive-tree.js';
+import type { Section } from '../directive-tree.js';
+import type * as directives from '../directives/index.js';
+import { HIDDEN } from '../errors.js';
+import type { ConfigProblem, Origin, Report } from '../errors.js';
+import { trimInvisible, firstInvisible } from '../text/invisible.js';
+
+/** Maximum line length, excluding the newline. */
+export const MAX_LINE_BYTES = 510;
+/** Parsing stops after this many problems, because the file is probably not a configuration. */
+const MAX_PROBLEMS = 50;
+
+const bytesOf = (text: string): number => Buffer.byteLength(text);
+
+interface ParserOptions {
+  /** The lines that were decoded as Latin-1. */
+  readonly byteLines?: ReadonlySet<number> | undefined;
+  /** For suggestions. It is passed in, so that the client libraries do not load the tables. */
+  readonly directives?: Pick<typeof directives, 'findDirective' | 'isSection'>;
+  readonly anyLength?: boolean;
+  readonly bracesInValues?: boolean;
+}
+
+/**
+ * Parses corosync.conf: comments, `name {`, `key: value` and `}`, each on its own line. Any other line is reported and skipped, so
+ * that one pass finds every error.
+ */
+export function parseLines(lines: readonly string[], file: string, report: Report, options: ParserOptions): Section {
+  const parser = new Parser(file, report, options);
+  for (const [index, line] of lines.entries()) {
+    if (report.problems.length >= MAX_PROBLEMS) {
+      report.problem(
+        'parse',
+        at({ file, line: index + 1 }),
+        'too many errors, reading stopped here; is this a configuration?',
+      );
+      report.unbalanced = true;
+      return parser.root;
+    }
+    parser.line(line, { file, line: index + 1 });
+  }
+  parser.end();
+  return parser.root;
+}
+
+const at = (origin: Origin, key = '', value?: string) => ({ origin, key, ...(value === undefined ? {} : { value }) });
+
+class Parser {
+  readonly root: Section;
+  /** The sections that are open, the outermost first, each with its path. */
+  private readonly open: { section: Section; path: string }[];
+
+  /** The previous line, if it was a single word; a lone `{` belongs to it. */
+  private loneWord: { readonly text: string; readonly problem: ConfigProblem } | undefined;
+  /** The number of sections written on one line, which remain open. */
+  private oneLineSections = 0;
+
+  constructor(
+    file: string,
+    private readonly report: Report,
+    private readonly options: ParserOptions,
+  ) {
+    this.root = { kind: 'section', name: '', origin: { file, line: 0 }, items: [] };
+    this.open = [{ section: this.root, path: '' }];
+  }
+
+  private get innermost(): { section: Section; path: string } {
+    return this.open[this.open.length - 1]!;
+  }
+
+  line(raw: string, origin: Origin): void {
+    const length = this.options.byteLines?.has(origin.line) ? raw.length : bytesOf(raw);
+    if (length > MAX_LINE_BYTES && !this.options.anyLength) {
+      const text = `the line is ${length} bytes long; at most ${MAX_LINE_BYTES} are allowed, so shorten or split it`;
+      this.report.problem('parse', at(origin, this.innermost.path), text);
+      return;
+    }
+    if (raw.includes('\0')) {
+      this.report.problem('parse', at(origin, this.innermost.path), 'the line has a NUL byte; remove it');
+      return;
+    }
+    const line = raw.replace(/\r$/, '').replace(/[ \t]+$/, '');
+    const content = this.withoutInvisibleIndent(line, origin);
+    if (content === '' || content.startsWith('#')) return;
+    const { loneWord } = this;
+    this.loneWord = undefined;
+    const brace = this.options.bracesInValues && /^[^{]*:/.test(content) ? -1 : content.indexOf('{');
+    const colon = content.indexOf(':');
+    if (this.isMalformedPassword(content)) {
+      const text = 'write a password as "KEY: VALUE" on its own line; for one that contains "{", use password_script';
+      return this.report.problem('parse', at(origin, this.innermost.path), text);
+    }
+    if (brace >= 0) this.sectionStart(content.slice(0, brace), content.slice(brace + 1), origin, loneWord);
+    else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin);
+    else if (content.includes('}')) this.sectionEnd(content, origin);
+    else this.unreadable(trimInvisible(content), origin);
+  }
+
+  private isTooLong(path: string, name: string): boolean {
+    return !this.options.anyLength && bytesOf(path) + bytesOf(name) + 1 > MAX_PATH_BYTES;
+  }
+
+  /** The usual errors would quote the line. */
+  private isMalformedPassword(content: string): boolean {
+    if (this.open[1]?.path !== 'fencing' && !/^fencing\b/.test(content)) return false;
+    if (/^[\w-]+[ \t]*:[^{]*$/.test(content)) return false;
+    return content.split(/\W+/).slice(0, -1).some(isSecretParameter);
+  }
+
+  /** Web pages and word processors indent with Unicode spaces that Corosync does not accept. */
+  private withoutInvisibleIndent(line: string, origin: Origin): string {
+    const content = line.replace(/^[ \t]+/, '');
+    const start = trimInvisible(content);
+    const skipped = start === '' ? content : content.slice(0, content.indexOf(start));
+    const char = firstInvisible(skipped);
+    if (char === undefined) return content;
+    this.report.warnOfInvisible(at(origin), char);
+    return content.slice(skipped.length);
+  }
+
+  private unreadable(content: string, origin: Origin): void {
+    const { section, path } = this.innermost;
+    const [, key, value] = /^([\w.-]+)[ \t]*(?:[ \t]|[=\uff1a][ \t]*)([^=].*)$/.exec(content) ?? [];
+    const directive = key === undefined ? undefined : this.options.directives?.findDirective(joinPath(path, key));
+    const shown = directive?.secret === true ? `${key!} ${HIDDEN}` : content;
+    const meant = directive === undefined ? undefined : `write "${key!}: ${directive.secret ? 'VALUE' : value!}"`;
+    const text = `"${shown}" is neither a section ("name {"), a key ("key: value") nor a closing "}"; ${meant ?? 'complete or remove the line'}`;
+    this.report.problem('parse', at(origin), text);
+    // Record the intended assignment, so that it is not also reported as missing.
+    if (meant !== undefined) section.items.push({ kind: 'assignment', key: key!, value: value!, origin });
+    if (/^[\w-]+$/.test(content)) {
+      this.loneWord = { text: content, problem: this.report.problems[this.report.problems.length - 1]! };
+    }
+  }
+
+  private sectionStart(before: string, after: string, origin: Origin, loneWord: Parser['loneWord']): void {
+    const { section: parent, path: parentPath } = this.innermost;
+    // Corosync strips trailing spaces, colons and braces from a name, but never its first character.
+    let name = before.replace(/(?<=[^])[ \t:{]+$/, '');
+    if (name === '' && after.trim() === '' && loneWord !== undefined) {
+      name = loneWord.text;
+      const text = `a section begins on one line; write "${name} {"`;
+      this.report.problems.splice(this.report.problems.indexOf(loneWord.problem), 1, { ...loneWord.problem, text });
+    } else if (name === '') {
+      this.report.problem('parse', at(origin, parentPath), 'a "{" needs the name of a section before it');
+    }
+    const path = joinPath(parentPath, name);
+    if (after.trim() !== '') {
+      const text = `nothing may follow a "{", but "${after.trim()}" does; write it on a line of its own`;
+      this.report.problem('parse', at(origin, path), text);
+      if (after.trimEnd().endsWith('}')) this.oneLineSections++;
+    }
+    if (this.isTooLong(parentPath, name)) {
+      this.report.problem('parse', at(origin, path), `the path of this section is longer than ${MAX_PATH_BYTES} bytes`);
+    }
+    const section: Section = { kind: 'section', name, origin, items: [] };
+    parent.items.push(section);
+    this.open.push({ section, path });
+  }
+
+  private assignment(before: string, after: string, origin: Origin): void {
+    const { section, path } = this.innermost;
+    const key = before.replace(/[ \t]+$/, '');
+    const value = after.replace(/^[ \t]+/, '');
+    if (key === '') {
+      this.report.problem('parse', at(origin, path, value), 'a ":" needs the name of a key before it');
+      return;
+    }
+    if (this.isTooLong(path, key)) {
+      const text = `the path of this key is longer than ${MAX_PATH_BYTES} bytes`;
+      this.report.problem('parse', at(origin, joinPath(path, key)), text);
+      return;
+    }
+    const bytes = this.options.byteLines?.has(origin.line) ? { isBytes: true as const } : {};
+    section.items.push({ kind: 'assignment', key, value, ...bytes, origin });
+  }
+
+  private sectionEnd(written: string, origin: Origin): void {
+    const content = trimInvisible(written);
+    if (content !== written) this.report.warnOfInvisible(at(origin), firstInvisible(written)!);
+    if (content !== '}') {
+      const text = `a "}" must be alone on its line, but this one is "${content}"`;
+      this.report.problem('parse', at(origin, this.innermost.path), text);
+    }
+    if (this.open.length === 1) {
+      this.report.unbalanced = true;
+      this.report.problem('parse', at(origin), 'this "}" closes nothing; remove it, or a "}" above it');
+      return;
+    }
+    this.open.pop()!.section.lastLine = origin.line;
+  }
+
+  end(): void {
+    const isSection = (path: string): boolean => this.options.directives?.isSection(path) === true;
+    const unclosed = this.open.slice(1);
+    if (unclosed.length > 0 || this.oneLineSections > 0) this.report.unbalanced = true;
+    // Sections on one line were reported.
+    for (const { section, path } of unclosed.slice(0, Math.max(0, unclosed.length - this.oneLineSections))) {
+      const misplaced = section.items.find(
+        (item) => item.kind === 'section' && isSection(item.name) && !isSection(joinPath(path, item.name)),
+      );
+      const where = misplaced === undefined ? '' : `, before line ${misplaced.origin.line} probably`;
+      this.report.problem('parse', at(section.origin, path), `this section is never closed; add its "}"${where}`);
+    }
+  }
+}
