@@ -25,7 +25,7 @@ export interface RequestOptions {
 export class ApiCluster {
   private readonly ports = new Map<number, number>();
 
-  private constructor(readonly cluster: TestCluster) {}
+  constructor(readonly cluster: TestCluster) {}
 
   static async make(nodes: number): Promise<ApiCluster> {
     const settings = { nodes, quorum: ['provider: corosync_votequorum'], services: [TICKETS] };
@@ -47,11 +47,11 @@ export class ApiCluster {
     await this.addSections(node, this.cluster.configFile(node));
   }
 
-  async addSections(node: number, file: string): Promise<void> {
+  async addSections(node: number, file: string, service = 'tickets'): Promise<void> {
     this.ports.set(node, this.ports.get(node) ?? (await freePort(['127.0.0.1'])));
     appendFileSync(file, `system {\nhttp: 127.0.0.1:${this.ports.get(node)!}\n}\n`);
     for (const [name, services] of [
-      ['shop', 'coordination tickets missing cpg lck'],
+      ['shop', `coordination ${service} missing cpg lck`],
       ['billing', 'coordination'],
     ] as const) {
       const tokenFile = this.tokenFile(node, name);

@@ -1,18 +1,23 @@
 // @slow
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
+import type { Cluster } from 'chorale';
 import type { TestCluster } from '../cli/processes.js';
+import type { ApiCluster } from '../http/api-cluster.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { deploymentNode } from './deployed-state.js';
+import { DEADLINE_MS, deploymentNode, sendKeyedChanges } from './deployed-state.js';
 import { RELEASES } from './releases.js';
 
-for (const { commit } of RELEASES.filter(({ hasDeployments }) => hasDeployments)) {
+for (const { commit, hasKeptResults } of RELEASES.filter(({ hasDeployments }) => hasDeployments)) {
   describe(`the deployed service and the applications that release ${commit} stored`, () => {
+    let api: ApiCluster;
     let cluster: TestCluster;
     beforeEach(async () => {
-      cluster = await deploymentNode();
+      api = await deploymentNode();
+      cluster = api.cluster;
     });
     afterEach(() => cluster.close());
 
@@ -27,16 +32,39 @@ for (const { commit } of RELEASES.filter(({ hasDeployments }) => hasDeployments)
       return stdout;
     }
 
+    async function expectKeptResults(client: Cluster): Promise<void> {
+      unpack('answers.json');
+      const answers: unknown = JSON.parse(readFileSync(join(cluster.directory, 'answers.json'), 'utf8'));
+      expect(await sendKeyedChanges(api)).to.deep.equal(answers);
+      expect(await client.call('deployed', 'count')).to.equal(2);
+      expect(await api.refusal('PUT /v1/map/shop/order', 'rot', { key: 'set' })).to.equal('422 IDEMPOTENCY_KEY_REUSED');
+    }
+
+    async function expectDeadlines(client: Cluster): Promise<void> {
+      const haveExpired = async (): Promise<boolean> =>
+        (await client.call('deployed', 'hasExpired', ['near'])) === true &&
+        (await client.map.get('near')).value === undefined;
+      // A deadline that started again would take twice as long.
+      await eventually('the near deadlines', haveExpired, DEADLINE_MS / 2);
+      expect((await client.map.get('far')).value).to.equal(1);
+      expect(await client.call('deployed', 'stop', ['far']), 'the far timer is pending').to.equal(true);
+    }
+
     async function expectStoredState(): Promise<void> {
       await cluster.start(1).synchronized();
       await using client = await connect({ path: join(cluster.runDirectory, 'choraled-n1.sock'), timeoutMs: 120_000 });
       expect(await client.call('deployed', 'get')).to.equal('current grün');
+      if (hasKeptResults) {
+        await expectKeptResults(client);
+        await expectDeadlines(client);
+      }
       await chorale('service', 'rollback', 'deployed');
       expect(await client.call('deployed', 'get')).to.equal('previous grün');
       await eventually('the first application', async () =>
         (await cluster.command(1, 'amf')).stdout.includes('active first'),
       );
       expect(await chorale('amf')).to.match(/^second locked$/m);
+      expect((await cluster.command(1, 'fence', 'status')).stdout).to.match(/^n1 +member/m);
     }
 
     it('return from the state directory of a killed daemon', async () => {

@@ -1,5 +1,5 @@
 export interface Release {
-  /** The name that users read, in the changelog, the manual and messages. */
+  /** The name that users read, in the changelog, the manual and messages. Two releases can have the same. */
   readonly version: string;
   /** Also the name of the folder with its `.proto` files, and with `state.tar.gz`, which write-node-state.ts writes. */
   readonly commit: string;
@@ -13,6 +13,8 @@ export interface Release {
   readonly hasServiceState?: boolean;
   /** Whether it stores deployed services and AMF's configuration. write-deployed-state.ts records them. */
   readonly hasDeployments?: boolean;
+  /** Whether that record also has idempotency results, running deadlines and the files of the fence service. */
+  readonly hasKeptResults?: boolean;
 }
 
 /** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
@@ -36,5 +38,15 @@ export const RELEASES: readonly Release[] = [
     hasDurableState: true,
     hasServiceState: true,
     hasDeployments: true,
+  },
+  {
+    version: '0.5.0',
+    commit: 'e5bd3d22',
+    report: 'e5bd3d22.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+    hasDeployments: true,
+    hasKeptResults: true,
   },
 ];

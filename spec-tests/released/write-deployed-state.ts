@@ -1,15 +1,20 @@
-// Records a release's deployed service and stored applications: npx tsx spec-tests/released/write-deployed-state.ts COMMIT
+// Records a release's deployed service, applications, idempotency results and deadlines:
+// npx tsx spec-tests/released/write-deployed-state.ts COMMIT
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
+import { connect } from 'chorale';
 import { run } from '../cli/processes.js';
 import { releasedDaemon } from '../long/releases.js';
 import { execFileSync } from '../support/commands.js';
-import { deploymentNode } from './deployed-state.js';
+import { DEADLINE_MS, deploymentNode, sendKeyedChanges } from './deployed-state.js';
+import { SHORT_MS, TEN_YEARS_MS } from './sample-state.js';
 
 const commit = process.argv[2]!;
 const program = releasedDaemon(commit);
-const cluster = await deploymentNode();
+const api = await deploymentNode();
+const { cluster } = api;
 const file = (name: string): string => join(cluster.directory, name);
 
 async function chorale(...words: string[]): Promise<void> {
@@ -21,8 +26,23 @@ async function deploy(label: string): Promise<void> {
   const source = `import { defineService } from 'chorale/sdk';
 export default defineService({
   name: 'deployed',
-  changes: { set: ({ state }) => void state.set('color', 'grün') },
-  reads: { get: ({ state }) => '${label} ' + state.get('color') },
+  changes: {
+    set: ({ state }) => void state.set('color', 'grün'),
+    count({ state }) {
+      state.set('count', (state.get('count') ?? 0) + 1);
+      return state.get('count');
+    },
+    fail({ state }) {
+      throw new Error('failed at ' + (state.get('count') ?? 0));
+    },
+    start: ({ timers }, key, delayMs) => timers.start(key, delayMs, 'expire', key),
+    stop: ({ timers }, key) => timers.stop(key),
+  },
+  timers: { expire: ({ state }, key) => state.set(key, true) },
+  reads: {
+    get: ({ state }) => '${label} ' + state.get('color'),
+    hasExpired: ({ state }, key) => state.get(key) === true,
+  },
 });
 `;
   writeFileSync(file('deployed.mjs'), source);
@@ -39,10 +59,29 @@ try {
   writeFileSync(file('loaded.json'), JSON.stringify({ applications: { first: application, second: application } }));
   await chorale('amf', 'load', file('loaded.json'));
   await chorale('amf', 'lock', 'safApp=second');
+  const answers = await sendKeyedChanges(api);
+  expect(answers.map(({ status }) => status)).to.deep.equal([200, 422, 200]);
+  writeFileSync(file('answers.json'), JSON.stringify(answers));
+  await using client = await connect({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
+  for (const [key, ttlMs] of Object.entries({ near: DEADLINE_MS, far: TEN_YEARS_MS })) {
+    await client.call('deployed', 'start', [key, ttlMs]);
+    await client.map.set(key, 1, { ttlMs });
+  }
+  await sleep(DEADLINE_MS - SHORT_MS);
   await chorale('backup', file('backup'));
+  expect(await client.call('deployed', 'hasExpired', ['near']), 'this machine is too busy').to.equal(false);
   await daemon.kill();
   const archive = join(import.meta.dirname, commit, 'deployed.tar.gz');
-  execFileSync('tar', ['-czf', archive, '--exclude=fdata*', '-C', cluster.directory, 'state-1', 'backup']);
+  execFileSync('tar', [
+    '-czf',
+    archive,
+    '--exclude=fdata*',
+    '-C',
+    cluster.directory,
+    'state-1',
+    'backup',
+    'answers.json',
+  ]);
 } finally {
   await cluster.close();
 }
