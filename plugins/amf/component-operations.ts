@@ -19,21 +19,20 @@ interface Dependencies {
   readonly machine: Machine;
   /** Throws an SaError while AMF has no configuration. */
   model(): AmfModel;
-  hasOlderMembers(): boolean;
   change<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void;
   serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R): void;
 }
 
 /** Serves the calls of the AMF library. */
 export function serveComponents(dependencies: Dependencies): void {
-  const { change, model, duty, hasOlderMembers } = dependencies;
+  const { change, model, duty } = dependencies;
   const answer = (node: number, invocation: number, ok: boolean, completes: boolean): void => {
     const isPrivate = duty.answered(node, invocation, ok, completes);
     if (!model().answered(invocation, ok, completes) && !isPrivate) throw notAsked(invocation);
   };
   serveLocalOperations(dependencies);
   change(Operations.register, (request, { owner }) => {
-    const component = registrable(model().cluster, request, owner, hasOlderMembers());
+    const component = registrable(model().cluster, request, owner);
     for (const one of [model(), duty.privateModel]) {
       const same = one?.cluster.components.get(component.name);
       if (same !== undefined) one!.registered(same, owner, request.proxy || undefined, request.namedWork);

@@ -9,6 +9,7 @@ import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
 import { firstPlanOf, planOf } from './reconfiguration.js';
 import type { AmfState } from './replicated-state.js';
+import type { AmfRules } from './rules.js';
 
 /** Each holds up to a megabyte. */
 const MAX_PENDING = 8;
@@ -30,10 +31,8 @@ interface Dependencies {
   readonly queue: TurnQueue;
   state(): AmfState;
   members(): readonly number[];
-  hasOlderMembers(): boolean;
+  readonly rules: AmfRules;
   isLocal(owner: OwnerId): boolean;
-  /** All members know the rules for a definition. */
-  isUpgraded(): boolean;
   /** The value for `ConfigurationText.nodes`. */
   candidates(): string;
   ownDigest(): string;
@@ -80,7 +79,11 @@ export class Loader {
   }
 
   private withNodes({ file, text }: ConfigurationText): ConfigurationText {
-    return { file, text, ...(this.dependencies.isUpgraded() && { nodes: this.dependencies.candidates() }) };
+    return {
+      file,
+      text,
+      ...(this.dependencies.rules.has('storedDefinition') && { nodes: this.dependencies.candidates() }),
+    };
   }
 
   private *answerPreview(result: ClusterConfiguration | SaError, to: ReplyTo): Steps {
@@ -89,10 +92,10 @@ export class Loader {
 
   delivered(sent: ConfigurationText, context: OrderedContext): void {
     const client = isFromNode(context) ? undefined : { owner: context.owner, call: context.call };
-    const source = this.dependencies.isUpgraded() ? sent : { file: sent.file, text: sent.text };
+    const source = this.dependencies.rules.has('storedDefinition') ? sent : { file: sent.file, text: sent.text };
     const proposal = { ...source, id: context.sequence, ...(client && { client }), checkedBy: [] };
     if (this.isVoid(proposal)) this.loaded(proposal, changedMeanwhile());
-    else if (this.dependencies.hasOlderMembers()) this.loaded(proposal, this.parseAsEarlierRelease(source));
+    else if (!this.dependencies.rules.has('checkedLoads')) this.loaded(proposal, this.parseAsEarlierRelease(source));
     else {
       this.propose(proposal);
       if (client !== undefined && this.dependencies.isLocal(client.owner)) this.loading.push({ ...client });
@@ -127,7 +130,7 @@ export class Loader {
   /** Proposals are lost with the losing side of a merge, and when a node of an earlier release joins. */
   resume(): void {
     const state = this.dependencies.state();
-    if (this.dependencies.hasOlderMembers()) state.proposals = [];
+    if (!this.dependencies.rules.has('checkedLoads')) state.proposals = [];
     const isLost = (call: ReplyTo): boolean => !state.proposals.some(({ client }) => isSameCall(call, client));
     for (const call of this.loading.filter(isLost))
       this.dependencies.answer(call, new SaError('ERR_TRY_AGAIN', 'the membership has changed; load it again'));
@@ -167,7 +170,7 @@ export class Loader {
 
   /** An earlier release ignores `base`, also of a proposal from before it joined, and takes `*` for the name of a node. */
   private objection(source: ConfigurationText): SaError | undefined {
-    if (this.dependencies.isUpgraded()) return undefined;
+    if (this.dependencies.rules.has('storedDefinition')) return undefined;
     if (source.base !== undefined) return new SaError('ERR_NO_RESOURCES', 'a node of an earlier release has joined');
     return mayUseAllNodes(source.text) ? needsUpgrade(source, '"nodes": "*"') : undefined;
   }
@@ -243,7 +246,7 @@ export class Loader {
     current.isDone = true;
     const error = result instanceof SaError ? result : this.objection(current.proposal);
     const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
-    const own = this.dependencies.isUpgraded() && { fileDigest: this.dependencies.ownDigest() };
+    const own = this.dependencies.rules.has('storedDefinition') && { fileDigest: this.dependencies.ownDigest() };
     this.dependencies.announce({ id, problem: error?.advice ?? '', isTemporary, ...own });
   }
 }

@@ -63,12 +63,12 @@ export const Operations = {
   progress: local(22, AdminRequest, Progress),
   preview: local(23, ConfigurationText, Plan),
   follow: local(24, Nothing, Nothing),
-  // Sent only by nodes, from generation 1 on.
+  // Sent only by nodes, under the rules `checkedLoads` and `fencing`.
   checked: ordered(25, Checked, Nothing),
   fenced: ordered(26, Fenced, Nothing),
-  // From generation 3 on.
+  // Under the rule `handovers`.
   departing: ordered(27, Departing, Nothing),
-  // From generation 4 on. Only nodes send the last two.
+  // Under the rule `storedDefinition`. Only nodes send the last two.
   editable: local(28, Nothing, Editable),
   settled: local(29, ApplicationName, Progress),
   move: ordered(30, Move, Nothing),

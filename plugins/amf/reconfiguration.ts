@@ -121,7 +121,8 @@ export class Reconfiguration {
       return [next];
     }
     const staysActive = unit.group.configuration.model === 'nwayactive';
-    if (unit.cluster.hasCommonRules() && !staysActive && changesResources(before, next)) this.release(unit, true);
+    if (unit.cluster.rules.has('stopsBeforeChange') && !staysActive && changesResources(before, next))
+      this.release(unit, true);
     return [before];
   }
 
@@ -318,7 +319,7 @@ export function needsRestart(before: ComponentConfiguration, next: ComponentConf
 /** The SU has no assignments and no running components, and its node is not within the takeover delay. */
 function isIdle({ assignments, components, node, cluster }: Unit): boolean {
   return (
-    !(node.state.lingers && cluster.hasCommonRules()) &&
+    !(node.state.lingers && cluster.rules.has('stopsBeforeChange')) &&
     assignments.length === 0 &&
     components.every(
       (one) => one.state.order === undefined && (one.state.presence === Presence.UNINSTANTIATED || isFailed(one)),

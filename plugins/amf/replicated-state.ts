@@ -60,7 +60,7 @@ export class AmfState {
       const model = yield* AmfModel.build(configuration, effects);
       yield* model.inherit(this.model);
       this.definition.applyLocks(model.cluster);
-      if (model.cluster.hasCommonRules()) yield* markAdded(model.cluster, this.model.cluster);
+      if (model.cluster.rules.has('probesAfterLoad')) yield* markAdded(model.cluster, this.model.cluster);
       this.configuration = configuration;
       this.model = model;
       for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);

@@ -48,6 +48,8 @@ export type { Workload, WorkloadOutage } from '../../host/workload.js';
 export type { ListedProcess } from '../../protocol/lists.js';
 
 // Replicated state
+export { latestGeneration, rulesOf } from '../../replication/rules.js';
+export type { Rules } from '../../replication/rules.js';
 export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/replicated-engine.js';
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
 export { DurableEngine } from '../../replication/durable/durable-engine.js';

@@ -22,7 +22,7 @@ export class Administration {
   begin(operation: AdminOperation, name: string): void {
     const entity = entityOf(this.cluster, name);
     // An SG in a crash loop is never stable, and a lock is how an operator ends the loop.
-    const overtakesStarts = isLock(operation) && !this.effects.hasOlderMembers?.();
+    const overtakesStarts = isLock(operation) && this.effects.rules.has('locksCancelStarts');
     const isUnderWay = this.groupsOf(entity).some(
       (group) => !this.isStable(group) && !(overtakesStarts && group.units.some(isStarting)),
     );

@@ -27,7 +27,7 @@ export class Calls {
       const own = duties.get(component.configuration.name);
       const changes = own === undefined ? [] : changesOf(component, own);
       if (changes.length === 0) continue;
-      if (component.isStartedByWork && !this.effects.hasOlderMembers?.()) {
+      if (component.isStartedByWork && this.effects.rules.has('proxiedStarts')) {
         if (!this.startOrEnd(component, changes)) continue;
       } else if (component.isAware) {
         if (!component.isRunning) continue;
@@ -63,7 +63,7 @@ export class Calls {
 
   private call(component: Component, changes: readonly Change[]): void {
     const { held, namedFor, owner } = component.state;
-    const isNamed = namedFor !== undefined && namedFor === owner && !this.effects.hasOlderMembers?.();
+    const isNamed = namedFor !== undefined && namedFor === owner && this.effects.rules.has('namedWork');
     const [{ ha }] = changes as [Change];
     const isForAll =
       !isNamed &&
@@ -113,7 +113,7 @@ function accept(component: Component, work: string, ha: HaState | 0): void {
 /** A component without callbacks is active exactly while it runs. */
 function follow(component: Component, changes: readonly Change[]): boolean {
   const { state, isRunning } = component;
-  if (state.presence === Presence.TERMINATION_FAILED && component.cluster.ordersStops()) return false;
+  if (state.presence === Presence.TERMINATION_FAILED && component.cluster.rules.has('orderedStops')) return false;
   let changed = false;
   for (const { work, ha } of changes) {
     if (state.order !== undefined || isRunning !== (ha === ACTIVE)) continue;

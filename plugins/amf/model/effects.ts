@@ -1,16 +1,10 @@
 import type { Severity } from 'chorale/sdk/engine';
 import type { AmfNode, Component, Group } from './entities.js';
+import type { AmfRules } from '../rules.js';
 
 /** The model's dependencies. They behave the same on every node. */
 export interface Effects {
-  /** A node of an earlier release is on the ring: all nodes keep its rules, so that their models stay the same. */
-  hasOlderMembers?(): boolean;
-  /** The same for the rules of generation 2. */
-  hasEarlierRules?(): boolean;
-  /** A member lacks the rules of generation 3: the order of stops, and handovers. */
-  hasUnorderedStops?(): boolean;
-  /** A member lacks the rules of generation 4, which are those that AMF has in common with the resource manager. */
-  lacksCommonRules?(): boolean;
+  readonly rules: AmfRules;
   /** Whether the work of a lost node waits for its fencing. */
   usesFencing?(): boolean;
   /** Whether a member is drained, or about to stop. */

@@ -23,6 +23,7 @@ import type {
   Order,
   UnitRecord,
 } from './records.js';
+import type { AmfRules } from '../rules.js';
 
 const { UNLOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
 
@@ -105,21 +106,17 @@ export class Cluster implements Administered {
     }
   }
 
-  hasEarlierRules(): boolean {
-    return this.effects.hasEarlierRules?.() === true;
-  }
-
-  ordersStops(): boolean {
-    return this.effects.hasUnorderedStops?.() !== true;
-  }
-
-  hasCommonRules(): boolean {
-    return this.effects.lacksCommonRules?.() !== true;
+  get rules(): AmfRules {
+    return this.effects.rules;
   }
 
   /** With fencing, nobody relies on the stops of a lost node. */
   get extendsTakeoverDelay(): boolean {
-    return this.configuration.extendsTakeoverDelay === true && this.hasCommonRules() && !this.effects.usesFencing?.();
+    return (
+      this.configuration.extendsTakeoverDelay === true &&
+      this.rules.has('advisedTimeouts') &&
+      !this.effects.usesFencing?.()
+    );
   }
 
   get takeoverDelay(): number {
@@ -305,8 +302,8 @@ export class Unit implements Administered {
   }
 
   get presence(): Presence {
-    const required = (this.required[Number(this.cluster.hasEarlierRules())] ??= this.components.filter((one) =>
-      this.needs(one),
+    const required = (this.required[Number(!this.cluster.rules.has('proxiesAnywhere'))] ??= this.components.filter(
+      (one) => this.needs(one),
     ));
     const all = required.map(({ state }) => state.presence);
     const { INSTANTIATION_FAILED, TERMINATION_FAILED, RESTARTING, INSTANTIATING, TERMINATING, INSTANTIATED } = Presence;
@@ -331,7 +328,7 @@ export class Unit implements Administered {
       !component.proxyWorks.some(
         ({ instance, configuration }) =>
           instance.group === this.group &&
-          (configuration.name === component.configuration.proxyWork || !this.cluster.hasEarlierRules()),
+          (configuration.name === component.configuration.proxyWork || this.cluster.rules.has('proxiesAnywhere')),
       )
     );
   }
@@ -393,7 +390,7 @@ export class Component {
 
   /** It has no proxy CSI, so it waits until a proxy registers it. */
   get isProxiedByRegistration(): boolean {
-    return this.isProxied && this.configuration.proxyWork === '' && !this.cluster.hasEarlierRules();
+    return this.isProxied && this.configuration.proxyWork === '' && this.cluster.rules.has('proxiesAnywhere');
   }
 
   /** The CSIs that `proxyWork` names. A short name means those of its own application, if that has any. */
@@ -406,12 +403,12 @@ export class Component {
     const own = this.namedWorks.filter(
       (one) => one.instance.application === this.unit.group.application && isShort(one),
     );
-    return own.length > 0 || this.cluster.hasEarlierRules() ? own : this.namedWorks;
+    return own.length > 0 || !this.cluster.rules.has('proxiesAnywhere') ? own : this.namedWorks;
   }
 
   /** Its next cleanup precedes its first start on this node, or follows a repair. */
   get awaitsPrecaution(): boolean {
-    return this.state.unclean === true && !this.cluster.hasEarlierRules();
+    return this.state.unclean === true && this.cluster.rules.has('eligibility');
   }
 
   /** Whether this kind of order is delivered as a callback, to the component or its proxy. */

@@ -142,8 +142,8 @@ export class AmfModel {
     if (lingers && lingersMs !== undefined) this.linger(node, lingersMs);
   }
 
-  /** A member that lacks the common rules has joined, and would neither follow nor end what these fields say. */
-  dropCommonRules(): void {
+  /** A member that lacks these rules has joined, and would neither follow nor end what these fields say. */
+  dropRetriesAndAdvice(): void {
     for (const { state } of this.cluster.nodes) delete state.lingersMs;
     for (const { state } of this.cluster.groups) delete state.lastError;
     for (const { state } of this.cluster.units) {
@@ -173,10 +173,10 @@ export class AmfModel {
     const order = component?.state.order;
     if (component === undefined || order?.id !== id) return;
     this.touch(component);
-    if (advice !== undefined && this.cluster.hasCommonRules()) this.cluster.advise(component, advice);
+    if (advice !== undefined && this.cluster.rules.has('advisedTimeouts')) this.cluster.advise(component, advice);
     if (!ok && !cancelled) noteError(component, cause);
-    if (cancelled && !this.effects.hasOlderMembers?.()) this.lifeCycle.cancelled(component);
-    else if (ineligible && !this.cluster.hasEarlierRules()) this.lifeCycle.ineligible(component);
+    if (cancelled && this.effects.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
+    else if (ineligible && this.cluster.rules.has('eligibility')) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
   }
 
@@ -210,7 +210,7 @@ export class AmfModel {
     const { state } = component;
     this.touch(component);
     state.owner = owner;
-    if (namedWork && !this.effects.hasOlderMembers?.()) state.namedFor = owner;
+    if (namedWork && this.effects.rules.has('namedWork')) state.namedFor = owner;
     if (proxy !== undefined) state.proxy = proxy;
     if (state.order?.kind === 'instantiate') this.lifeCycle.done(component, state.order, true);
   }
@@ -330,7 +330,7 @@ export class AmfModel {
       if (hasEvents && proxied.length > 0 && nodes.some(({ departs }) => departs)) this.touched = 'all';
       const { touched } = this;
       // A proxy may be in another application.
-      if (touched !== 'all' && touched.size > 0 && !this.cluster.hasEarlierRules())
+      if (touched !== 'all' && touched.size > 0 && this.cluster.rules.has('proxiesAnywhere'))
         for (const application of this.cluster.proxiedApplications) touched.add(application);
       const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
       if (concerned === undefined || touched === 'all') concerned = due;
@@ -356,7 +356,7 @@ export class AmfModel {
     return (
       this.plan.isStable(group, isExempt) &&
       group.state.swap === undefined &&
-      !(this.cluster.ordersStops() && group.instances.some(({ state }) => state.yields)) &&
+      !(this.cluster.rules.has('orderedStops') && group.instances.some(({ state }) => state.yields)) &&
       group.units.every(
         (unit) => group.instances.every((one) => isSettled(unit, one)) || unit.components.some(waitsForProxy),
       )
@@ -424,7 +424,7 @@ export class AmfModel {
     const { state, sponsors } = instance;
     const givesWayTo = (one: Instance): boolean =>
       one.state.yields === true &&
-      this.cluster.ordersStops() &&
+      this.cluster.rules.has('orderedStops') &&
       (instance.toleranceOf(one) === 0 || instance.holders(HaState.ACTIVE).length === 0);
     if (sponsors.some(givesWayTo)) {
       const changed = !state.unsponsored;

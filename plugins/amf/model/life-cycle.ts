@@ -27,7 +27,7 @@ export function hasFailedToStop({ state }: Component): boolean {
 
 /** Keeps the cause for the warning that an SI runs nowhere. */
 export function noteError({ unit, configuration, cluster }: Component, cause: string): void {
-  if (!cluster.hasCommonRules() || cause === '') return;
+  if (!cluster.rules.has('retries') || cause === '') return;
   const text = `${configuration.name} on ${unit.node.configuration.name}: ${cause}`;
   unit.group.state.lastError = text.slice(0, MAX_ERROR_LENGTH);
 }
@@ -130,7 +130,7 @@ export class LifeCycle {
       this.order(component, 'terminate');
       return true;
     }
-    const isLockedOut = !mayStart(component) && !this.effects.hasOlderMembers?.();
+    const isLockedOut = !mayStart(component) && this.effects.rules.has('locksCancelStarts');
     if (!isWanted || isLockedOut || unit.state.disabled || node.state.disabled) {
       if (state.presence === UNINSTANTIATED) return false;
       this.enter(component, UNINSTANTIATED);
@@ -148,7 +148,7 @@ export class LifeCycle {
     const { state } = component;
     const proxy = proxyOf(component);
     let isThere = isNeeded(component, duties) && proxy !== undefined;
-    if (this.effects.hasOlderMembers?.()) {
+    if (!this.effects.rules.has('proxiedStarts')) {
       if (isThere && !component.isRunning) state.owner = proxy!.state.owner!;
     } else {
       // The component runs until its proxy has confirmed the removal of its CSIs.
@@ -235,7 +235,7 @@ export class LifeCycle {
     delete state.fails;
     // A proxy registers such a component once, for all its starts.
     const staysRegistered = component.isStartedByWork || component.isProxiedByRegistration;
-    if (!staysRegistered || state.proxy === undefined || this.effects.hasOlderMembers?.()) {
+    if (!staysRegistered || state.proxy === undefined || !this.effects.rules.has('proxiedStarts')) {
       delete state.owner;
       delete state.proxy;
     }

@@ -30,6 +30,7 @@ import { privateModelOf } from './private-model.js';
 import { Reports } from './reports.js';
 import type { Resources } from './resources.js';
 import { Supervisor } from './supervisor.js';
+import type { AmfRules } from '../rules.js';
 
 /** The services that SA-aware components call, and that make requests wait while they transfer their state. */
 const AIS_SERVICES = ['ckpt', 'clm', 'evt', 'lck', 'msg'];
@@ -52,7 +53,7 @@ export interface DutyDependencies {
   isSynchronizing(): boolean;
   /** The model is between two fixed points. `update` follows. */
   isSettling(): boolean;
-  hasOlderMembers(): boolean;
+  readonly rules: AmfRules;
   /** This node's leftovers as the cluster has recorded them. */
   leftovers(): NodeLeftovers | undefined;
   isLocal(owner: OwnerId): boolean;

@@ -2,6 +2,7 @@ import { finishSteps } from 'chorale/sdk/engine';
 import type { Logger, OwnerId } from 'chorale/sdk/engine';
 import { AmfModel } from '../model/index.js';
 import { FIRST_OWN_INVOCATION } from '../operations.js';
+import { ALL_RULES } from '../rules.js';
 
 /** The replicated model never reaches these ids, so it ignores the results of the private model's orders and calls. */
 const FIRST_ID = FIRST_OWN_INVOCATION / 2;
@@ -18,6 +19,7 @@ export function privateModelOf(
 ): AmfModel {
   let lastId = FIRST_ID;
   const model = new AmfModel(shared.cluster.configuration, {
+    rules: ALL_RULES,
     isDeparting: () => true,
     nextId: () => ++lastId,
     timer: () => undefined,

@@ -6,6 +6,7 @@ import type { DefinitionRecord, Source, Stamp } from './definition.js';
 import { OwnFile } from './own-file.js';
 import { STORE } from './store.js';
 import type { AmfStore } from './store.js';
+import type { AmfRules } from '../rules.js';
 
 const POLL_MS = 500;
 const SYNCHRONIZING_MS = 20;
@@ -20,8 +21,7 @@ const QUORUM_MS = 10_000;
 
 interface Dependencies {
   state(): AmfState;
-  /** All members know the rules for a definition. */
-  isUpgraded(): boolean;
+  readonly rules: AmfRules;
   /** This node has the state of the current ring. */
   hasState(): boolean;
   isFirstMember(): boolean;
@@ -87,7 +87,7 @@ export class Storage {
 
   /** Why a change would not be stored now. */
   get obstacle(): string | undefined {
-    if (!this.dependencies.isUpgraded()) return 'a member runs release 0.4.0 or earlier';
+    if (!this.dependencies.rules.has('storedDefinition')) return 'a member runs release 0.4.0 or earlier';
     const { store } = this;
     if (store === undefined) return `service ${STORE.name} does not run on this node`;
     return store.condition.state === 'unavailable' ? store.condition.text : undefined;
@@ -182,7 +182,8 @@ export class Storage {
     const { record, source } = this.definition;
     const hasConfiguration = this.dependencies.state().configuration !== undefined;
     if (!record?.digest && !hasConfiguration) return true;
-    if (!this.dependencies.isUpgraded() || !this.definition.isEdited(this.context.nodeId, digest)) return false;
+    if (!this.dependencies.rules.has('storedDefinition') || !this.definition.isEdited(this.context.nodeId, digest))
+      return false;
     const { pushed, valid } = this.ownFile;
     // The removal of a node edits the section too, which must not undo a later load.
     if (pushed !== undefined) return !pushed.changesNodes || source?.file === valid!.file;
@@ -194,7 +195,7 @@ export class Storage {
     // Another node's proposal would displace this one.
     if (dependencies.state().proposals.length > 0) return;
     const { version } = definition;
-    const more = dependencies.isUpgraded() && { base: version, nodes: dependencies.candidates() };
+    const more = dependencies.rules.has('storedDefinition') && { base: version, nodes: dependencies.candidates() };
     this.once(`load ${version}`, () => dependencies.propose({ ...source, ...more }));
   }
 
@@ -266,7 +267,10 @@ export class Storage {
   /** A service that has failed is not announced on the next ring. */
   private get store(): AmfStore | undefined {
     const { context } = this;
-    if (!this.dependencies.isUpgraded() || context.ring.servicesOf?.(context.nodeId)?.has(STORE.id) === false)
+    if (
+      !this.dependencies.rules.has('storedDefinition') ||
+      context.ring.servicesOf?.(context.nodeId)?.has(STORE.id) === false
+    )
       return undefined;
     return context.service?.<AmfStore>(STORE.name);
   }

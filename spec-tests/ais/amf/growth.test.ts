@@ -6,6 +6,7 @@ import { planOf } from '../../../plugins/amf/reconfiguration.js';
 import { AmfState } from '../../../plugins/amf/replicated-state.js';
 import { expectProportional } from '../../support/growth.js';
 import { LARGE_FILES } from './large-files.js';
+import { ALL_RULES } from '../../../plugins/amf/rules.js';
 
 describe('AMF: large configurations', function () {
   this.timeout(120_000);
@@ -14,7 +15,7 @@ describe('AMF: large configurations', function () {
     it(`are checked and replaced in linear time: ${what}`, () => {
       expectProportional(1200, (size) => {
         const [first, second] = [fileOf(size, '/bin/a'), fileOf(size, '/bin/b')];
-        const effects = { nextId: () => 1, timer: () => undefined, log: () => undefined };
+        const effects = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
         return () => {
           const state = new AmfState();
           state.configure(readConfiguration(first, 'first'), effects);

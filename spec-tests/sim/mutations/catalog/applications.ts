@@ -85,7 +85,7 @@ export const applicationMutations: readonly Mutation[] = [
   ofAgents(
     'holder-leaves-unfenced',
     'a node that leaves with a leftover is fenced first',
-    'engine.ts',
+    'lost-nodes.ts',
     '!waits && !this.participants.has(node)',
     '!this.participants.has(node)',
   ),

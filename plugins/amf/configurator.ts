@@ -1,0 +1,161 @@
+import { LATER, assertFromNode } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import type { Operation } from 'chorale/sdk/library';
+import type { ReplyTo, Workers } from 'chorale/sdk/engine';
+import { withoutAdvice } from './configuration/agents.js';
+import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
+import type { ClusterConfiguration } from './configuration/types.js';
+import { Inspection } from './inspection.js';
+import { Loader } from './loader.js';
+import type { Proposal } from './loader.js';
+import type { LostNodes } from './lost-nodes.js';
+import type { Plan } from './messages.proto.js';
+import type { CrashLoops } from './node/crash-loops.js';
+import type { NodeDuty } from './node/duty.js';
+import { nodelistOf } from './nodelist.js';
+import { Operations } from './operations.js';
+import type { Replica } from './replica.js';
+import { candidatesOf } from './storage/candidates.js';
+import type { Candidates } from './storage/candidates.js';
+import type { DefinitionRecord } from './storage/definition.js';
+import { Storage } from './storage/storage.js';
+
+/** Puts a loaded or restored configuration to use, and keeps the stored definition in step with it. */
+export class Configurator {
+  readonly loader: Loader;
+  readonly storage: Storage;
+  readonly inspection: Inspection;
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly lostNodes: LostNodes,
+    private readonly duty: NodeDuty,
+    private readonly crashLoops: CrashLoops,
+  ) {
+    this.loader = this.newLoader();
+    this.storage = this.newStorage();
+    this.inspection = this.newInspection();
+    replica.serve(Operations.checked, (checked, context) => {
+      assertFromNode(context);
+      this.loader.checked(context.node, checked);
+      return LATER;
+    });
+    replica.serve(Operations.inspected, (inspected, context) => {
+      assertFromNode(context);
+      this.inspection.answered(context.node, inspected);
+      return LATER;
+    });
+    replica.serve(Operations.restore, ({ base, record }, context) => {
+      assertFromNode(context);
+      if (replica.rules.has('storedDefinition') && base === replica.state().definition.version)
+        this.restore(JSON.parse(record) as DefinitionRecord);
+      return LATER;
+    });
+  }
+
+  get candidates(): Candidates {
+    const before = this.replica.state().definition.record?.nodes?.split(',') ?? [];
+    const fencing =
+      this.lostNodes.fencing ?? (this.lostNodes.usesFencing(this.replica.participants().keys()) ? {} : undefined);
+    return candidatesOf(before, nodelistOf(this.replica.context), this.replica.hosts(), fencing);
+  }
+
+  replyWhenStored<R extends { notStored?: string }>(to: ReplyTo, operation: Operation<unknown, R>, reply: R): void {
+    this.storage.changed();
+    if (!this.replica.isLocal(to.owner)) return;
+    this.storage.whenStored((notStored) =>
+      this.replica.conclude(to, operation, notStored ? { ...reply, notStored } : reply),
+    );
+  }
+
+  private configure(parsed: ClusterConfiguration): void {
+    const state = this.replica.state();
+    const configuration = this.replica.rules.has('advisedTimeouts') ? parsed : withoutAdvice(parsed);
+    if (state.model !== undefined) {
+      state.next = configuration;
+      for (const component of state.model.cluster.components.values()) this.crashLoops.reset(component);
+      return;
+    }
+    state.configure(configuration, this.replica.effects());
+    state.definition.applyLocks(state.model!.cluster);
+    state.model!.start();
+    if (this.replica.rules.has('probesAfterLoad')) this.lostNodes.expectReports();
+    this.replica.membersChanged(undefined);
+  }
+
+  /** Records the text that is about to be used. */
+  private define({ file, text: whole, nodes, base, client, isRecorded, files = {} }: Proposal): void {
+    const { definition, model, next } = this.replica.state();
+    const text = withoutOtherSections(whole);
+    const isWhole = client !== undefined && base === undefined;
+    const source = { file, text, digest: digestOf(text), nodes: mayUseAllNodes(text) ? nodes : undefined, isWhole };
+    const isEdit = client === undefined && !isRecorded && Boolean(definition.record?.digest);
+    if (isEdit)
+      this.replica.context.log.log('notice', `${file} has been edited since the last stored change, and replaces it`);
+    definition.loaded(this.replica.ringId(), source, isRecorded ? undefined : files, next ? undefined : model?.cluster);
+  }
+
+  private restore(record: DefinitionRecord): void {
+    const { definition, model } = this.replica.state();
+    if (!definition.restore(this.replica.ringId(), record)) {
+      this.replica.context.log.log('notice', `AMF uses its stored configuration and administrative states`);
+      this.storage.replaced();
+    }
+    this.storage.changed();
+    if (model === undefined) return;
+    definition.applyLocks(model.cluster);
+    model.reconsider();
+    this.replica.settle();
+  }
+
+  private newStorage(): Storage {
+    return new Storage(this.replica.context, {
+      state: () => this.replica.state(),
+      rules: this.replica.rules,
+      hasState: () => this.replica.participants().has(this.replica.context.nodeId) && !this.replica.isTransferring(),
+      isFirstMember: () => [...this.replica.participants().keys()][0] === this.replica.context.nodeId,
+      candidates: () => this.candidates.nodes.join(),
+      check: (source, done) => this.loader.validate(source, done),
+      propose: (source) => this.replica.command(Operations.configure, source),
+      restore: (base, record) => this.replica.command(Operations.restore, { base, record: JSON.stringify(record) }),
+      becameReady: () => this.duty.gate.check(),
+    });
+  }
+
+  private newInspection(): Inspection {
+    return new Inspection(this.replica.context, {
+      ownFile: this.storage.ownFile,
+      members: () => [...this.replica.participants().keys()],
+      isLocal: (owner) => this.replica.isLocal(owner),
+      announce: (inspected) => this.replica.command(Operations.inspected, inspected),
+      answer: (to, result) =>
+        this.replica.conclude(to, Operations.inspect, result instanceof SaError ? result : { nodes: result }),
+    });
+  }
+
+  private newLoader(): Loader {
+    return new Loader({
+      workers: this.replica.context.capability<Workers>('workers'),
+      log: this.replica.context.log,
+      queue: this.replica.turns.queue(),
+      state: () => this.replica.state(),
+      members: () => [...this.replica.participants().keys()],
+      rules: this.replica.rules,
+      isLocal: (owner) => this.replica.isLocal(owner),
+      candidates: () => this.candidates.nodes.join(),
+      ownDigest: () => this.storage.ownFile.current?.digest ?? '',
+      announce: (checked) => this.replica.command(Operations.checked, checked),
+      prepare: (configuration) => this.replica.state().prepare(configuration, this.replica.effects()),
+      configure: (configuration, proposal) => {
+        if (this.replica.rules.has('storedDefinition')) this.define(proposal);
+        this.configure(configuration);
+        this.replica.settle();
+      },
+      rejected: (problem) => this.storage.rejected(problem),
+      decided: () => this.storage.changed(),
+      answer: (to, result) =>
+        this.replica.conclude(to, Operations.configure, result instanceof SaError ? result : { lines: result }),
+      answerLoad: (to, lines) => this.replyWhenStored<Plan>(to, Operations.configure, { lines }),
+    });
+  }
+}

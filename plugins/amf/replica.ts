@@ -1,0 +1,43 @@
+import type {
+  LATER,
+  OrderedContext,
+  OwnerId,
+  Participant,
+  PluginContext,
+  ReplyTo,
+  ServiceRing,
+  Turns,
+} from 'chorale/sdk/engine';
+import type { Nothing, Operation, SaError } from 'chorale/sdk/library';
+import type { Effects } from './model/effects.js';
+import type { AmfState } from './replicated-state.js';
+import type { AmfRules } from './rules.js';
+
+/** What the parts of the engine share: this node's copy of the state, the members, and the ordered operations. */
+export interface Replica {
+  readonly context: PluginContext;
+  readonly ring: ServiceRing;
+  readonly turns: Turns;
+  readonly rules: AmfRules;
+  state(): AmfState;
+  effects(): Effects;
+  /** The ring of the last synchronization. */
+  ringId(): string;
+  participants(): ReadonlyMap<number, Participant>;
+  /** The host name of each participant. */
+  hosts(): Map<number, string>;
+  hostOf(participant: number): string;
+  isTransferring(): boolean;
+  isLocal(owner: OwnerId): boolean;
+  /** Brings the model to a fixed point, then carries out this node's part. */
+  settle(): void;
+  /** Gives the model the serving nodes, and settles it. `fresh` is a node that runs nothing, whatever the model records for it. */
+  membersChanged(fresh: number | undefined): void;
+  /** Multicasts an operation of this node. */
+  command<Q>(operation: Operation<Q, unknown>, request: Q): void;
+  serve<Q, R>(operation: Operation<Q, R>, handle: (request: Q, context: OrderedContext) => R | typeof LATER): void;
+  /** Serves an operation that changes the model, and that only nodes may send. */
+  fromNodes<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void;
+  /** Replies, or refuses with the error. */
+  conclude<R>(to: ReplyTo, operation: Operation<unknown, R>, result: R | SaError): void;
+}
