@@ -165,6 +165,9 @@ const pluginClientsAndCommands = [
 
 /** The files of core/ that may name AMF, cman, the quorum disk, the fence service or rgmanager, by reason. */
 const mayNamePlugins = [
+  // The warnings of released daemons, whose plugins declare no codes.
+  'core/protocol/released-texts.ts',
+
   // The one list of bundled plugins and service ids.
   'core/base/service-table.ts',
   // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.

@@ -113,7 +113,7 @@ export class NodePlugins {
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
     const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
     const service = host.service(name);
-    const [conflict] = service?.naming.conflicts ?? [];
+    const conflict = service?.naming.conflicts[0]?.text;
     if (conflict !== undefined) throw new Error(service!.running ? `the plugin is loaded, but ${conflict}` : text);
     return text;
   }

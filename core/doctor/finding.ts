@@ -1,3 +1,5 @@
+import type { ConditionSeverity } from '../base/conditions.js';
+
 /** The subjects of findings. Their names are part of `chorale doctor --json`. */
 export type Check =
   | 'configuration'
@@ -22,6 +24,9 @@ export interface Finding {
   readonly nodeId?: number;
   /** With knet. */
   readonly link?: number;
+  /** The code and severity of a warning of `chorale status`. */
+  readonly code?: string;
+  readonly severity?: ConditionSeverity;
   readonly text: string;
   /** Missing only if the status is `ok`. */
   readonly remedy?: string;

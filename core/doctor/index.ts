@@ -1,6 +1,7 @@
 /** `chorale doctor`: examines a node and its peers, whether or not any daemon runs. */
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
+import type { Condition } from '../base/conditions.js';
 import { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { ControlClient } from '../client/control-client.js';
@@ -18,7 +19,7 @@ import { readKeys } from '../daemon/node-transport.js';
 import { pidOfRunning } from '../roles/check.js';
 import { pidFilePath } from '../daemon/process/requirements.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
-import { warningsOf } from '../protocol/node-warnings.js';
+import { conditionsOf } from '../protocol/node-warnings.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { validate } from '../roles/validate.js';
 import { ok, problem, unchecked, warning } from './finding.js';
@@ -97,7 +98,7 @@ async function localDaemon({ socket: path, timeoutMs, instance }: DoctorOptions)
       'daemon',
       `choraled ${overview.version} runs, on a ring of node ${overview.status.members.join(', ')}`,
     );
-    const warnings = warningsOf(overview).map((text) => fromMessage(warning, 'daemon', text, 'see "chorale status"'));
+    const warnings = conditionsOf(overview).map(conditionFinding);
     return { overview, aheadMs, isStopped: false, findings: [runs, ...warnings] };
   } catch (error) {
     if (!(error instanceof CsError)) throw error;
@@ -180,6 +181,14 @@ function configurationFinding(kind: typeof problem, message: string): Finding {
     message,
     'correct it, and check with "choraled -t"',
   );
+}
+
+function conditionFinding({ code, severity, text, remedy }: Condition): Finding {
+  const finding =
+    remedy === undefined
+      ? fromMessage(warning, 'daemon', text, 'see "chorale status"')
+      : warning('daemon', text, remedy);
+  return { ...finding, code, severity };
 }
 
 /** Most of the daemon's messages end with their remedy, after a semicolon. */

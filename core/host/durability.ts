@@ -1,3 +1,4 @@
+import type { Condition } from '../base/conditions.js';
 import type { MessageView } from '../base/message-view.js';
 import type { PeerStates } from '../base/peer-states.js';
 import type { Configuration } from '../base/ring.js';
@@ -95,6 +96,10 @@ export interface DurabilityStatus {
   readonly diverged?: boolean;
   /** The revision of this node's last stored digest. */
   readonly checkedRevision?: number;
+  /** While the service is unavailable: the code of that condition. */
+  readonly code?: string;
+  readonly conditions?: readonly Condition[];
+  /** The texts of the conditions. */
   readonly warnings: readonly string[];
 }
 

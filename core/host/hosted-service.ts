@@ -1,3 +1,4 @@
+import type { Condition } from '../base/conditions.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceState } from '../protocol/node-status.js';
 import { CsError, messageOf } from '../base/errors.js';
@@ -45,7 +46,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** Called when another node skips the log entry that has isolated this engine. */
   onSkipped: (() => void) | undefined;
   /** @internal From the last ring: the conflicts of its id or name, and the members whose name for the id is unknown. */
-  naming: { readonly conflicts: readonly string[]; readonly unchecked: readonly number[] } = {
+  naming: { readonly conflicts: readonly Condition[]; readonly unchecked: readonly number[] } = {
     conflicts: [],
     unchecked: [],
   };

@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.js';
+import type { Condition } from '../base/conditions.js';
 import type { Entropy } from '../base/entropy.js';
 import type { ListedProcess } from '../protocol/lists.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
@@ -23,7 +24,9 @@ export interface PluginMonitoring<Engine = ServiceEngine> {
 export interface StatusSection {
   /** Shown under the service's name, one line each. */
   readonly fields?: Readonly<Record<string, string | number>>;
-  /** They join the node's warnings, and so make `chorale status --check` fail. */
+  /** From a table of `defineConditions`. They join the node's warnings, and so make `chorale status --check` fail. */
+  readonly conditions?: readonly Condition[];
+  /** Each text that is not that of a condition becomes one, with the code `plugin-warning`. */
   readonly warnings?: readonly string[];
   /** For `chorale notify`, which reports each id once. Of more than 100, the last count. */
   readonly events?: readonly PluginEvent[];

@@ -46,7 +46,8 @@ export class ServiceNames {
         ...(sameName ? [otherIdWarning(service, this.nodeId, sameName)] : []),
       ];
       service.naming = { conflicts, unchecked };
-      for (const text of conflicts) if (!before.conflicts.includes(text)) this.log.log('warning', text);
+      for (const { text } of conflicts)
+        if (!before.conflicts.some((one) => one.text === text)) this.log.log('warning', text);
       const added = unchecked.filter((node) => !before.unchecked.includes(node));
       if (added.length === 0) continue;
       const earlier = `the earlier release on ${nodeList(added)}`;

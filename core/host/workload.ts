@@ -1,3 +1,6 @@
+import type { Condition } from '../base/conditions.js';
+import { WORKLOADS } from '../protocol/node-conditions.js';
+
 /** An application or a service that a manager keeps running. */
 export interface Workload {
   readonly name: string;
@@ -16,9 +19,9 @@ export interface WorkloadOutage {
   readonly remedy: string;
 }
 
-/** @internal The status warning for a workload that is wanted, but runs nowhere. */
-export function outageWarning(name: string, { part, cause, lastError, remedy }: WorkloadOutage): string {
+/** @internal The condition of a workload that is wanted, but runs nowhere. */
+export function outageCondition(name: string, { part, cause, lastError, remedy }: WorkloadOutage): Condition {
   const subject = part === undefined ? name : `${part} of ${name}`;
   const error = lastError === undefined ? '' : `. Last error: ${lastError}`;
-  return `${subject} is wanted, but running nowhere: ${cause}${error}; ${remedy}`;
+  return WORKLOADS.raise('workload-down', { subject, cause: cause + error, remedy });
 }

@@ -1,3 +1,5 @@
+import type { Condition } from '../base/conditions.js';
+
 /** The fields common to all events. */
 interface EventBase {
   /** Milliseconds since 1970. */
@@ -55,7 +57,15 @@ export interface ServiceEvent extends EventBase {
   readonly name: string;
   /** Given if all nodes report the event, and the same on each. */
   readonly sharedId?: string;
+  /** Given if a warning of `chorale status` has begun or ended. */
+  readonly condition?: Pick<Condition, 'code' | 'severity'>;
 }
+
+/** A service's event before the reporter's fields are added. Node 0 stands for the reporter. */
+export type FoundEvent = Pick<
+  ServiceEvent,
+  'service' | 'state' | 'nodeId' | 'name' | 'cause' | 'sharedId' | 'condition'
+>;
 
 export type ClusterEvent = NodeEvent | QuorumEvent | LinkEvent | ConnectionEvent | ServiceEvent;
 

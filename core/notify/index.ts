@@ -3,6 +3,7 @@ import { messageOf } from '../base/errors.js';
 import { printable } from '../base/printable.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { loadNative } from '../platform/native.js';
+import type { Threshold } from './condition-events.js';
 import type { Warn, Target } from './events.js';
 import { lineOf } from './events.js';
 import { SyslogTarget } from './line-target.js';
@@ -22,6 +23,7 @@ export interface NotifyOptions {
   readonly webhookSecretFile?: string;
   /** Host names are not resolved by reverse lookup. */
   readonly numeric?: true;
+  readonly warnings?: Threshold;
 }
 
 export interface NotifyDependencies {
@@ -66,6 +68,7 @@ export async function createNotifier(options: NotifyOptions, dependencies: Notif
     let isReady = false;
     const watch = new ClusterWatch({
       daemon,
+      warnings: options.warnings,
       names: !options.numeric,
       connections: print === true || log === true || dbus === true,
       notify: (event) => {

@@ -1,11 +1,12 @@
+import { WORKLOADS } from '../protocol/node-conditions.js';
 import { workloadsOf } from '../protocol/overview.js';
 import type { Overview } from '../protocol/overview.js';
-import type { ServiceEvent } from './events.js';
+import type { FoundEvent } from './events.js';
 
 /** An outage without an error is reported at this poll, so that a quick switchover alarms nobody. */
 const PATIENT_POLLS = 3;
 
-type Found = Pick<ServiceEvent, 'service' | 'state' | 'nodeId' | 'name' | 'cause'>;
+const DOWN = { code: 'workload-down', severity: WORKLOADS.rows['workload-down'].severity };
 
 interface Outage {
   polls: number;
@@ -17,7 +18,7 @@ export class Outages {
   /** By service and name. */
   private readonly known = new Map<string, Outage>();
 
-  constructor(private readonly report: (event: Found) => void) {}
+  constructor(private readonly report: (event: FoundEvent) => void) {}
 
   update(plugins: Overview['plugins']): void {
     const workloads = new Map(workloadsOf({ plugins }).map((one) => [`${one.service} ${one.name}`, one]));
@@ -29,7 +30,7 @@ export class Outages {
       const isDue = kind === 'plain' ? ++known.polls >= PATIENT_POLLS && !known.reported : known.reported !== kind;
       if (!isDue) continue;
       known.reported = kind;
-      this.report({ service, state: 'running nowhere', nodeId: 0, name, cause: outage });
+      this.report({ service, state: 'running nowhere', nodeId: 0, name, condition: DOWN, cause: outage });
     }
     for (const [key, { reported }] of this.known) {
       const [service, name] = [key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)];
@@ -38,7 +39,15 @@ export class Outages {
       const isListed = plugins.some((one) => one.service === service && one.workloads?.shown.length);
       if (now?.outage || !isListed) continue;
       this.known.delete(key);
-      if (reported) this.report({ service, state: 'outage ended', nodeId: 0, name, ...(now && { cause: now.state }) });
+      if (reported)
+        this.report({
+          service,
+          state: 'outage ended',
+          nodeId: 0,
+          name,
+          condition: DOWN,
+          ...(now && { cause: now.state }),
+        });
     }
   }
 }

@@ -2,28 +2,33 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import type { PluginEventView, PluginView } from '../protocol/control.proto.js';
-import type { ServiceEvent } from './events.js';
+import { conditionsOf } from '../protocol/node-warnings.js';
+import type { Overview } from '../protocol/overview.js';
+import { ConditionEvents } from './condition-events.js';
+import type { Threshold } from './condition-events.js';
+import type { FoundEvent } from './events.js';
 import { Outages } from './outages.js';
 
 const POLL_MS = 1000;
-/** While no service has events, as with Corosync, the poll only waits for one to be loaded. */
+/** While there is nothing to follow, as with Corosync, the poll only waits for a service to be loaded. */
 const IDLE_POLL_MS = 10_000;
 const MAX_REMEMBERED = 1000;
 
-type Found = Pick<ServiceEvent, 'service' | 'state' | 'nodeId' | 'name' | 'cause' | 'sharedId'>;
-
-/** Reports the events that services list in the daemon's overview. */
+/** Reports the warnings, and the events that services list in the daemon's overview. */
 export class ServiceEvents {
   /** The conditions of each service, by id. */
   private readonly conditions = new Map<string, Map<string, PluginEventView>>();
   /** The events reported so far. A restarted daemon gets them back from the other nodes. */
   private readonly reported = new Set<string>();
   private readonly outages: Outages;
+  private readonly warnings: ConditionEvents;
 
   constructor(
-    private readonly report: (event: Found) => void,
+    private readonly report: (event: FoundEvent) => void,
     private readonly startedMs = Date.now(),
+    private readonly threshold: Threshold = 'warning',
   ) {
+    this.warnings = new ConditionEvents(report, threshold);
     this.outages = new Outages(report);
   }
 
@@ -37,10 +42,14 @@ export class ServiceEvents {
     while (!signal.aborted) {
       try {
         control ??= await ControlClient.connect(daemon);
-        const { plugins } = await control.overview();
-        if (!signal.aborted) this.outages.update(plugins);
-        if (!signal.aborted && isQuorate()) this.update(plugins);
-        if (!plugins.some(({ notifications, workloads }) => notifications ?? workloads)) disconnect();
+        const overview = await control.overview();
+        if (signal.aborted) break;
+        const { plugins } = overview;
+        this.outages.update(plugins);
+        if (isQuorate()) this.update(plugins);
+        this.warnings.update(conditionsOf(overview), (service) => isKnown(overview, service));
+        if (this.threshold === 'none' && !plugins.some(({ notifications, workloads }) => notifications ?? workloads))
+          disconnect();
       } catch {
         // Corosync has no overview, and the caller notices the end of the daemon.
         disconnect();
@@ -75,4 +84,10 @@ export class ServiceEvents {
     if (this.reported.add(key).size > MAX_REMEMBERED) this.reported.delete(this.reported.values().next().value!);
     return true;
   }
+}
+
+/** A service omits conditions while it has failed or lacks quorum, which does not end them. Unloading it does. */
+function isKnown({ status, quorum }: Overview, name: string | undefined): boolean {
+  const hosted = status.services.find(({ service }) => service === name);
+  return status.state === 'operational' && (hosted === undefined || (hosted.state === 'running' && quorum.quorate));
 }

@@ -13,6 +13,7 @@ import { openQuorum } from '../client/quorum/index.js';
 import type { QuorumNodes } from '../client/quorum/index.js';
 import { ClusterPin } from '../client/session/cluster-pin.js';
 import { checkCluster } from './cluster-check.js';
+import type { Threshold } from './condition-events.js';
 import type { ClusterEvent, Warn } from './events.js';
 import { ServiceEvents } from './service-events.js';
 
@@ -28,6 +29,7 @@ export interface WatchOptions {
   readonly names: boolean;
   /** Whether client connections are reported too. */
   readonly connections: boolean;
+  readonly warnings?: Threshold | undefined;
   readonly notify: (event: ClusterEvent) => void;
   /** Called when the connection to the daemon is established. */
   readonly connected: (cluster: string) => void;
@@ -53,12 +55,15 @@ export class ClusterWatch {
   private ring: Pick<QuorumNodes, 'ringId' | 'members'> | undefined;
   /** The event being reported; the next one waits for it. */
   private reporting: Promise<void> = Promise.resolve();
+  private readonly serviceEvents: ServiceEvents;
 
-  private readonly serviceEvents = new ServiceEvents((event) =>
-    this.notify({ ...event, kind: 'service', nodeId: event.nodeId || this.localId }),
-  );
-
-  constructor(private readonly options: WatchOptions) {}
+  constructor(private readonly options: WatchOptions) {
+    this.serviceEvents = new ServiceEvents(
+      (event) => this.notify({ ...event, kind: 'service', nodeId: event.nodeId || this.localId }),
+      Date.now(),
+      options.warnings,
+    );
+  }
 
   /** Resolves when `signal` is aborted. */
   async run(): Promise<void> {

@@ -1,8 +1,10 @@
 import { limitSettingsOf, minOf, sizeText } from '../base/ais-limits.js';
 import type { LimitName, LimitSetting, LimitedService } from '../base/ais-limits.js';
+import type { Condition } from '../base/conditions.js';
 import { attempt } from '../base/errors.js';
 import { nodeList } from '../base/node-list.js';
 import type { PluginContext } from '../host/plugin.js';
+import { REPLICATION } from './conditions.js';
 import type { Participant } from './state-transfer.js';
 
 /** @internal The limits in force, as a service's state reads them. */
@@ -62,8 +64,8 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
     return this.agreed.released.length > 0;
   }
 
-  /** One line for each setting that is not in force on all members. */
-  get warnings(): string[] {
+  /** One for each setting that is not in force on all members. */
+  get conditions(): Condition[] {
     const { announced, released, values } = this.agreed;
     return limitSettingsOf(this.service).flatMap(([name, setting]) => {
       const nodesByValue = new Map<number, number[]>();
@@ -71,14 +73,22 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
         if (value !== undefined) nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node]);
       }
       const settings = [...nodesByValue].map(([value, nodes]) => `${textOf(setting, value)} on ${nodeList(nodes)}`);
-      const text = `${this.service}.${name} is ${settings.join(', and ')}; ${textOf(setting, values[name])} applies`;
-      if (released.length === 0) return nodesByValue.size > 1 ? [`${text}: set the same value on all nodes`] : [];
+      const facts = {
+        setting: `${this.service}.${name}`,
+        values: settings.join(', and '),
+        value: textOf(setting, values[name]),
+      };
+      if (released.length === 0) return nodesByValue.size > 1 ? [REPLICATION.raise('limit-differs', facts)] : [];
       // A rolling upgrade without settings is no fault.
       const isOverridden = [...nodesByValue.keys()].some(
         (value) => value !== setting.default && value !== values[name],
       );
-      return isOverridden ? [`${text} until ${nodeList(released)} has a release after 0.4.0`] : [];
+      return isOverridden ? [REPLICATION.raise('limit-awaits-upgrade', { ...facts, nodes: nodeList(released) })] : [];
     });
+  }
+
+  get warnings(): string[] {
+    return this.conditions.map(({ text }) => text);
   }
 
   /** Logs the warnings that are new. Call it at each activation. */

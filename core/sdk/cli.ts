@@ -39,4 +39,6 @@ export { nodeClock } from '../platform/node-clock.js';
 export { processControl, rebootMachine } from '../platform/process-control.js';
 export type { ProcessControl } from '../platform/process-control.js';
 export { SectorDevice } from '../platform/sector-device.js';
-export { outageWarning } from '../host/workload.js';
+export { printedConditions } from '../base/conditions.js';
+export { outageCondition } from '../host/workload.js';
+export { releasedCondition } from '../protocol/released-texts.js';

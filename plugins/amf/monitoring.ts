@@ -1,11 +1,11 @@
-import { moduleFile } from 'chorale/sdk/engine';
+import { moduleFile, withWarnings } from 'chorale/sdk/engine';
 import type { HttpOperation, PluginMetric, PluginMonitoring } from 'chorale/sdk/engine';
 import { B_01_01 } from 'chorale/sdk/library';
 import { AmfLibrary } from './client.js';
 import type { AmfEngine } from './engine.js';
 import type { ApplicationHealth } from './health.js';
 import { AdminOperation } from './states.js';
-import { warningsOf } from './warnings.js';
+import { conditionsOf } from './warnings.js';
 
 /** AMF's part of the status, the metrics and the web page. */
 export const monitoring: PluginMonitoring<AmfEngine> = {
@@ -14,7 +14,7 @@ export const monitoring: PluginMonitoring<AmfEngine> = {
     const fields = applications.map((one) => [one.name, `${one.assignedInstances}/${one.instances} SIs assigned`]);
     return {
       fields: Object.fromEntries(fields),
-      warnings: warningsOf(applications, engine),
+      ...withWarnings(conditionsOf(applications, engine)),
       workloads: engine.workloads,
     };
   },

@@ -1,35 +1,32 @@
+import type { Condition } from 'chorale/sdk/engine';
+import { AMF } from './conditions.js';
 import type { AmfEngine } from './engine.js';
 import type { ApplicationHealth } from './health.js';
 
 const MAX_NAMES = 3;
 
 /** Warnings about quorum, and about components that keep failing, or that AMF has given up. */
-export function warningsOf(
+export function conditionsOf(
   applications: readonly ApplicationHealth[],
   { quorum, recordFailure, unsavedCause, failedLeftovers = [], recordedPasswords = [] }: Partial<AmfEngine> = {},
-): string[] {
+): Condition[] {
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
-  const warnings: string[] = [];
+  const warnings: Condition[] = [];
   const obstacle = quorum?.obstacle ?? recordFailure;
-  if (obstacle !== undefined) warnings.push(`AMF starts nothing on this node, because ${obstacle}`);
-  if (quorum?.warning !== undefined) warnings.push(quorum.warning);
-  if (unsavedCause !== undefined)
-    warnings.push(`a change of AMF is not stored, and would be lost if all nodes stopped: ${unsavedCause}`);
+  if (obstacle !== undefined) warnings.push(AMF.raise('amf-starts-nothing', { obstacle }));
+  if (quorum?.condition !== undefined) warnings.push(quorum.condition);
+  if (unsavedCause !== undefined) warnings.push(AMF.raise('amf-change-not-stored', { cause: unsavedCause }));
   if (failed.length > 0) {
-    warnings.push(`AMF cannot start or stop ${listOf(failed)}: see the log of that node, then chorale amf repaired`);
+    warnings.push(AMF.raise('amf-component-failed', { components: listOf(failed) }));
   }
-  if (looping.length > 0) warnings.push(`crash loop of ${listOf(looping)}: see its output in the log of that node`);
+  if (looping.length > 0) warnings.push(AMF.raise('amf-crash-loop', { components: listOf(looping) }));
   for (const { host, components } of failedLeftovers)
-    warnings.push(
-      `${listOf(components)} may still be active on ${host}: stop it by hand, or run chorale fence node ${host}`,
-    );
+    warnings.push(AMF.raise('amf-leftover-active', { components: listOf(components), host }));
   const waiting = applications.flatMap((one) => one.withoutProxy);
-  if (waiting.length > 0)
-    warnings.push(`AMF has no proxy for ${listOf(waiting)}: start the proxy, or correct proxyWork`);
+  if (waiting.length > 0) warnings.push(AMF.raise('amf-proxy-missing', { components: listOf(waiting) }));
   if (recordedPasswords.length > 0) {
-    const remedy = 'remove system.flight_recorder, or keep them in separate files';
-    warnings.push(`the flight recording has the passwords of ${listOf(recordedPasswords)}: ${remedy}`);
+    warnings.push(AMF.raise('amf-passwords-recorded', { components: listOf(recordedPasswords) }));
   }
   return warnings;
 }

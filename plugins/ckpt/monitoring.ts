@@ -1,9 +1,10 @@
 import type { PluginMonitoring } from 'chorale/sdk/engine';
+import { withWarnings } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { CkptEngine } from './engine.js';
 
 export const monitoring: PluginMonitoring<CkptEngine> = {
-  status: ({ limits }) => ({ warnings: limits.warnings }),
+  status: ({ limits }) => withWarnings(limits.conditions),
   lists: [
     {
       name: 'checkpoints',

@@ -1,11 +1,11 @@
-import { definePlugin } from 'chorale/sdk/engine';
+import { definePlugin, withWarnings } from 'chorale/sdk/engine';
 import type { PluginMonitoring } from 'chorale/sdk/engine';
 import { EvtEngine } from './engine.js';
 import { SERVICE } from './operations.js';
 
 export * from './client.js';
 
-const monitoring: PluginMonitoring<EvtEngine> = { status: ({ limits }) => ({ warnings: limits.warnings }) };
+const monitoring: PluginMonitoring<EvtEngine> = { status: ({ limits }) => withWarnings(limits.conditions) };
 
 /** The Event Service: `service { name: chorale/evt }`. */
 export default definePlugin({

@@ -1,4 +1,4 @@
-import { nodeOfOwner, openKey } from 'chorale/sdk/engine';
+import { nodeOfOwner, openKey, withWarnings } from 'chorale/sdk/engine';
 import type { ListedProcess, PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { LckEngine } from './engine.js';
@@ -6,7 +6,7 @@ import { LockMode } from './operations.js';
 import type { Lock, Resource } from './resource.js';
 
 export const monitoring: PluginMonitoring<LckEngine> = {
-  status: ({ limits }) => ({ warnings: limits.warnings }),
+  status: ({ limits }) => withWarnings(limits.conditions),
   lists: [
     {
       name: 'locks',

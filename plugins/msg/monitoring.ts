@@ -1,11 +1,11 @@
-import { nodeOfOwner } from 'chorale/sdk/engine';
+import { nodeOfOwner, withWarnings } from 'chorale/sdk/engine';
 import type { ListCell, PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { MsgEngine } from './engine.js';
 import type { Queue } from './queue.js';
 
 export const monitoring: PluginMonitoring<MsgEngine> = {
-  status: ({ limits }) => ({ warnings: limits.warnings }),
+  status: ({ limits }) => withWarnings(limits.conditions),
   lists: [
     {
       name: 'queues',

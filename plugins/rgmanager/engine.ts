@@ -458,7 +458,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private get view(): LocalView {
     const { nodeId, members } = this;
     const { obstacle, doesWithoutFencing, fencing } = this.member;
-    const { quorate, warning: quorumWarning } = this.quorum;
+    const { quorate, condition: quorumWarning } = this.quorum;
     const isRetried = this.isRetried.bind(this);
     return {
       nodeId,

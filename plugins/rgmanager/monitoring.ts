@@ -23,6 +23,7 @@ const perService = (name: string, help: string, value: (service: ServiceStatus) 
 export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
   status: ({ status, history }) => ({
     fields: fieldsOf(status),
+    conditions: status.conditions ?? [],
     warnings: status.warnings,
     workloads: status.services.map((one) => ({
       name: one.name,

@@ -1,4 +1,5 @@
-import type { WorkloadOutage } from 'chorale/sdk/engine';
+import type { Condition, WorkloadOutage } from 'chorale/sdk/engine';
+import { withWarnings } from 'chorale/sdk/engine';
 import { changesOf } from './configuration/diff.js';
 import { EMPTY_CONFIGURATION, problemText } from './configuration/types.js';
 import type { RmConfiguration } from './configuration/types.js';
@@ -16,13 +17,13 @@ import type {
   ServiceChange,
   ServiceStatus,
 } from './types.js';
-import { warningsOf } from './warnings.js';
+import { conditionsOf } from './warnings.js';
 
 /** The facts that only this node knows. */
 export interface LocalView {
   readonly nodeId: number;
   readonly quorate: boolean;
-  readonly quorumWarning?: string | undefined;
+  readonly quorumWarning?: Condition | undefined;
   readonly members: readonly number[];
   readonly hasFencing: boolean;
   readonly doesWithoutFencing: boolean;
@@ -74,7 +75,7 @@ export function statusOf(cluster: Cluster, view: LocalView): ManagerStatus {
       const outage = outageOf(cluster, record, status, view);
       return outage === undefined ? status : { ...status, outage };
     }),
-    warnings: warningsOf(cluster, view),
+    ...withWarnings(conditionsOf(cluster, view)),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { WorkloadOutage } from 'chorale/sdk/engine';
+import type { Condition, WorkloadOutage } from 'chorale/sdk/engine';
 
 /** The states of a service, with the numbers that rgmanager's tools know them by. */
 export const STATE_NUMBERS = {
@@ -122,6 +122,8 @@ export interface ManagerStatus {
   readonly services: readonly ServiceStatus[];
   /** Problems that need an operator, such as a refused configuration. */
   readonly warnings: readonly string[];
+  /** The warnings with their codes. Missing from daemons up to 0.5.0. */
+  readonly conditions?: readonly Condition[];
 }
 
 export interface ManagerEvent {

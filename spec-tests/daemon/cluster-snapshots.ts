@@ -1,6 +1,8 @@
+import { withWarnings } from '../../core/base/conditions.js';
 import type { ListView, ShownCell } from '../../core/protocol/lists.js';
 import type { ClusterSnapshot } from '../../core/monitoring/http/queries.js';
 import type { RingChange } from '../../core/monitoring/overview/ring-history.js';
+import { MEMBERSHIP } from '../../core/protocol/node-conditions.js';
 import { client, overview } from '../cli/overviews.js';
 
 const START = Date.UTC(2026, 0, 5, 10, 0);
@@ -80,7 +82,7 @@ export function clusterPicture(changes: Partial<ClusterSnapshot['overview']> = {
       { nodeId: 4, link: 1, isUp: false, timeMs: START + 50 * MINUTE },
       { nodeId: 3, link: 1, isUp: false, timeMs: START + 62 * MINUTE - 4000 },
     ],
-    warnings: ['not on this ring: node 3 (berlin-3); check whether choraled or corosync runs there'],
+    ...withWarnings([MEMBERSHIP.raise('node-absent', { nodes: '3 (berlin-3)' })]),
     rates: [120, 4500, 800].map((delivered, at) => ({
       timeMs: START + (68 + at) * MINUTE,
       sent: delivered / 3,

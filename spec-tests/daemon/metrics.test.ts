@@ -112,9 +112,11 @@ describe('daemon: metrics', () => {
 
   it('are what the dashboard and the alarms ask for', () => {
     const names = new Set(ALL_METRICS.map(({ name }) => name));
-    const asked = [textOf('packaging/grafana/dashboard.json'), textOf('docs/operating/monitoring.md')].flatMap(
-      (text) => [...text.matchAll(/\b(?:chorale|process)_[a-z_]+\b/g)],
-    );
+    const asked = [
+      textOf('packaging/grafana/dashboard.json'),
+      textOf('packaging/prometheus/alerts.yml'),
+      textOf('docs/operating/monitoring.md'),
+    ].flatMap((text) => [...text.matchAll(/\b(?:chorale|process)_[a-z_]+\b/g)]);
     expect(asked).to.have.length.above(20);
     for (const [name] of asked) expect(names, name).to.include(name.replace(/_(bucket|sum|count)$/, ''));
   });

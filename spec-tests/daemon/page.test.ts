@@ -133,7 +133,7 @@ describe('daemon: the page (needs chromium)', () => {
   it("keeps users' text as text", async () => {
     await open();
     const picture = clusterPicture({ clusterName: EVIL, groups: [{ name: EVIL, processes: 1, nodes: [1] }] });
-    served.daemon.picture = { ...picture, warnings: [EVIL] };
+    served.daemon.picture = { ...picture, conditions: [{ code: EVIL, severity: 'info', text: EVIL }] };
     const holder = { processes: [{ nodeId: 1, program: EVIL, note: EVIL }], count: 1 };
     served.daemon.lists = [{ ...LISTS[0]!, title: EVIL, rows: [[EVIL, holder, EVIL]] }];
     await page.getByRole('heading', { level: 3, name: EVIL }).waitFor();
@@ -150,6 +150,7 @@ describe('daemon: the page (needs chromium)', () => {
     const text = await page.locator('main').innerText();
     const order = ['not on this ring', 'Applications', 'Locks', 'Nodes', 'Traffic', 'History', 'Services'];
     expect(order.toSorted((a, b) => text.indexOf(a) - text.indexOf(b))).to.deep.equal(order);
+    expect(text).to.match(/warning not on this ring.* node-absent/);
     expect(text).to.match(/Services \d+ running$/);
     expect(text).to.contain('standby').and.contain('starts when active');
     expect(await page.locator('#plugins .warning').count(), 'a healthy standby is no warning').to.equal(0);
@@ -225,7 +226,10 @@ describe('daemon: the page (needs chromium)', () => {
     const long = `${'ünïcödé_日本語_'.repeat(3)}${'x'.repeat(150)}`;
     const [locks] = LISTS;
     served.daemon.lists = [{ ...locks!, rows: [[long, ...locks!.rows[0]!.slice(1)]] }];
-    served.daemon.picture = { ...clusterPicture({ clusterName: long }), warnings: [long] };
+    served.daemon.picture = {
+      ...clusterPicture({ clusterName: long }),
+      conditions: [{ code: 'long', severity: 'critical', text: long }],
+    };
     await page.getByRole('row', { name: long }).waitFor();
     await page.getByRole('heading', { level: 1, name: long }).waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(320);

@@ -30,12 +30,12 @@ describe('the deployment service', () => {
     rig.sim.crash(3);
     rig.broken.add(3);
     rig.sim.start(3);
-    await rig.sim.until(() => rig.engine(3).loader.warnings.length > 0, 'the warning');
+    await rig.sim.until(() => rig.engine(3).loader.conditions.length > 0, 'the warning');
     expect(rig.sim.node(3).host.service('a')).to.equal(undefined);
     expect(await settled(rig.add(1, 'a'))).to.include({ count: 1 });
     expect(rig.engine(1).views[0]!.members.map(({ state }) => state)).to.deep.equal(['serving', 'serving', 'failed']);
     rig.broken.clear();
-    await rig.sim.until(() => rig.engine(3).loader.warnings.length === 0, 'the next attempt', 70_000);
+    await rig.sim.until(() => rig.engine(3).loader.conditions.length === 0, 'the next attempt', 70_000);
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2 });
   });
 

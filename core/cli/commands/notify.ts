@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process';
+import { Option } from 'commander';
+import { SEVERITIES } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
 import { createNotifier } from '../../notify/index.js';
 import type { NotifyOptions } from '../../notify/index.js';
@@ -14,8 +16,9 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
     .command('notify')
     .summary('send cluster events as SNMP traps, D-Bus signals or webhooks')
     .description(
-      'Monitors the local daemon and sends a notification when a node joins or leaves, quorum is gained or lost, or a link ' +
-        'fails or recovers. It accepts the options of corosync-notifyd, and replaces that program when invoked under its name. ' +
+      'Monitors the local daemon and sends a notification when a node joins or leaves, quorum is gained or lost, a link ' +
+        'fails or recovers, or a status warning begins or ends. ' +
+        'It accepts the options of corosync-notifyd, and replaces that program when invoked under its name. ' +
         'Without -f it runs in the background. It reconnects when the daemon restarts.',
     )
     .option('-f, --foreground', 'stay in the foreground')
@@ -26,6 +29,11 @@ export const notifyFamily: CommandFamily = (program, { io, daemon }) => {
     .option('-c, --community <name>', 'the SNMP community (default: empty)')
     .option('-d, --dbus', 'send signals on the D-Bus system bus')
     .option('-n, --numeric', 'show node addresses without DNS lookups')
+    .addOption(
+      new Option('--warnings <severity>', 'report status warnings of at least this severity')
+        .choices([...SEVERITIES, 'none'])
+        .default('warning'),
+    )
     .option('--webhook <url>', 'post events as JSON to this URL, or to the URL in @FILE; repeatable', several)
     .option('--webhook-secret-file <file>', 'sign webhook requests with the secret in this file')
     .action(async (flags: NotifyOptions & { foreground?: true }) => {

@@ -1,5 +1,7 @@
+import type { Condition } from '../../base/conditions.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Incident } from '../protocol/defined.proto.js';
+import { DEFINED } from './conditions.js';
 
 /** The status warns of an incident for this long. */
 const SHOWN_MS = 10 * 60_000;
@@ -9,7 +11,7 @@ const MAX_TEXT_LENGTH = 500;
 /** The recent mistakes of a service's code on any member, for the status. They are not part of the state. */
 export class Incidents {
   /** The latest of each subject, oldest first. */
-  private readonly recent = new Map<string, { readonly text: string; readonly at: number }>();
+  private readonly recent = new Map<string, { readonly condition: Condition; readonly at: number }>();
 
   constructor(
     private readonly service: string,
@@ -17,9 +19,9 @@ export class Incidents {
     private readonly multicast: (incident: Incident) => void,
   ) {}
 
-  get warnings(): string[] {
+  get conditions(): Condition[] {
     const since = this.context.clock.now() - SHOWN_MS;
-    return [...this.recent.values()].filter(({ at }) => at > since).map(({ text }) => text);
+    return [...this.recent.values()].filter(({ at }) => at > since).map(({ condition }) => condition);
   }
 
   report(subject: string, text: string): void {
@@ -39,7 +41,10 @@ export class Incidents {
   add({ subject, text }: Incident, node: number): void {
     const { recent } = this;
     recent.delete(subject);
-    recent.set(subject, { text: `on node ${node}, ${text}`, at: this.context.clock.now() });
+    recent.set(subject, {
+      condition: DEFINED.raise('defined-handler-incident', { node, text }),
+      at: this.context.clock.now(),
+    });
     if (recent.size > MAX_SHOWN) recent.delete(recent.keys().next().value!);
   }
 

@@ -1,8 +1,11 @@
+import { withWarnings } from '../../base/conditions.js';
+import type { Condition } from '../../base/conditions.js';
 import { printable } from '../../base/printable.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
 import { own, timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
+import { DEFINED } from './conditions.js';
 import type { DefinedEngine } from './engine.js';
 import { MIGRATION_KEY, TIMER_PREFIX } from './timers.js';
 import { USAGE_METRICS } from './usage.js';
@@ -42,9 +45,18 @@ function statusOf(engine: DefinedEngine): StatusSection {
   const { version, voters } = current.header;
   const newest = Math.max(version, ...voters.map((voter) => voter.version));
   const behind = nodesText(voters.filter((voter) => voter.version < newest));
-  const outdated = `this node runs version ${installed.version}, and the state has version ${version}: upgrade it`;
-  const problem = upgrade.problem ?? (upgrade.isOutdated ? outdated : undefined);
-  const warnings = [problem, upgrade.warning, ...timerWarnings(engine), ...incidents.warnings];
+  const conditions: Condition[] = [];
+  const { problem, warning } = upgrade;
+  if (problem !== undefined)
+    conditions.push(
+      DEFINED.raise(current.header.failure === '' ? 'defined-version-missing' : 'defined-migration-failed', {
+        problem,
+      }),
+    );
+  else if (upgrade.isOutdated)
+    conditions.push(DEFINED.raise('defined-code-outdated', { installed: installed.version, version }));
+  if (warning !== undefined) conditions.push(DEFINED.raise('defined-timer-handler-missing', { warning }));
+  conditions.push(...timerWarnings(engine), ...incidents.conditions);
   return {
     fields: {
       version,
@@ -52,18 +64,26 @@ function statusOf(engine: DefinedEngine): StatusSection {
       ...(!('open' in engine.code) && { handlers: "on the node's own thread, without limits" }),
       ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
     },
-    warnings: warnings.flatMap((text) => (text === undefined ? [] : printable(text))),
+    ...withWarnings(conditions.map((one) => ({ ...one, text: printable(one.text) }))),
   };
 }
 
-function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Iterable<string> {
+function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Iterable<Condition> {
   const example = ([key]: Iterable<string>): string => {
     const timer = Invocation.view(keys.get(key!)!.value);
-    return `such as one of ${name}.${timer.name} (${timer.error!})`;
+    return `${name}.${timer.name} (${timer.error!})`;
   };
-  if (timers.retried.size > 0) yield `${counted(timers.retried.size)} will be tried again, ${example(timers.retried)}`;
+  if (timers.retried.size > 0)
+    yield DEFINED.raise('defined-timers-retried', {
+      timers: counted(timers.retried.size),
+      example: example(timers.retried),
+    });
   if (timers.failedCount > 0)
-    yield `${counted(timers.failedCount)} failed, ${example(timers.failed.from(''))}: see "chorale service failed ${name}"`;
+    yield DEFINED.raise('defined-timers-failed', {
+      timers: counted(timers.failedCount),
+      example: example(timers.failed.from('')),
+      name,
+    });
 }
 
 function counted(timers: number): string {

@@ -1,3 +1,4 @@
+import type { Condition } from '../../base/conditions.js';
 import { CsError, messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import { SHARED_SERVICE_ID } from '../../base/service-table.js';
@@ -8,6 +9,7 @@ import type { PluginHost } from '../../host/plugin-host.js';
 import { describeRelease } from '../../protocol/deployment.js';
 import type { Release } from '../../protocol/deployment.js';
 import { DEFINITION } from '../../protocol/sessions.js';
+import { DEFINED } from '../defined/conditions.js';
 import type { DefinedEngine } from '../defined/engine.js';
 import { pluginOf } from '../defined/plugin.js';
 import type { DeploymentEffects, Report, ServiceReport } from './contract.js';
@@ -69,15 +71,13 @@ export class Loader {
     };
   }
 
-  get warnings(): string[] {
+  get conditions(): Condition[] {
     const { services } = this.engine.current;
     const problems = Array.from(services, ([name, deployment]) => [name, this.problemOf(name, deployment)] as const);
     const failures = problems.filter(([, problem]) => problem !== undefined);
     return [
-      ...failures.map(
-        ([name, problem]) => `the deployed service ${name} does not run on this node, because ${problem}`,
-      ),
-      ...this.report().undeleted.map(({ name, problem }) => `service ${name} was removed, but ${problem}`),
+      ...failures.map(([name, problem]) => DEFINED.raise('deployment-not-running', { name, problem: problem! })),
+      ...this.report().undeleted.map(({ name, problem }) => DEFINED.raise('deployment-not-deleted', { name, problem })),
     ];
   }
 

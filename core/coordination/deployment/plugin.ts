@@ -1,4 +1,3 @@
-import { printable } from '../../base/printable.js';
 import { DEPLOYMENTS_SERVICE_ID } from '../../base/service-table.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
@@ -18,7 +17,7 @@ export function deploymentPlugin(node: DeploymentNode): Plugin {
     monitoring: {
       status: ({ current, loader }: DeploymentEngine) => ({
         fields: { services: current.services.size },
-        warnings: loader.warnings.map((text) => printable(text)),
+        conditions: loader.conditions,
       }),
     },
   });

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
+import type { Condition } from '../../base/conditions.js';
 import { attempt } from '../../base/errors.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
 import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { leftStateWarning } from '../../host/name-warnings.js';
 import { readdir } from '../../platform/file-system.js';
+import { conditionFields, conditionsIn } from '../../protocol/condition-views.js';
 import { machinePart } from './machine.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
@@ -38,7 +40,7 @@ export const storedServicesPart = definePart('stored services', (daemon): Part =
       .filter((name) => daemon.node.host.service(name) === undefined && !Object.hasOwn(SERVICE_IDS, name))
       .filter((name) => (ids.has(name) ? ids.get(name) === id : !durability!.status.isUsed));
 
-  const warningsOf = (service: HostedService): string[] =>
+  const warningsOf = (service: HostedService): Condition[] =>
     predecessorsOf(service).map((name) =>
       leftStateWarning(service, name, ids.has(name), join(stateDir, name + suffix)),
     );
@@ -71,8 +73,8 @@ export const storedServicesPart = definePart('stored services', (daemon): Part =
         const warnings = warningsOf(service);
         if (warnings.length === 0) continue;
         const at = plugins.findIndex((view) => view.service === service.name);
-        if (at < 0) plugins.push({ service: service.name, fields: [], commands: [], warnings });
-        else plugins[at] = { ...plugins[at]!, warnings: [...warnings, ...plugins[at]!.warnings] };
+        if (at < 0) plugins.push({ service: service.name, fields: [], commands: [], ...conditionFields(warnings) });
+        else plugins[at] = { ...plugins[at]!, ...conditionFields([...warnings, ...conditionsIn(plugins[at]!)]) };
       }
       return { ...overview, plugins };
     },

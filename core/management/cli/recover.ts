@@ -11,12 +11,13 @@ import type { DaemonChoice } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { connectTo, probePeer } from '../../platform/peer-probe.js';
-import type { LinkView } from '../../protocol/control.proto.js';
+import type { DurableServiceView, LinkView } from '../../protocol/control.proto.js';
 import { isBefore } from '../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
 import { quorumPluginOf } from '../../protocol/overview.js';
 import type { NodeView, Overview, QuorumView } from '../../protocol/overview.js';
 import { confirm } from '../../command/input.js';
+import { releasedUnavailability } from '../../protocol/released-texts.js';
 import { POLL_MS } from './local-daemon.js';
 
 /** For each step. Longer than the daemon takes to give up a change. */
@@ -31,6 +32,8 @@ const namesOf = (nodes: readonly NodeView[]): string =>
   printable(nodes.map(({ nodeId, name }) => name ?? `node ${nodeId}`).join(', '));
 const absentOf = ({ nodes }: Overview): NodeView[] => nodes.filter(({ member }) => !member);
 const stoppedOf = ({ durable }: Overview) => durable!.services.filter(({ state }) => state !== 'serving');
+const awaitsAbsentNode = ({ code, text }: DurableServiceView): boolean =>
+  (code ?? releasedUnavailability(text)) === 'durable-awaits-absent-node';
 
 /** Each step follows from the daemon's present state, so the command can be repeated after a failure. */
 export async function recover(names: string[], options: RecoverOptions, { io, daemon }: CommandContext): Promise<void> {
@@ -150,7 +153,7 @@ class Survivors {
   acceptLosses(): Promise<void> {
     return this.until(async () => {
       const stopped = stoppedOf(await this.overview());
-      for (const { service } of stopped.filter(({ text }) => text.includes('lose any later changes'))) {
+      for (const { service } of stopped.filter(awaitsAbsentNode)) {
         // The service may have resumed by itself, which the next round shows.
         await withControl(this.daemon, (control) => control.acceptLoss(service)).catch(() => undefined);
       }

@@ -5,6 +5,7 @@ import { MAINTENANCE } from '../../services/maintenance/contract.js';
 import type { Maintenance } from '../../services/maintenance/contract.js';
 import type { QuorumEngine } from '../../services/quorum/index.js';
 import type { VotequorumEngine } from '../../services/votequorum/index.js';
+import { MANAGEMENT } from './conditions.js';
 import { MANAGED_CONFIG } from './contract.js';
 import type { ManagedConfig } from './contract.js';
 import { ManagementEngine } from './engine.js';
@@ -21,8 +22,7 @@ export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' 
     ringExtensions: ['safeDelivery'],
     monitoring: {
       status: ({ catchUp: { problem } }: ManagementEngine) => ({
-        warnings:
-          problem === '' ? [] : [`this node has an old configuration, and cannot take over the latest: ${problem}`],
+        conditions: problem === '' ? [] : [MANAGEMENT.raise('config-behind', { problem })],
       }),
     },
     create: ({ ring, clock, log, capability, service }) => {

@@ -1,7 +1,8 @@
+import { printedConditions } from '../../base/conditions.js';
 import type { Logger } from '../../base/logger.js';
 import type { ChoraleNode } from '../../node/node.js';
 import { waitingFeaturesOf } from '../../protocol/node-versions.js';
-import { warningsOf } from '../../protocol/node-warnings.js';
+import { conditionsOf } from '../../protocol/node-warnings.js';
 import type { NodeOverview } from '../overview/node-overview.js';
 import { searchLists } from '../overview/plugin-lists.js';
 import { quorumView } from '../overview/quorum-view.js';
@@ -79,7 +80,7 @@ function clusterSnapshot(node: ChoraleNode, overview: NodeOverview): Omit<Cluste
     counts: { clients: now.clients.length, groups: now.groups.length },
     history: overview.history.changes,
     linkChanges: overview.linkHistory.changes,
-    warnings: warningsOf(now),
+    ...printedConditions(conditionsOf(now)),
     waitingFeatures: waitingFeaturesOf(now),
     plainMembers: now.nodes.filter(({ version }) => version === 'Corosync').map(({ nodeId }) => nodeId),
     ...(locks !== undefined && { locks }),

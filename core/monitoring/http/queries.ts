@@ -1,3 +1,4 @@
+import type { Condition } from '../../base/conditions.js';
 import type { OperationRequest } from '../../host/plugin-monitoring.js';
 import type { WaitingFeatures } from '../../protocol/node-versions.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -42,6 +43,8 @@ export interface ClusterSnapshot {
   readonly history: readonly RingChange[];
   readonly linkChanges: readonly TimedLinkChange[];
   readonly rates: readonly RateSample[];
+  readonly conditions: readonly Condition[];
+  /** The texts of the conditions, for released clients. */
   readonly warnings: readonly string[];
   readonly waitingFeatures: readonly WaitingFeatures[];
   /** The members that run Corosync. */

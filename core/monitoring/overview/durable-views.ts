@@ -2,6 +2,7 @@ import type { DurabilityStatus } from '../../host/durability.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { StatusSection } from '../../host/plugin-monitoring.js';
 import type { DurableServiceView } from '../../protocol/control.proto.js';
+import { releasedCondition } from '../../protocol/released-texts.js';
 
 const gauge = (name: string, help: string, of: (status: DurabilityStatus) => number) => ({
   name: `chorale_durable_${name}`,
@@ -41,7 +42,9 @@ export function durableStatusOf(service: HostedService): DurabilityStatus | unde
 
 export function durableView(service: HostedService): DurableServiceView[] {
   const status = durableStatusOf(service);
-  return status ? [{ service: service.name, state: status.state, text: status.text, revision: status.revision }] : [];
+  if (status === undefined) return [];
+  const { state, code, text, revision } = status;
+  return [{ service: service.name, state, ...(code !== undefined && { code }), text, revision }];
 }
 
 /** A durable service's lines in `chorale status`. One that nobody has used has only its warnings. */
@@ -49,11 +52,13 @@ export function durableSection(service: HostedService): StatusSection {
   const status = durableStatusOf(service);
   if (status === undefined) return {};
   const { state, text, revision, voters, unanimous, isUsed, warnings } = status;
-  if (!isUsed) return { warnings };
+  // A plugin may bring the SDK of an earlier release.
+  const conditions = status.conditions ?? warnings.map(releasedCondition);
+  if (!isUsed) return { conditions };
   const rule = `${unanimous ? 'all' : 'a majority'} of ${voters.length === 1 ? 'node' : 'nodes'} ${voters.join(' ')}`;
   const durable =
     state === 'serving'
       ? `revision ${revision}, stored on ${rule}${status.counts ? '' : '; this node does not count'}`
       : `${state}: ${text}`;
-  return { fields: { durable }, warnings };
+  return { fields: { durable }, conditions };
 }

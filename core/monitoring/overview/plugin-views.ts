@@ -1,10 +1,14 @@
+import { bySeverity, checkCondition } from '../../base/conditions.js';
+import type { Condition } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
 import { nodeList } from '../../base/node-list.js';
 import { printable } from '../../base/printable.js';
 import type { HostedService } from '../../host/hosted-service.js';
+import { conditionFields } from '../../protocol/condition-views.js';
 import type { PluginView } from '../../protocol/control.proto.js';
+import { NODE } from '../../protocol/node-conditions.js';
 import { durableSection } from './durable-views.js';
-import { outageWarnings, workloadViews } from './workload-views.js';
+import { outageConditions, workloadViews } from './workload-views.js';
 
 /** Limits of one plugin's section, so that the overview fits into a response whatever a hook returns. */
 const MAX_LINES = 50;
@@ -48,6 +52,7 @@ function viewOf(service: HostedService): PluginView {
   const section = guarded(service, 'status', () => {
     const {
       fields = {},
+      conditions = [],
       warnings = [],
       events,
       workloads,
@@ -58,7 +63,10 @@ function viewOf(service: HostedService): PluginView {
     return {
       workloads: workloads && workloadViews(workloads, line),
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
-      warnings: [...(durable.warnings ?? []), ...warnings].slice(0, MAX_LINES).map(line),
+      outages: outageConditions(workloads ?? []).map(shown),
+      conditions: bySeverity([...(durable.conditions ?? []), ...reported(conditions, warnings)])
+        .slice(0, MAX_LINES)
+        .map(shown),
       events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '', timeMs = 0 }) => ({
         id: line(id),
         state: line(state),
@@ -71,7 +79,7 @@ function viewOf(service: HostedService): PluginView {
     };
   });
   const failed = [...(failures.get(service) ?? [])].map(([hook, error]) =>
-    line(`a monitoring hook of service ${service.name} failed (${hook}): ${error}; report this to the plugin's author`),
+    NODE.raise('monitoring-hook-failed', { service: service.name, hook, error }),
   );
   const { conflicts = [], unchecked = [] } = service.running ? service.naming : {};
   // A ring of several releases is healthy, so this is no warning.
@@ -80,16 +88,28 @@ function viewOf(service: HostedService): PluginView {
   return {
     service: service.name,
     fields: [...(section?.fields ?? []), ...assumed],
-    warnings: [
-      ...(section?.workloads ? outageWarnings(section.workloads) : []),
-      ...conflicts.map(line),
-      ...(section?.warnings ?? []),
-      ...failed,
-    ],
+    ...conditionFields([
+      ...(section?.outages ?? []),
+      ...conflicts.map(shown),
+      ...(section?.conditions ?? []),
+      ...failed.map(shown),
+    ]),
     commands: Object.entries(commands).map(([name, url]) => ({ name, value: String(url) })),
     ...(section?.events && { notifications: { events: section.events } }),
     ...(section?.workloads && { workloads: section.workloads }),
   };
+}
+
+/** A plain text gets the general code, unless it repeats a condition. */
+function reported(conditions: readonly Condition[], warnings: readonly string[]): Condition[] {
+  for (const condition of conditions) checkCondition(condition);
+  const texts = new Set(conditions.map(({ text }) => text));
+  const plain = [...warnings].filter((text) => !texts.has(text)).slice(0, MAX_LINES);
+  return [...conditions, ...plain.map((text) => NODE.raise('plugin-warning', { text }))];
+}
+
+function shown({ code, severity, text, remedy }: Condition): Condition {
+  return { code, severity, text: line(text), ...(remedy !== undefined && { remedy: line(remedy) }) };
 }
 
 function line(text: unknown): string {

@@ -1,4 +1,5 @@
-import { outageWarning } from '../../host/workload.js';
+import type { Condition } from '../../base/conditions.js';
+import { outageCondition } from '../../host/workload.js';
 import type { Workload, WorkloadOutage } from '../../host/workload.js';
 import type { Workloads } from '../../protocol/control.proto.js';
 
@@ -11,14 +12,15 @@ export function workloadViews(workloads: readonly Workload[], line: (text: strin
   const sorted = [...workloads.filter(({ outage }) => outage), ...workloads.filter(({ outage }) => !outage)];
   const shown = sorted.slice(0, MAX_WORKLOADS).map(({ name, state, outage: full }, at) => {
     const outage = full && (at < MAX_OUTAGES ? full : withoutError(full));
-    const warning = outage === undefined ? '' : outageWarning(name, outage);
+    const warning = outage === undefined ? '' : outageCondition(name, outage).text;
     return { name: line(name), state: line(state), outage: line(warning), lastError: line(outage?.lastError ?? '') };
   });
   return { shown, omitted: sorted.length - shown.length };
 }
 
-export function outageWarnings({ shown }: Workloads): string[] {
-  return shown.slice(0, MAX_OUTAGES).flatMap(({ outage }) => outage || []);
+export function outageConditions(workloads: readonly Workload[]): Condition[] {
+  const down = workloads.filter(({ outage }) => outage).slice(0, MAX_OUTAGES);
+  return down.map(({ name, outage }) => outageCondition(name, outage!));
 }
 
 /** Errors are long, and the overview has to fit into a response. */

@@ -21,6 +21,9 @@ export interface EventBody {
   readonly address?: string;
   readonly link?: number;
   readonly service?: string;
+  /** The code and severity of a warning. */
+  readonly code?: string;
+  readonly severity?: string;
   readonly cause?: string;
   /** The number of earlier events that were dropped because the receiver did not accept them in time. */
   readonly lost?: number;
@@ -42,7 +45,7 @@ export function bodyOf(event: ClusterEvent, cluster: string, lost: number): Even
     ...(members && { members }),
     nodeId: kind === 'quorum' ? localId : event.nodeId,
     ...(kind === 'node' && { name: event.name, address: event.address }),
-    ...(kind === 'service' && { service: event.service, name: event.name }),
+    ...(kind === 'service' && { service: event.service, name: event.name, ...event.condition }),
     ...(kind === 'link' && { link: event.link }),
     ...(cause !== undefined && { cause }),
     ...(lost > 0 && { lost }),

@@ -20,6 +20,8 @@ export interface Availability {
   readonly state: 'serving' | 'recovering' | 'unavailable';
   /** Only if the service is unavailable. */
   readonly reason?: UnavailableReason;
+  /** @internal It waits only for changes that this ring may lack, which a recovery gives up. */
+  readonly awaitsChanges?: true;
   /** The cause and the remedy. Empty while the service is serving. */
   readonly text: string;
 }

@@ -139,7 +139,8 @@ function waitingFor(
     ...(lost.length > 0 ? [`the stored state is missing or damaged on ${nodeList(lost.map(nodeOf))}`] : []),
   ];
   const remedy = `to go on with the latest state on this ring and lose any later changes, run on any member: chorale accept-loss ${service}`;
-  return unavailable('waiting', `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`);
+  const text = `${causes.join('; ') || 'waiting for a majority of the expected nodes'}; ${remedy}`;
+  return { ...unavailable('waiting', text), awaitsChanges: true };
 }
 
 function withoutTieRule(report: Report): Report {

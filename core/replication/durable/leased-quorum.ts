@@ -1,10 +1,11 @@
+import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
 import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
 import type { AuthorityLease, Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
+import { REPLICATION } from '../conditions.js';
 
-const UNPROTECTED =
-  'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing';
+const UNPROTECTED = REPLICATION.raise('partitions-unprotected');
 
 /**
  * Quorum for work that must not run twice. Where two quorate rings need not share a node and nothing fences, a node also needs the lease
@@ -38,8 +39,13 @@ export class LeasedQuorum implements QuorumView {
   }
 
   /** Set if the lease is needed and cannot be had, so that only the provider decides. */
-  get warning(): string | undefined {
+  get condition(): Condition | undefined {
     return this.isNeeded && this.lease === undefined ? UNPROTECTED : undefined;
+  }
+
+  /** The text of `condition`. */
+  get warning(): string | undefined {
+    return this.condition?.text;
   }
 
   /** Whether work may start: the leases of all absent nodes have ended, at least `delayMs` ago. */

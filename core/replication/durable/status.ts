@@ -1,5 +1,8 @@
+import { withWarnings } from '../../base/conditions.js';
+import type { Condition } from '../../base/conditions.js';
 import { nodeList } from '../../base/node-list.js';
 import type { DurabilityStatus } from '../../host/durability.js';
+import { REPLICATION } from '../conditions.js';
 import type { Availability } from './availability.js';
 import type { Divergence } from './divergence.js';
 import type { Epoch } from './epoch.js';
@@ -22,6 +25,12 @@ export function needsOperator({ state, reason }: Availability, isUsed: boolean):
   return state === 'unavailable' && reason !== 'no-quorum' && isUsed;
 }
 
+function codeOf({ state, reason, awaitsChanges }: Availability) {
+  if (state !== 'unavailable') return undefined;
+  if (awaitsChanges) return 'durable-awaits-absent-node';
+  return reason === 'conflict' ? 'durable-states-conflict' : 'durable-unavailable';
+}
+
 export function statusOf<S>(
   copy: LocalCopy<S>,
   divergence: Divergence<S>,
@@ -35,35 +44,25 @@ export function statusOf<S>(
   const voters = machine.start?.voters;
   const { stoppedNodes, difference } = divergence;
   const { doubt } = copy.replay;
-  const warnings = [];
+  const code = codeOf(availability);
+  const warnings: Condition[] = [];
   if (stoppedNodes.length > 0)
-    warnings.push(
-      `service ${name} has diverged on ${nodeList(stoppedNodes)}; run there: chorale plugin repair ${name}`,
-    );
-  if (difference !== undefined)
-    warnings.push(
-      `service ${name} has diverged, since ${difference}; choose one, and run on the others: chorale plugin repair ${name} --from NODE`,
-    );
-  if (doubt !== undefined)
-    warnings.push(
-      `service ${name} may have diverged, since ${doubt}; restore the previous code, or run: chorale plugin repair ${name} --keep`,
-    );
-  if (needsOperator(availability, isUsed)) warnings.push(`service ${name} is unavailable: ${availability.text}`);
-  else if (epoch?.canCommit === false && isUsed) warnings.push(`service ${name} refuses changes: ${DISKS_FAIL}`);
+    warnings.push(REPLICATION.raise('durable-diverged', { name, nodes: nodeList(stoppedNodes) }));
+  if (difference !== undefined) warnings.push(REPLICATION.raise('durable-states-differ', { name, difference }));
+  if (doubt !== undefined) warnings.push(REPLICATION.raise('durable-replay-differs', { name, doubt }));
+  if (needsOperator(availability, isUsed)) warnings.push(REPLICATION.raise(code!, { name, cause: availability.text }));
+  else if (epoch?.canCommit === false && isUsed)
+    warnings.push(REPLICATION.raise('durable-refuses-changes', { name, cause: DISKS_FAIL }));
   if (isUsed && !isTwoNode && availability.state === 'serving' && voters?.unanimous && voters.tieRule === undefined)
-    warnings.push(`service ${name} can lose changes in a partition under this quorum rule: finish the rolling upgrade`);
-  if (damage !== undefined)
-    warnings.push(`the stored state of service ${name} on node ${nodeId} is damaged: ${damage}; check the disk`);
+    warnings.push(REPLICATION.raise('durable-upgrade-unfinished', { name }));
+  if (damage !== undefined) warnings.push(REPLICATION.raise('durable-state-damaged', { name, nodeId, damage }));
   if (health.state !== 'ok') {
     const problem = health.problem === undefined ? '' : ` (${health.problem})`;
-    warnings.push(
-      `the disk of service ${name} on node ${nodeId} is ${health.state}${problem}, so the node does not count towards commits; free space or check the disk`,
-    );
+    warnings.push(REPLICATION.raise('durable-disk-failing', { name, nodeId, state: health.state + problem }));
   }
   if (isUsed && faultsOfOthers !== '')
-    warnings.push(`a member does not count for service ${name}: ${faultsOfOthers}; see the status there`);
-  if (log.space.isLow)
-    warnings.push(`the state of service ${name} nearly fills the disk of node ${nodeId}; delete data or add space`);
+    warnings.push(REPLICATION.raise('durable-member-not-counting', { name, cause: faultsOfOthers }));
+  if (log.space.isLow) warnings.push(REPLICATION.raise('durable-disk-nearly-full', { name, nodeId }));
   return {
     state: availability.state,
     text: availability.text,
@@ -80,6 +79,7 @@ export function statusOf<S>(
     snapshotBytes: sizes.snapshot,
     diverged: divergence.isSuspect,
     checkedRevision: copy.metadata.checkpoint?.revision ?? 0,
-    warnings,
+    ...(code !== undefined && { code }),
+    ...withWarnings(warnings),
   };
 }

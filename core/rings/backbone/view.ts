@@ -1,4 +1,7 @@
+import type { Condition } from '../../base/conditions.js';
+import { conditionFields } from '../../protocol/condition-views.js';
 import type { BackboneView, LineLimitView, MajorityView, RingView, RingsView } from '../../protocol/control.proto.js';
+import { RINGS } from '../protocol/conditions.js';
 import type { WideStatus } from '../protocol/wide.js';
 import type { Findings } from './findings.js';
 import type { RingDescription } from './identity.js';
@@ -20,7 +23,7 @@ export interface ViewSources {
   readonly backbone: BackboneView | undefined;
   /** Rings that were connected recently. */
   readonly remembered: readonly string[];
-  readonly problems: readonly string[];
+  readonly problems: readonly Condition[];
 }
 
 export function ringsViewOf(sources: ViewSources): RingsView {
@@ -45,7 +48,7 @@ export function ringsViewOf(sources: ViewSources): RingsView {
       incomingBytes: wide?.downBacklogBytes ?? 0,
     },
     refused: [...findings.refused],
-    warnings: warningsOf(sources, rings, majority),
+    ...conditionFields(conditionsOf(sources, rings, majority)),
     sent: wide?.sent ?? 0,
     delivered: wide?.delivered ?? 0,
   };
@@ -82,24 +85,20 @@ function limitingLines({ paths }: Findings): LineLimitView[] {
     .sort((a, b) => a.bitsPerSecond - b.bitsPerSecond);
 }
 
-function lineWarnings(wide: WideStatus | undefined, { paths, brokenLines }: Findings): string[] {
+function lineWarnings(wide: WideStatus | undefined, { paths, brokenLines }: Findings): Condition[] {
   const warnings = brokenLines.map(({ rings: [one, other], pairs }) => {
     const nodes = pairs.map((pair) => pair.join('-')).join(', ');
-    return `the line between ring ${one} and ring ${other} is broken (gateways ${nodes}): every gateway must reach every other, so check routes and firewalls`;
+    return RINGS.raise('rings-line-broken', { one, other, nodes });
   });
   const relayed = paths.flatMap(({ nodeId, relayed }) => relayed.map((to) => `${nodeId} to ${to}`)).sort();
   if (relayed.length > 0) {
-    warnings.push(
-      `the backbone relays around broken paths (gateways ${relayed.join(', ')}): check routes and firewalls`,
-    );
+    warnings.push(RINGS.raise('rings-path-relayed', { paths: relayed.join(', ') }));
   }
   // A ring that sends nothing learns of a stall only from its gateways, of which one may be cut off.
   const own = paths.filter(({ ring }) => ring === wide?.ring).map(({ stalledMs }) => stalledMs);
   const stalledMs = Math.max(wide?.stalledMs ?? 0, own.length === 0 ? 0 : Math.min(...own));
   if (stalledMs >= STALL_WARNING_MS) {
-    warnings.push(
-      `wide messages have not moved for ${Math.floor(stalledMs / 1000)} s: if that lasts, check the gateways of all rings and the lines between them`,
-    );
+    warnings.push(RINGS.raise('rings-stalled', { seconds: Math.floor(stalledMs / 1000) }));
   }
   return warnings;
 }
@@ -111,57 +110,50 @@ function majorityOf(rings: readonly RingView[]): MajorityView {
   return { hasMajority: votes >= needed, votes, needed, total };
 }
 
-function warningsOf(
+function conditionsOf(
   { wide, findings, problems, hasAddress }: ViewSources,
   rings: readonly RingView[],
   majority: MajorityView | undefined,
-): string[] {
-  const warnings = [...problems, ...grouped(findings.refused).map(refusalText)];
+): Condition[] {
+  const warnings = [
+    ...problems,
+    ...grouped(findings.refused).map((peers) => RINGS.raise('rings-peer-refused', { refusal: refusalText(peers) })),
+  ];
   warnings.push(...lineWarnings(wide, findings));
-  const warn = (names: readonly string[], text: (names: string) => string): void => {
-    if (names.length > 0) warnings.push(text(names.join(', ')));
+  const warn = (names: readonly string[], raise: (names: string) => Condition): void => {
+    if (names.length > 0) warnings.push(raise(names.join(', ')));
   };
   const where = (test: (ring: RingView) => boolean): string[] => rings.filter(test).map(({ name }) => name);
   if (majority?.hasMajority === false) {
-    warnings.push(`this side lacks the majority of all rings: ${majority.votes} of ${majority.needed} votes needed`);
+    warnings.push(RINGS.raise('rings-majority-lost', { votes: majority.votes, needed: majority.needed }));
   }
   if (!hasAddress && !rings.some(({ state }) => state === 'connected')) {
-    warnings.push(
-      'this node has no address in rings.listen, and its ring reaches no other: check rings.listen and the gateways',
-    );
+    warnings.push(RINGS.raise('rings-no-address'));
   } else if (rings.length === 1 && findings.refused.length === 0) {
-    warnings.push('no other ring has been found: check rings.seed, or whether multicast passes between the rings');
+    warnings.push(RINGS.raise('rings-none-found'));
   }
   warn(
     where(({ state, name }) => state === 'unreachable' && !findings.refused.some(({ ring }) => ring === name)),
-    (names) => `ring ${names} cannot be reached: check its daemons, the line, and firewalls for rings.port`,
+    (names) => RINGS.raise('rings-unreachable', { names }),
   );
   warn(
     where(({ state }) => state === 'heard' && findings.brokenLines.length === 0),
-    (names) =>
-      `ring ${names} replies but is not on the backbone: if that lasts, open the port after rings.port, and check rings.mtu`,
+    (names) => RINGS.raise('rings-off-backbone', { names }),
   );
-  warn(
-    absentGateways(wide).map(String),
-    (nodes) =>
-      `gateway ${nodes} of this ring is not on the backbone: if that lasts, check its network in rings.listen and its firewall`,
-  );
+  warn(absentGateways(wide).map(String), (nodes) => RINGS.raise('rings-gateway-absent', { nodes }));
   warn(
     where(({ slow }) => slow),
-    (names) => `ring ${names} is slow, and holds back the senders of wide messages: see its status`,
+    (names) => RINGS.raise('rings-slow', { names }),
   );
   warn(
     where(({ state, votes }) => majority !== undefined && state === 'connected' && votes === undefined),
-    (names) => `ring ${names} has no vote in the majority: add a ring section for it on all nodes and reload`,
+    (names) => RINGS.raise('rings-without-vote', { names }),
   );
-  warn(
-    findings.otherVotes,
-    (names) => `the ring sections differ on nodes of ring ${names}, so two sides may see a majority: make them equal`,
-  );
+  warn(findings.otherVotes, (names) => RINGS.raise('rings-sections-differ', { names }));
   return [
     ...warnings,
-    ...(wide?.warnings ?? []),
-    ...(wide?.excluded ?? []).map(({ nodeId, reason }) => `node ${nodeId} takes no part in wide groups: ${reason}`),
+    ...(wide?.conditions ?? []),
+    ...(wide?.excluded ?? []).map(({ nodeId, reason }) => RINGS.raise('rings-node-excluded', { nodeId, reason })),
   ];
 }
 

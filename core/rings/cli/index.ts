@@ -1,3 +1,4 @@
+import { printedRings } from '../../protocol/condition-views.js';
 import { openRings } from '../client/index.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { withService } from '../../command/context.js';
@@ -16,6 +17,6 @@ export const ringsFamily: CommandFamily = (program, { io, daemon }) => {
       ),
   ).action(async (json: JsonOption) => {
     const view = await withService(daemon(), openRings, (client) => client.status());
-    show(io, json, view, () => ringsText(view, io.style));
+    show(io, json, printedRings(view), () => ringsText(view, io.style));
   });
 };

@@ -17,6 +17,7 @@ import { NodeEntropy } from '../../platform/node-entropy.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import { responseMessage } from '../../protocol/client-message.js';
 import { RingsView } from '../../protocol/control.proto.js';
+import { RINGS } from '../protocol/conditions.js';
 import { RINGS_SERVICE, RingsRequest } from '../protocol/rings.js';
 import type { WideStatus } from '../protocol/wide.js';
 import { widePlugin } from '../wide/index.js';
@@ -122,8 +123,9 @@ class Rings {
     const { config } = this.daemon;
     const { findings = NO_FINDINGS, backbone } = this.connector ?? {};
     const problems = [...(this.seeds?.problems ?? [])];
-    if (this.failure !== undefined) problems.push(`this node cannot be a gateway: ${this.failure}`);
-    if (backbone?.problem !== undefined) problems.push(`this gateway cannot join the backbone: ${backbone.problem}`);
+    if (this.failure !== undefined) problems.push(RINGS.raise('rings-gateway-failed', { cause: this.failure }));
+    if (backbone?.problem !== undefined)
+      problems.push(RINGS.raise('rings-gateway-cannot-join', { cause: backbone.problem }));
     return ringsViewOf({
       ...{ nodeId: config.localNode.nodeId, config: config.rings!, wide: this.readWide(), findings, problems },
       hasAddress: (this.address ?? config.rings!.address) !== undefined,

@@ -1,5 +1,7 @@
 import { lookup } from 'node:dns/promises';
+import type { Condition } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
+import { RINGS } from '../protocol/conditions.js';
 
 const REFRESH_MS = 60_000;
 const RETRY_MS = 5000;
@@ -20,12 +22,11 @@ export class Seeds {
     return this.names.flatMap((name) => this.resolved.get(name) ?? []);
   }
 
-  get problems(): string[] {
+  get problems(): Condition[] {
     return this.names
       .filter((name) => this.failures.has(name))
-      .map(
-        (name) =>
-          `the seed ${name} has no IPv${this.family} address (${this.failures.get(name)}): correct rings.seed or the name server`,
+      .map((name) =>
+        RINGS.raise('rings-seed-unresolved', { name, family: this.family, cause: this.failures.get(name)! }),
       );
   }
 

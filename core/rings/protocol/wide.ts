@@ -1,3 +1,5 @@
+import type { Condition } from '../../base/conditions.js';
+
 /** A ring on this side of the backbone. */
 export interface ReachedRing {
   readonly name: string;
@@ -26,7 +28,7 @@ export interface WideStatus {
   /** The list of wide names that is in force on this ring. */
   readonly wide: readonly string[];
   /** About that list and the ring's vote. */
-  readonly warnings: readonly string[];
+  readonly conditions: readonly Condition[];
   /** Sorted by name; includes this node's ring. */
   readonly rings: readonly ReachedRing[];
   /** Members of this ring that take no part, with the reason. */

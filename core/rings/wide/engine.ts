@@ -27,7 +27,7 @@ import { Receiver } from './receiver.js';
 import { Replica } from './replica.js';
 import { Resend } from './resend.js';
 import { SendWindow } from './send-window.js';
-import { reachedRings, warningsOf } from './status.js';
+import { conditionsOf, reachedRings } from './status.js';
 import type { WideTopics } from './topics.js';
 import { Uplink } from './uplink.js';
 import { RingVote } from './vote.js';
@@ -164,7 +164,7 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
       active,
       gateways: roles.gateways,
       wide: this.list.names.patterns,
-      warnings: warningsOf(this.list, this.vote),
+      conditions: conditionsOf(this.list, this.vote),
       rings: reachedRings(state, roles.isAlone),
       excluded: [...excluded, ...duplicates],
       sendingBytes: this.uplink.bytes,

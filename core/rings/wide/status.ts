@@ -1,18 +1,17 @@
+import type { Condition } from '../../base/conditions.js';
+import { RINGS } from '../protocol/conditions.js';
 import type { ReachedRing } from '../protocol/wide.js';
 import type { WideList } from './list.js';
 import type { WideState } from './state.js';
 import type { RingVote } from './vote.js';
 
-export function warningsOf({ obstacle, otherRings }: WideList, vote: RingVote): string[] {
-  const warnings: string[] = [];
-  if (obstacle !== undefined) warnings.push(`this node's rings.wide is not in force yet: ${obstacle}`);
+export function conditionsOf({ obstacle, otherRings }: WideList, vote: RingVote): Condition[] {
+  const warnings: Condition[] = [];
+  if (obstacle !== undefined) warnings.push(RINGS.raise('rings-wide-list-pending', { obstacle }));
   if (otherRings.length > 0) {
-    warnings.push(
-      `ring ${otherRings.join(', ')} has another list of wide groups, so only the common names reach it: set the same rings.wide and reload`,
-    );
+    warnings.push(RINGS.raise('rings-wide-list-differs', { names: otherRings.join(', ') }));
   }
-  if (vote.obstacle !== undefined)
-    warnings.push(`this part of the ring is quorate but lacks the ring's vote: ${vote.obstacle}`);
+  if (vote.obstacle !== undefined) warnings.push(RINGS.raise('rings-vote-withheld', { obstacle: vote.obstacle }));
   return warnings;
 }
 

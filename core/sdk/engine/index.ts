@@ -44,6 +44,8 @@ export type {
   PluginMonitoring,
   StatusSection,
 } from '../../host/plugin-monitoring.js';
+export { defineConditions, withWarnings } from '../../base/conditions.js';
+export type { Condition, ConditionDefinition, ConditionSeverity, ConditionTable } from '../../base/conditions.js';
 export type { Workload, WorkloadOutage } from '../../host/workload.js';
 export type { ListedProcess } from '../../protocol/lists.js';
 

@@ -1,6 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import type { Condition } from '../../base/conditions.js';
 import { RateLimit } from '../../base/log-limits.js';
 import type { Logger } from '../../base/logger.js';
+import { CPG } from './conditions.js';
 import { NO_PROCESS, holdKey } from './hold-message.js';
 import type { Hold } from './hold-message.js';
 import type { Group } from './processes.js';
@@ -32,8 +34,8 @@ export class Holds {
     private readonly log: Logger,
   ) {}
 
-  get warnings(): string[] {
-    return [...this.holds.values()].map(describe);
+  get conditions(): Condition[] {
+    return [...this.holds.values()].map(conditionOf);
   }
 
   delivered(group: Group, { nodeId, pid, level }: Hold): void {
@@ -42,7 +44,7 @@ export class Holds {
     const key = holdKey(group.key, hold);
     const known = this.holds.get(key);
     const isNew = known === undefined || (known.level === 0 && level > 0);
-    if (isNew && this.logLimit.admits(`${level > 0} ${key}`, now)) this.log.log('warning', describe(hold));
+    if (isNew && this.logLimit.admits(`${level > 0} ${key}`, now)) this.log.log('warning', conditionOf(hold).text);
     this.holds.set(key, hold);
     if (level > 0) {
       this.heldGroups.add(group);
@@ -101,9 +103,7 @@ export class Holds {
   }
 }
 
-function describe({ group, nodeId, pid, level }: KnownHold): string {
+function conditionOf({ group, nodeId, pid, level }: KnownHold): Condition {
   const reader = pid === NO_PROCESS ? `satellite ${nodeId}` : `process ${pid} on node ${nodeId}`;
-  const effect =
-    level > 0 ? `the senders of group ${group.text} are held back` : `the messages of group ${group.text} pile up`;
-  return `${effect}: ${reader} reads too slowly`;
+  return CPG.raise(level > 0 ? 'cpg-senders-held' : 'cpg-reader-behind', { group: group.text, reader });
 }

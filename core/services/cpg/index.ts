@@ -7,7 +7,7 @@ import type { ZeroCopyMemory } from './zero-copy.js';
 export { CpgEngine } from './engine.js';
 export type { ZeroCopyFile, ZeroCopyMapping, ZeroCopyMemory } from './zero-copy.js';
 
-export const cpgMonitoring: PluginMonitoring<CpgEngine> = { status: ({ holds }) => ({ warnings: holds.warnings }) };
+export const cpgMonitoring: PluginMonitoring<CpgEngine> = { status: ({ holds }) => ({ conditions: holds.conditions }) };
 
 export function cpgPlugin(zeroCopy?: ZeroCopyMemory): Plugin {
   return corePlugin(2, 'cpg', {

@@ -1,16 +1,17 @@
+import { withWarnings } from '../../base/conditions.js';
 import { answersOf } from '../../host/departure-check.js';
 import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
 import type { MaintenanceEngine } from './engine.js';
 import { DrainPhase } from './messages.proto.js';
 import { toleratedFailures } from './tolerance.js';
-import { warningsOf } from './warnings.js';
+import { conditionsOf } from './warnings.js';
 
 export const monitoring: PluginMonitoring<MaintenanceEngine> = {
   status: (engine) => {
     const count = failureTolerance(engine);
     return {
       fields: { 'failure tolerance': `${count} more ${count === 1 ? 'node' : 'nodes'} may fail` },
-      warnings: warningsOf(engine),
+      ...withWarnings(conditionsOf(engine)),
     };
   },
   metrics: [

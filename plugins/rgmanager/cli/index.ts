@@ -3,8 +3,10 @@ import {
   CommandError,
   CommandExit,
   countOption,
-  outageWarning,
+  outageCondition,
   plainJson,
+  printedConditions,
+  releasedCondition,
   show,
   withExamples,
   withJson,
@@ -53,8 +55,9 @@ function addStatus(family: Command, context: CommandContext): void {
     .action(async (name: string | undefined, json: JsonOption) => {
       const all = await query(context, (client) => client.status());
       const services = name === undefined ? all.services : [serviceOf(all, name)];
-      const outages = services.flatMap((one) => (one.outage ? outageWarning(one.name, one.outage) : []));
-      const status = { ...all, services, warnings: [...outages, ...all.warnings] };
+      const outages = services.flatMap((one) => (one.outage ? outageCondition(one.name, one.outage) : []));
+      const conditions = all.conditions ?? all.warnings.map(releasedCondition);
+      const status = { ...all, services, ...printedConditions([...outages, ...conditions]) };
       show(io, json, status, () => statusText(status, io.style));
       const isWell =
         name === undefined

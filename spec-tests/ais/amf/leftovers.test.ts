@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
-import { warningsOf } from '../../../plugins/amf/warnings.js';
+import { conditionsOf } from '../../../plugins/amf/warnings.js';
 import type { FaultyRecords } from '../../sim/harness/faulty-records.js';
 import { runAgents } from '../../sim/mutations/agent-run.js';
 import { seeds } from '../../support/effort.js';
@@ -18,7 +18,10 @@ describe('AMF: resources that an earlier daemon has left', () => {
 
   const recordsOf = (id: number) => lab.world.cluster.disk(id).records as FaultyRecords;
   const engineOf = (id: number) => lab.world.cluster.node(id).host.service('amf')!.engine as AmfEngine;
-  const warnings = (id = 2): string => warningsOf(engineOf(id).health(), engineOf(id)).join('\n');
+  const warnings = (id = 2): string =>
+    conditionsOf(engineOf(id).health(), engineOf(id))
+      .map(({ text }) => text)
+      .join('\n');
   const unclear = (): number => 4;
 
   async function start(...active: string[]): Promise<void> {

@@ -160,14 +160,26 @@ describe('wide groups', function () {
     const members = [...(await join('locks', 1, 11)), ...(await join('news', 1))];
     rings.configure(1, ['news*']);
     await rings.run(100);
-    expect(rings.status(1).warnings.join()).to.include('set the same list on node 2, 3');
+    expect(
+      rings
+        .status(1)
+        .conditions.map(({ text }) => text)
+        .join(),
+    ).to.include('set the same list on node 2, 3');
     for (const nodeId of [2, 3]) rings.configure(nodeId, ['news*']);
     await rings.run(100);
-    expect(rings.status(13).warnings.join()).to.include('ring a has another list');
+    expect(
+      rings
+        .status(13)
+        .conditions.map(({ text }) => text)
+        .join(),
+    ).to.include('ring a has another list');
     expect(members.map(({ isAlive }) => isAlive)).to.deep.equal([false, true, true]);
     for (const nodeId of [11, 12, 13]) rings.configure(nodeId, ['news*']);
     await rings.run(100);
-    expect(rings.nodeIds.flatMap((nodeId) => rings.status(nodeId).warnings)).to.deep.equal([]);
+    expect(rings.nodeIds.flatMap((nodeId) => rings.status(nodeId).conditions.map(({ text }) => text))).to.deep.equal(
+      [],
+    );
   });
 
   it('do not delay the local messages of the active gateway, however many there are', async () => {

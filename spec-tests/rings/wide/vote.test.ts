@@ -13,7 +13,12 @@ describe("a ring's vote", function () {
     await ring.form();
     ring.split([1]);
     expect(await ring.counting()).to.deep.equal([1]);
-    expect(ring.status(2).warnings.join()).to.include("quorate but lacks the ring's vote");
+    expect(
+      ring
+        .status(2)
+        .conditions.map(({ text }) => text)
+        .join(),
+    ).to.include("quorate but lacks the ring's vote");
   });
 
   it('goes to the higher node if a quorum device with ffsplit votes for it', async () => {

@@ -355,7 +355,9 @@ class ReadersRun extends Satellites {
 
   private checkNamed(readers: readonly PacedMember[]): void {
     for (const nodeId of [this.readerNode, this.senderNode]) {
-      const text = this.engine(nodeId).holds.warnings.join();
+      const text = this.engine(nodeId)
+        .holds.conditions.map((one) => one.text)
+        .join();
       const isNamed = readers.some(({ options }) => text.includes(`process ${options.pid} on node ${this.readerNode}`));
       this.check(isNamed, NAMED, `node ${nodeId} says "${text}"`);
     }

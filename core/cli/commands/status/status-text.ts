@@ -1,6 +1,8 @@
+import { printedConditions } from '../../../base/conditions.js';
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
 import { sum } from '../../../base/sum.js';
+import { printedRings } from '../../../protocol/condition-views.js';
 import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { quorumPluginOf } from '../../../protocol/overview.js';
@@ -15,7 +17,7 @@ import { failoverField } from './failover-text.js';
 import { linkTable } from './link-table.js';
 import { groupedWorkloadFields, workloadFields } from './workload-text.js';
 import { waitingFeaturesOf } from '../../../protocol/node-versions.js';
-import { waitingNodes, warningsOf } from '../../../protocol/node-warnings.js';
+import { conditionsOf, waitingNodes } from '../../../protocol/node-warnings.js';
 
 const MEANING: Readonly<Record<NodeState, string>> = {
   new: 'not started yet',
@@ -67,7 +69,7 @@ export interface StatusOptions {
 
 /** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
-  const { status, plugins: views, ...rest } = overview;
+  const { status, plugins: views, rings, ...rest } = overview;
   const plugins = views
     .map(({ service, fields, warnings, commands, notifications }) => ({
       service,
@@ -77,7 +79,14 @@ export function statusData(overview: Overview): unknown {
       ...(notifications && { notifications }),
     }))
     .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
-  return { ...status, ...rest, plugins, waitingFeatures: waitingFeaturesOf(overview), warnings: warningsOf(overview) };
+  return {
+    ...status,
+    ...rest,
+    ...(rings && { rings: printedRings(rings) }),
+    plugins,
+    waitingFeatures: waitingFeaturesOf(overview),
+    ...printedConditions(conditionsOf(overview)),
+  };
 }
 
 /** The warnings come last, so that they stay on the screen whatever precedes them. */
@@ -131,7 +140,9 @@ function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<strin
       ...overview.plugins.flatMap((plugin) => pluginSection(plugin, style, hidden)),
       ...hint,
     ],
-    warningsOf(overview).map((text) => `${style.yellow('!')} ${text}`),
+    conditionsOf(overview).map(
+      ({ severity, text }) => `${style[severity === 'critical' ? 'red' : 'yellow']('!')} ${text}`,
+    ),
   ];
   return blocks.filter((block) => block.length > 0).flatMap((block, at) => (at === 0 ? block : ['', ...block]));
 }

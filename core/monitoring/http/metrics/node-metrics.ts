@@ -1,6 +1,6 @@
 import { sum } from '../../../base/sum.js';
 import type { NodeState } from '../../../protocol/node-status.js';
-import { waitingNodes } from '../../../protocol/node-warnings.js';
+import { conditionsOf, waitingNodes } from '../../../protocol/node-warnings.js';
 import { workloadsOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
@@ -164,11 +164,18 @@ const WORKLOADS: readonly Metric<NodeSnapshot>[] = [
   ),
 ];
 
+const WARNING = gauge('warning', '1 for each code and severity among the present warnings', (it) => {
+  // Prometheus refuses a series that appears twice.
+  const labels = new Map(conditionsOf(it).map(({ code, severity }) => [`${code} ${severity}`, { code, severity }]));
+  return [...labels.values()].map((one) => [one, 1]);
+});
+
 function votes({ provider }: Overview['quorum'], count: number): number | undefined {
   return provider === 'none' ? undefined : count;
 }
 
 export const NODE_METRICS: readonly Metric<NodeSnapshot>[] = [
+  WARNING,
   ...WORKLOADS,
   ...RING,
   ...TRAFFIC,

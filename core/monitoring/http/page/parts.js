@@ -8,6 +8,8 @@ const STATES = {
   waiting: ['bad', 'has no network'],
 };
 
+const SEVERITY_BADGES = { critical: 'bad', warning: 'warning', info: 'plain' };
+
 /** A round trip from this length on is shown. */
 const DISTANT_MS = 40;
 
@@ -25,8 +27,11 @@ export function summary({ overview }) {
   ];
 }
 
-export function warningsPart({ warnings }) {
-  return warnings.length === 0 ? [] : [el('ul', {}, ...warnings.map((text) => el('li', {}, text)))];
+export function warningsPart({ conditions }) {
+  const items = conditions.map(({ code, severity, text }) =>
+    el('li', {}, state(SEVERITY_BADGES[severity], severity), ' ', text, ' ', el('code', {}, code)),
+  );
+  return items.length === 0 ? [] : [el('ul', {}, ...items)];
 }
 
 export function nodesPart(snapshot) {

@@ -1,0 +1,113 @@
+/**
+ * Releases up to 0.5.0 send and store some facts only as sentences. This file gives them today's codes, and is the only one that may
+ * decide by the words of Chorale's messages. Those releases do not change, so a new condition or refusal needs nothing here.
+ */
+import { SEVERITIES } from '../base/conditions.js';
+import type { Condition, ConditionSeverity } from '../base/conditions.js';
+
+type Patterns = Readonly<Record<string, RegExp>>;
+
+/** The warnings of services and of several rings. The first match counts. */
+export const RELEASED_WARNINGS: Readonly<Record<ConditionSeverity, Patterns>> = {
+  critical: {
+    'workload-down': / is wanted, but running nowhere: /,
+    'service-id-shared': /^service \S+ has id \d+ on node \d+, like /,
+    'service-id-differs': /^service \S+ has id \d+ on node \d+, but /,
+    'durable-awaits-absent-node': /^service \S+ is unavailable: .* lose any later changes, run /,
+    'durable-states-conflict':
+      /^service \S+ is unavailable: .*(of different clusters|of another cluster|has diverged|is being repaired)/,
+    'durable-unavailable': /^service \S+ is unavailable: /,
+    'durable-diverged': /^service \S+ has diverged on /,
+    'durable-states-differ': /^service \S+ has diverged, since /,
+    'durable-replay-differs': /^service \S+ may have diverged, /,
+    'durable-refuses-changes': /^service \S+ refuses changes: /,
+    'partitions-unprotected': /^two partitions can be active at once /,
+    'defined-version-missing': /^the state of service \S+ needs version /,
+    'defined-migration-failed': /^the migration of service /,
+    'rings-majority-lost': /^this side lacks the majority /,
+    'rings-sections-differ': /^the ring sections differ /,
+    'amf-starts-nothing': /^AMF starts nothing /,
+    'amf-component-failed': /^AMF cannot start or stop /,
+    'amf-leftover-active': / may still be active on .*: stop it by hand/,
+    'rgmanager-starts-nothing': /^this node starts no service, /,
+    'rgmanager-awaits-node': /^the services of .* wait until it /,
+    'rgmanager-leftover-active': / may still run .*, which the configuration no longer has/,
+    'rgmanager-stop-failed': /^\S+ has failed to stop on /,
+  },
+  warning: {
+    'service-state-unused': /^service \S+ does not use the state /,
+    'service-not-ready': /^service \S+ is not ready: /,
+    'monitoring-hook-failed': /^a monitoring hook of service /,
+    'config-behind': /^this node has an old configuration, /,
+    'cpg-senders-held': /^the senders of group /,
+    'cpg-reader-behind': /^the messages of group /,
+    'durable-upgrade-unfinished': /^service \S+ can lose changes /,
+    'durable-state-damaged': /^the stored state of service /,
+    'durable-disk-failing': /^the disk of service /,
+    'durable-member-not-counting': /^a member does not count /,
+    'durable-disk-nearly-full': /^the state of service \S+ nearly fills /,
+    'limit-differs': / applies: set the same value on all nodes$/,
+    'defined-code-outdated': /^this node runs version \d+, and the state /,
+    'defined-timer-handler-missing': /^version \d+ lacks the handler /,
+    'defined-timers-retried': /^\d.* will be tried again, such as /,
+    'defined-timers-failed': /^\d.* failed, such as one of /,
+    'defined-handler-incident': /^on node \d+, /,
+    'deployment-not-running': /^the deployed service /,
+    'deployment-not-deleted': /^service \S+ was removed, but /,
+    'rings-none-found': /^no other ring has been found/,
+    'rings-no-address': /^this node has no address in rings/,
+    'rings-unreachable': /^ring .* cannot be reached: /,
+    'rings-off-backbone': /^ring .* replies but is not on /,
+    'rings-gateway-absent': /^gateway .* of this ring is not on /,
+    'rings-path-relayed': /^the backbone relays /,
+    'rings-line-broken': /^the line between ring /,
+    'rings-stalled': /^wide messages have not moved /,
+    'rings-slow': /^ring .* is slow, /,
+    'rings-without-vote': /^ring .* has no vote /,
+    'rings-node-excluded': /^node \d+ takes no part in wide /,
+    'rings-peer-refused': /^node .* of ring ".*" (is refused|refuses this node): /,
+    'rings-wide-list-pending': /^this node's rings.wide /,
+    'rings-wide-list-differs': /^ring .* has another list /,
+    'rings-vote-withheld': /^this part of the ring is quorate /,
+    'rings-seed-unresolved': /^the seed \S+ has no IPv/,
+    'rings-gateway-failed': /^this node cannot be a gateway/,
+    'rings-gateway-cannot-join': /^this gateway cannot join /,
+    'amf-change-not-stored': /^a change of AMF is not stored/,
+    'amf-crash-loop': /^crash loop of /,
+    'amf-proxy-missing': /^AMF has no proxy /,
+    'amf-passwords-recorded': /^the flight recording has the passwords /,
+    'rgmanager-without-fencing': /^the services of a failed node will not move/,
+    'rgmanager-config-invalid': /^configuration \d+ of .* is invalid: /,
+    'rgmanager-config-differs': /^configuration \d+ of .* is not in effect /,
+    'rgmanager-node-ineligible': /^(node )?\S+ cannot run .*, because /,
+  },
+  info: {
+    'service-catching-up': /^service \S+ is catching up /,
+    'node-draining': /^node \d+ is being drained/,
+    'node-drained': /^node \d+ is drained: /,
+    'node-stopping': /^node \d+ is stopping: /,
+    'limit-awaits-upgrade': / has a release after 0\.4\.0$/,
+    'rgmanager-locked': /^services are locked, /,
+  },
+};
+
+function codeIn<Code extends string>(
+  patterns: Readonly<Partial<Record<Code, RegExp>>>,
+  text: string,
+): Code | undefined {
+  return (Object.keys(patterns) as Code[]).find((code) => patterns[code]!.test(text));
+}
+
+/** @internal The condition of a warning that has come without a code. */
+export function releasedCondition(text: string): Condition {
+  for (const severity of SEVERITIES) {
+    const code = codeIn(RELEASED_WARNINGS[severity], text);
+    if (code !== undefined) return { code, severity, text };
+  }
+  return { code: 'plugin-warning', severity: 'warning', text };
+}
+
+/** The code of a durable service that is unavailable for this cause. */
+export function releasedUnavailability(cause: string): string {
+  return releasedCondition(`service any is unavailable: ${cause}`).code;
+}

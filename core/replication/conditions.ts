@@ -1,0 +1,85 @@
+import { defineConditions } from '../base/conditions.js';
+
+export const REPLICATION = defineConditions({
+  'durable-awaits-absent-node': {
+    severity: 'critical',
+    text: 'service {name} is unavailable: {cause}',
+    notes:
+      'An absent node or a lost disk may have the latest changes: see [when a service ' +
+      'waits](durable-state.md#when-a-service-waits). This is the only loss that `chorale recover` accepts.',
+  },
+  'durable-states-conflict': {
+    severity: 'critical',
+    text: 'service {name} is unavailable: {cause}',
+    notes:
+      'The states of the members do not descend from each other: [choose ' +
+      'one](durable-state.md#when-a-service-waits). If this node has diverged, [repair it](diverged-state.md).',
+  },
+  'durable-unavailable': {
+    severity: 'critical',
+    text: 'service {name} is unavailable: {cause}',
+    notes: 'See [when a service waits](durable-state.md#when-a-service-waits). If too few nodes run it, upgrade them.',
+  },
+  'durable-diverged': {
+    severity: 'critical',
+    text: 'service {name} has diverged on {nodes}; run there: chorale plugin repair {name}',
+    notes: 'It does not serve there.',
+  },
+  'durable-states-differ': {
+    severity: 'critical',
+    text: 'service {name} has diverged, since {difference}; choose one, and run on the others: chorale plugin repair {name} --from NODE',
+    notes: 'See [nodes that differ](diverged-state.md#nodes-that-differ).',
+  },
+  'durable-replay-differs': {
+    severity: 'critical',
+    text: 'service {name} may have diverged, since {doubt}; restore the previous code, or run: chorale plugin repair {name} --keep',
+    notes: 'A [replay](diverged-state.md#a-replay-that-changes-history) gave another result.',
+  },
+  'durable-refuses-changes': {
+    severity: 'critical',
+    text: 'service {name} refuses changes: {cause}',
+    notes: 'Too many disks are full or failing.',
+  },
+  'partitions-unprotected': {
+    severity: 'critical',
+    text: 'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing',
+    notes: 'The manager of the workloads has [only the quorum flag](../concepts/guarantees.md#quorum-rules).',
+  },
+  'durable-upgrade-unfinished': {
+    severity: 'warning',
+    text: 'service {name} can lose changes in a partition under this quorum rule: finish the rolling upgrade',
+    notes: 'See [earlier releases](rolling-upgrade.md#beside-earlier-releases).',
+  },
+  'durable-state-damaged': {
+    severity: 'warning',
+    text: 'the stored state of service {name} on node {nodeId} is damaged: {damage}; check the disk',
+    notes: 'The node fetches it from the others.',
+  },
+  'durable-disk-failing': {
+    severity: 'warning',
+    text: 'the disk of service {name} on node {nodeId} is {state}, so the node does not count towards commits; free space or check the disk',
+    notes: 'The node [serves from memory](durable-state.md#a-lost-damaged-full-or-slow-disk).',
+  },
+  'durable-member-not-counting': {
+    severity: 'warning',
+    text: 'a member does not count for service {name}: {cause}; see the status there',
+    notes:
+      'Its disk fails, or the service has failed or is not loaded there. [Fewer nodes may ' +
+      'fail](maintenance.md#how-many-nodes-may-fail) meanwhile.',
+  },
+  'durable-disk-nearly-full': {
+    severity: 'warning',
+    text: 'the state of service {name} nearly fills the disk of node {nodeId}; delete data or add space',
+    notes: 'Additions will be [refused](durable-state.md#a-state-that-fills-the-disks).',
+  },
+  'limit-differs': {
+    severity: 'warning',
+    text: '{setting} is {values}; {value} applies: set the same value on all nodes',
+    notes: 'The members have different limits for CKPT, EVT, LCK or MSG.',
+  },
+  'limit-awaits-upgrade': {
+    severity: 'info',
+    text: '{setting} is {values}; {value} applies until {nodes} has a release after 0.4.0',
+    notes: 'Finish the [rolling upgrade](rolling-upgrade.md).',
+  },
+});

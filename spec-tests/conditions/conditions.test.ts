@@ -1,0 +1,129 @@
+import { expect } from 'chai';
+import { PLACEHOLDER, defineConditions, withWarnings } from '../../core/base/conditions.js';
+import type { Condition } from '../../core/base/conditions.js';
+import { statusData } from '../../core/cli/commands/status/status-text.js';
+import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
+import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
+import { ConditionEvents } from '../../core/notify/condition-events.js';
+import type { Threshold } from '../../core/notify/condition-events.js';
+import { PluginView } from '../../core/protocol/control.proto.js';
+import { MEMBERSHIP } from '../../core/protocol/node-conditions.js';
+import { conditionsOf } from '../../core/protocol/node-warnings.js';
+import { RELEASED_WARNINGS, releasedCondition } from '../../core/protocol/released-texts.js';
+import { overview } from '../cli/overviews.js';
+import { ROWS } from './tables.js';
+
+const SHOP = defineConditions({
+  'shop-closed': { severity: 'critical', text: 'the shop is closed', remedy: 'open it' },
+  'shop-stock-low': { severity: 'warning', text: '{count} of {item} are left' },
+  'shop-counting': { severity: 'info', text: 'the stock is being counted' },
+});
+const [closed, counting] = [SHOP.raise('shop-closed'), SHOP.raise('shop-counting')];
+const low = (item: string, count = 1): Condition => SHOP.raise('shop-stock-low', { item, count });
+
+/** The overview, as a command gets it, of a node whose plugin has this status. */
+function seen(section: object) {
+  const plugin = { monitoring: { status: () => section } };
+  const service = {
+    name: 'shop',
+    running: true,
+    naming: {},
+    plugin,
+    watched: (_: string, call: () => unknown) => call(),
+  };
+  return overview({
+    plugins: pluginViews([service as never]).map((view) => PluginView.decode(PluginView.encode(view))),
+  });
+}
+const codesOf = (section: object): string[] => conditionsOf(seen(section)).map(({ code }) => code);
+
+describe("a plugin's conditions", () => {
+  it('take values literally, and are checked by the compiler and at run time', () => {
+    expect(low('$& {count}', 0).text).to.equal('0 of $& {count} are left');
+    // @ts-expect-error A value is missing.
+    expect(SHOP.raise('shop-stock-low', { count: 1 }).text).to.equal('1 of {item} are left');
+    // @ts-expect-error The code is misspelt.
+    expect(() => SHOP.raise('shop-close')).to.throw('shop-close is not declared');
+    expect(() => defineConditions({ 'a b': { severity: 'info', text: 'x' } })).to.throw('"a b"; give up to 64');
+    expect(() => defineConditions({ a: { severity: 'bad' as never, text: 'x' } })).to.throw('critical, warning, info');
+  });
+
+  it("are sorted among the node's own, in the JSON and in its released field", () => {
+    const lastChange = { timeMs: 4_650_000, joined: [], left: [3], count: 3, departures: [] };
+    const conditions = [
+      { code: 'shop-closed', severity: 'critical', text: 'the shop is closed' },
+      { code: 'plugin-warning', severity: 'warning', text: 'crash loop of mine' },
+      { code: 'node-left', severity: 'info', text: 'node 3 left 10 s ago' },
+    ];
+    const data = statusData({ ...seen({ conditions: [closed], warnings: ['crash loop of mine'] }), lastChange });
+    expect(data).to.deep.include({ conditions, warnings: conditions.map(({ text }) => text) });
+  });
+
+  it('appear once beside their texts, and the limit drops the least severe', () => {
+    expect(codesOf(withWarnings([counting, closed]))).to.deep.equal(['shop-closed', 'shop-counting']);
+    const codes = codesOf({ conditions: [...Array<Condition>(60).fill(counting), closed] });
+    expect([codes.length, codes[0]]).to.deep.equal([50, 'shop-closed']);
+  });
+
+  it('give a warning if they are malformed', () => {
+    for (const conditions of [[{ ...closed, code: 'a"b' }], [{ ...closed, severity: 1 }], [null], ['text'], 7])
+      expect(codesOf({ conditions })).to.deep.equal(['monitoring-hook-failed']);
+  });
+
+  it('give one series for each code', () => {
+    const metric = NODE_METRICS.find(({ name }) => name === 'chorale_warning')!;
+    expect(metric.samples({ overview: seen({ conditions: [low('tea'), low('rice')] }) } as never)).to.deep.equal([
+      [{ code: 'shop-stock-low', severity: 'warning' }, 1],
+    ]);
+  });
+});
+
+describe('notifications of conditions', () => {
+  /** Each step lasts so many polls. Without conditions, the node cannot tell. */
+  function eventsOf(threshold: Threshold, ...steps: [polls: number, conditions?: Condition[]][]): string[] {
+    const events: string[] = [];
+    const watch = new ConditionEvents(({ name, state, cause }) => events.push(`${state}: ${cause ?? name}`), threshold);
+    for (const [polls, now] of steps) for (let poll = 0; poll < polls; poll++) watch.update(now ?? [], () => !!now);
+    return events;
+  }
+
+  it('report the beginning, a further case and the end, but no change of the text', () => {
+    const tea = low('tea');
+    expect(
+      eventsOf('warning', [3, [low('tea', 2)]], [5, [tea]], [3, [tea, low('rice')]], [3, [tea]], [9, []]),
+    ).to.deep.equal(['warning: 2 of tea are left', 'warning: 1 of rice are left', 'cleared: shop-stock-low']);
+  });
+
+  it('ignore a short condition, a short gap, and a node that cannot tell', () => {
+    expect(eventsOf('info', [2, [closed]], [1, []], [2, [closed]], [5, []])).to.deep.equal([]);
+    expect(eventsOf('info', [3, [closed]], [2, []], [3, [closed]], [9], [3, [closed]])).to.have.length(1);
+  });
+
+  it('follow the severity, and repeat no other event', () => {
+    const all = [closed, low('tea'), counting, MEMBERSHIP.raise('node-absent', { nodes: 2 })];
+    const counts = (['none', 'critical', 'warning', 'info'] as const).map((one) => eventsOf(one, [3, all]).length);
+    expect(counts).to.deep.equal([0, 1, 2, 3]);
+  });
+});
+
+describe('the warnings of released daemons', () => {
+  /** For the rows whose values decide. */
+  const SAMPLES: Readonly<Record<string, string>> = {
+    'durable-awaits-absent-node':
+      'service a is unavailable: waiting for node 2; to go on with the latest state on this ring and lose any later changes, run on any member',
+    'durable-states-conflict':
+      'service a is unavailable: node 1 and node 2 have states of different clusters or backups',
+    'defined-version-missing': 'the state of service a needs version 2, which no member runs',
+    'defined-migration-failed': 'the migration of service a from version 1 has failed with x',
+    'defined-timer-handler-missing': 'version 2 lacks the handler a.b of 1 timer',
+    'rings-peer-refused': 'node 4 at 10.0.0.4 of ring "b" is refused: x',
+  };
+
+  it("get today's codes and severities, and have kept their texts", () => {
+    for (const code of [...Object.values(RELEASED_WARNINGS).flatMap(Object.keys), 'plugin-warning']) {
+      const row = ROWS.find((one) => one.code === code);
+      const text = SAMPLES[code] ?? row?.text.replace(PLACEHOLDER, '7') ?? '';
+      expect(releasedCondition(text)).to.deep.equal({ code, severity: row?.severity, text });
+    }
+  });
+});
