@@ -2,6 +2,7 @@ import type { Condition } from '../base/conditions.js';
 import type { MessageView } from '../base/message-view.js';
 import type { PeerStates } from '../base/peer-states.js';
 import type { Configuration } from '../base/ring.js';
+import type { LiveVoting } from '../base/voting.js';
 import type { Departure, DepartureAnswer } from './departure.js';
 
 /** The votes that the configuration gives to the nodes, which decide when a durable change is committed. */
@@ -19,6 +20,8 @@ export interface QuorumRules {
   readonly quorumVotes?: number;
   /** @internal The same after a restart of this node. */
   readonly restartQuorumVotes?: number;
+  /** @internal The rule in detail. */
+  readonly voting?: () => LiveVoting;
 }
 
 /** Whether two sides can be quorate at once under rules that do not rely on fencing to end one of them. */

@@ -11,11 +11,14 @@ import { LastRingStore } from './last-ring.js';
 import type { Announcement, Membership } from './messages.proto.js';
 import { NodeOperations } from './operations.js';
 import { otherFencersOf } from './other-fencers.js';
+import { liveQuorumWarnings } from './quorum-warnings.js';
 import type { OperationServer } from './server.js';
 import type { DomainState } from './state.js';
 import { statusOf } from './status.js';
 import type { FenceStatus } from './status.js';
 import { Unfencing } from './unfencing.js';
+import { WatchdogPeers } from './watchdog-peers.js';
+import { WatchdogQuorum } from './watchdog-quorum.js';
 import { WatchdogWait } from './watchdog-wait.js';
 import { SelfFencing } from './watchdog.js';
 
@@ -80,13 +83,15 @@ export class LocalNode {
     });
     this.unfencing = new Unfencing(common);
     this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
+    const rule = new WatchdogQuorum(context, () => this.domain);
     this.watchdog = new SelfFencing({
       ...common,
       power: context.capability<Power>('power'),
-      obstacle: () => watchdogObstacleOf(context),
+      rule,
+      peers: new WatchdogPeers(context, () => this.domain),
       isQuorateMember: () => this.isSettled && quorum.quorate && this.isMember,
     });
-    this.wait = new WatchdogWait(common);
+    this.wait = new WatchdogWait({ ...common, rule, ownMs: () => this.watchdog.plannedMs });
     this.lastRing = new LastRingStore(context);
   }
 
@@ -111,6 +116,7 @@ export class LocalNode {
       quorate: context.quorum.quorate,
       unfenceError: this.unfencing.error,
       watchdog: this.watchdog.status,
+      quorumWarnings: liveQuorumWarnings(context, configuration, this.inventory),
       otherFencers: otherFencersOf(context),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
       watchdogLeftMsOf: ({ id }) => this.wait.leftMsOf(id),
@@ -233,9 +239,4 @@ export class LocalNode {
     const files = this.context.capability<Files>('files');
     return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
   }
-}
-
-function watchdogObstacleOf(context: PluginContext): string {
-  if (context.service?.<{ hasProvider: boolean }>('quorum')?.hasProvider !== true) return 'there is no quorum provider';
-  return context.cluster?.rules().disjoint === false ? '' : 'quorum is not a plain majority of the nodes';
 }

@@ -8,6 +8,8 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   if (victim === undefined) return state;
   const { stage, waitMs, executor, watchdogLeftMs } = victim;
   if (stage === 'quorum') return 'lost; fencing waits for quorum';
+  if (stage === 'watchdog' && watchdogLeftMs === undefined && !isOnRing)
+    return `lost; it may have a quorum of its own: switch it off, and run "chorale fence ack ${node.name}"`;
   if (stage === 'watchdog')
     return watchdogLeftMs === undefined
       ? 'its watchdog is about to reset it'

@@ -52,11 +52,13 @@ export interface FenceStatus {
   readonly otherFencers: { readonly fenced: readonly number[]; readonly pacemaker: readonly number[] };
   /** Errors in the configuration. */
   readonly problems: readonly string[];
+  /** The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
+  readonly quorumWarnings?: readonly string[];
 }
 
 export interface StatusSources extends Pick<
   FenceStatus,
-  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'watchdog' | 'otherFencers'
+  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'watchdog' | 'otherFencers' | 'quorumWarnings'
 > {
   readonly state: DomainState;
   readonly domain: Domain | undefined;

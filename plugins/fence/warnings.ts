@@ -1,6 +1,9 @@
 import { stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
+export const unusedWatchdogText = (obstacle: string): string =>
+  `the watchdog is not used, because both sides of a partition could be quorate: ${obstacle}`;
+
 /** The conditions that need an operator. */
 export function warningsOf(status: FenceStatus): string[] {
   const { nodes, devices, problems, unfenceError, watchdog } = status;
@@ -18,11 +21,11 @@ export function warningsOf(status: FenceStatus): string[] {
   const twice = 'or a failed node is fenced twice';
   if (unfenceError) warn(`this node cannot unfence itself, and takes no work: ${unfenceError}`);
   if (watchdog.state === 'failed') warn(`this node cannot arm its watchdog, and takes no work: ${watchdog.error}`);
-  if (watchdog.state === 'unsafe')
-    warn(`the watchdog is not used, because both sides of a partition could be quorate: ${watchdog.error}`);
+  if (watchdog.state === 'unsafe') warn(unusedWatchdogText(watchdog.error));
   if (watchdog.state === 'expiring') warn('this node no longer feeds its watchdog, and is about to be reset');
   for (const { name, error } of devices) if (error) warn(`fence device ${name} fails: ${error}`);
   for (const problem of problems) warn(`fencing is misconfigured: ${problem}`);
+  for (const text of status.quorumWarnings ?? []) warn(text);
   if (unprotected) warn(`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`);
   if (outside) warn(`not in the fence domain: ${outside}; load chorale/fence there`);
   if (fenced) warn(`the original fenced runs on ${fenced}: stop it, ${twice}`);

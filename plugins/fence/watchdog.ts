@@ -1,17 +1,19 @@
 import type { Power, Timer, Watchdog } from 'chorale/sdk/engine';
 import type { Dependencies } from './dependencies.js';
+import type { WatchdogPeers } from './watchdog-peers.js';
+import type { WatchdogQuorum } from './watchdog-quorum.js';
 
 /*
  * A node feeds its watchdog only within a grace time after it was last certain to be a member of a quorate domain. That moment lies
- * before any quorate ring without it, so the others can count from the start of their ring.
+ * before any quorate ring without it, so the others can count from the start of their quorum. watchdog.md has the argument.
  */
 
 const MAX_FEED_INTERVAL_MS = 1000;
 
 export interface WatchdogDependencies extends Dependencies {
   readonly power: Power;
-  /** The reason why two sides of a partition could both be quorate; empty if they cannot. */
-  obstacle(): string;
+  readonly rule: WatchdogQuorum;
+  readonly peers: WatchdogPeers;
   /** This node is a member of a quorate, synchronized domain. */
   isQuorateMember(): boolean;
 }
@@ -20,6 +22,8 @@ interface Plan {
   readonly device: string;
   readonly seconds: number;
   readonly graceMs: number;
+  /** See `VotingDevice`. */
+  readonly staleMs: number;
 }
 
 export interface WatchdogStatus {
@@ -29,13 +33,17 @@ export interface WatchdogStatus {
   readonly error: string;
 }
 
-/** The kernel feeds a watchdog once more when its process dies, which a hung daemon may do just before the timeout. */
-const resetMsOf = ({ graceMs, seconds }: Plan): number => graceMs + 2 * 1000 * seconds;
+/**
+ * The kernel feeds a watchdog once more when its process dies, which a hung daemon may do just before the timeout. The others' vote from
+ * a quorum device may be stale for the last part of their wait.
+ */
+const resetMsOf = ({ graceMs, seconds, staleMs }: Plan): number => graceMs + 2 * 1000 * seconds + staleMs;
 
 /** Watchdog self-fencing: this node's device. */
 export class SelfFencing {
   private armed:
-    { readonly plan: Plan; readonly device: Pick<Watchdog, 'keepAlive' | 'close'>; feedMs?: number } | undefined;
+    | { readonly plan: Plan; readonly device: Pick<Watchdog, 'keepAlive' | 'close'>; feedMs?: number }
+    | undefined;
   private error = '';
   private confirmedAt = -Infinity;
   private isExpiring = false;
@@ -47,35 +55,47 @@ export class SelfFencing {
     this.pause = dependencies.clock.timer(dependencies.changed);
   }
 
-  /** The time within which this configuration resets a node that is cut off, hangs or dies; 0 without a watchdog. */
+  /** The time within which this configuration resets an absent node that the domain does not know; 0 if it may not. */
   get configuredMs(): number {
+    const { peers, configuration } = this.dependencies;
+    const { plannedMs } = this;
+    return plannedMs > 0 && peers.areKnown(configuration().nodes.map(({ nodeId }) => nodeId)) ? plannedMs : 0;
+  }
+
+  /** The time within which this node is reset if it is cut off, hangs or dies; 0 without a watchdog. */
+  get plannedMs(): number {
     const { plan } = this;
     return plan === undefined ? 0 : resetMsOf(plan);
   }
 
   /** The time that the other nodes may rely on. It is 0 for a moment when the settings change. */
   get promisedMs(): number {
-    return this.isOutdated || this.error !== '' ? 0 : this.configuredMs;
+    return this.isOutdated || this.error !== '' ? 0 : this.plannedMs;
   }
 
   /** A node that has never been seen is assumed to have the configured watchdog, so none may work without it. */
   get allowsWork(): boolean {
-    return this.plan === undefined || (this.armed?.feedMs !== undefined && !this.isExpiring);
+    return (this.armed?.feedMs !== undefined && !this.isExpiring) || this.plan === undefined;
   }
 
   get status(): WatchdogStatus {
-    const { configuration, obstacle } = this.dependencies;
+    const { configuration, rule } = this.dependencies;
     if (this.armed?.feedMs !== undefined) return { state: this.isExpiring ? 'expiring' : 'armed', error: '' };
     if (configuration().watchdogSeconds === 0) return { state: 'off', error: '' };
-    if (obstacle() !== '') return { state: 'unsafe', error: obstacle() };
+    if (rule.obstacle !== '') return { state: 'unsafe', error: rule.obstacle };
     return { state: this.error === '' ? 'waiting' : 'failed', error: this.error };
   }
 
   /** `knownMs`: the time that the domain has recorded for this node. */
   update(knownMs: number): void {
     const { plan, dependencies } = this;
+    dependencies.peers.update();
     if (!dependencies.isQuorateMember()) return;
-    this.confirm();
+    if (plan !== undefined) this.confirm();
+    // The reset may be due before the next regular feeding.
+    if (this.isExpiring && this.isWithinGrace(this.armed!.plan)) this.feeding.start(0);
+    // The restart of a quorum device can remove an obstacle, and has no notice.
+    if (this.status.state === 'unsafe') this.pause.start(MAX_FEED_INTERVAL_MS);
     if (this.isOutdated && knownMs === 0) this.disarm();
     if (plan === undefined) this.error = '';
     if (plan === undefined || this.armed !== undefined || this.pause.running) return;
@@ -103,12 +123,14 @@ export class SelfFencing {
   }
 
   private get plan(): Plan | undefined {
-    const { configuration, obstacle, contact } = this.dependencies;
+    const { configuration, rule, contact } = this.dependencies;
+    // A rival would not learn of new settings.
+    if (this.armed !== undefined && rule.mayHaveRival) return this.armed.plan;
     const { watchdogDevice: device, watchdogSeconds: seconds } = configuration();
+    if (seconds === 0 || rule.obstacle !== '') return undefined;
+    const { delayMs, staleMs } = rule.deviceTimes;
     // The survivors have no token while they replace a silent node, and a second one may fail meanwhile.
-    return seconds === 0 || obstacle() !== ''
-      ? undefined
-      : { device, seconds, graceMs: Math.ceil(2 * contact.timeoutMs) };
+    return { device, seconds, staleMs, graceMs: Math.ceil(2 * contact.timeoutMs + delayMs + staleMs) };
   }
 
   private get isOutdated(): boolean {
@@ -152,8 +174,10 @@ export class SelfFencing {
   }
 
   private confirm(): void {
-    const { isQuorateMember, contact } = this.dependencies;
-    if (isQuorateMember()) this.confirmedAt = contact.confirmedAt();
+    const { isQuorateMember, contact, rule } = this.dependencies;
+    if (!isQuorateMember() || !rule.isReliable) return;
+    const ageMs = rule.basis === 'device' ? rule.deviceTimes.staleMs : 0;
+    this.confirmedAt = Math.max(this.confirmedAt, contact.confirmedAt() - ageMs);
   }
 
   private isWithinGrace({ graceMs }: Plan): boolean {

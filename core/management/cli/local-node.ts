@@ -33,7 +33,8 @@ import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js'
 import { NewFiles } from './new-files.js';
 
 /** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
-const CLUSTER_STATE = /^(?!.*\.bak$)(.*\.durable|owner_\d+|ev_tracking|fence\.node\d+\.ring|clustermap\..*)$/;
+const CLUSTER_STATE =
+  /^(?!.*\.bak$)(.*\.durable|owner_\d+|ev_tracking|fence\.node\d+\.(ring|watchdogs)|clustermap\..*)$/;
 
 export interface HostOptions extends JsonOption {
   readonly name?: string;

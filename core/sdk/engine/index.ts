@@ -135,6 +135,10 @@ export { peerUserOf } from '../../base/sockets.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
+/** @internal */
+export type { LiveVoting, Voting, VotingDevice } from '../../base/voting.js';
+/** @internal */
+export { configuredVoting } from '../../services/votequorum/voting.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
 export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
 export { allows } from '../../base/grant.js';

@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Store } from '../../base/store.js';
+import type { LiveVoting } from '../../base/voting.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
@@ -45,9 +46,12 @@ import {
   withoutNode,
 } from './options.js';
 import type { FixedOptions, VotequorumOptions } from './options.js';
+import { PollHistory } from './poll-history.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
 import { ADMINISTRATIVE, GRANTED, ResponseId, VotequorumRequests } from './requests.js';
 import { Trackers } from './trackers.js';
+import { readDeviceSettings, votingOf } from './voting.js';
+import type { DeviceSettings } from './voting.js';
 
 export interface VotequorumDependencies {
   readonly ring: ServiceRing;
@@ -77,6 +81,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
   readonly sync: SyncParticipant = this;
   readonly electorate: Electorate;
   readonly qdevice: Qdevice;
+  readonly polls: PollHistory;
   readonly trackers: Trackers;
   options: VotequorumOptions;
   /** Of the last synchronization. */
@@ -127,6 +132,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     this.reported = { quorate: this.counting.quorate, members: [], ringId: this.ringId };
     if (fixed.tieBreaker.kind !== 'none') this.counting.publishTieBreaker(options);
     this.qdevice = new Qdevice(this.electorate.us, clock, logger, () => this.deviceChanged());
+    this.polls = new PollHistory(clock);
     this.configureQdevice();
     for (const key of READ_ONLY_KEYS) map.markReadOnly(key, false);
     this.clients = new VotequorumRequests(this, this.outbox, this.refusals);
@@ -220,6 +226,22 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
         rankOf: (nodeId) => tieRank(hasDevice ? rule.tieBreaker : tieBreaker, nodeId),
         ...(rule.isExclusive && { device: this.qdevice }),
       },
+      voting: () => this.voting(),
+    };
+  }
+
+  get deviceSettings(): DeviceSettings | undefined {
+    return readDeviceSettings(this.dependencies.map, this.options);
+  }
+
+  private voting(): LiveVoting {
+    const { electorate, qdevice, polls, options } = this;
+    const settings = [this.deviceSettings, qdevice.registered ? polls.settings : undefined].flatMap((one) => one ?? []);
+    const votes = new Map(electorate.present.map((node) => [node.nodeId, node.votes]));
+    return {
+      ...votingOf(options, settings, electorate.qdevice.votes),
+      current: { votes, expectedVotes: this.us.expectedVotes },
+      deviceVote: { since: qdevice.votesSince, isReliable: qdevice.votesSince < Infinity && polls.isReliable },
     };
   }
 
@@ -238,6 +260,7 @@ export class VotequorumEngine implements ServiceEngine, SyncParticipant {
     electorate.members = members;
     this.ringId = ringId;
     this.qdevice.ringChanged();
+    this.polls.ringChanged(members.length);
     // The quorum device must learn of the new ring even if synchronization keeps being interrupted.
     this.trackers.sendNodeList(ringId);
     this.setSurvivors(members, electorate.previousMembers);

@@ -154,6 +154,7 @@ export class VotequorumRequests {
     if (!qdevice.canOperate) return ERR_ACCESS;
     // A restarted device has a new connection to its server.
     if (qdevice.name === name) qdevice.interruptVote();
+    if (qdevice.name === name || !qdevice.registered) this.engine.polls.started(this.engine.deviceSettings);
     if (qdevice.registered) return qdevice.name === name ? OK : ERR_EXIST;
     if (qdevice.registering) return ERR_TRY_AGAIN;
     qdevice.registering = client;
@@ -185,6 +186,7 @@ export class VotequorumRequests {
     const castsVote = request.u32(272) !== 0;
     if (!castsVote) qdevice.interruptVote();
     const sameRing = request.u32(280) === ringId.representative && request.u64(288) === BigInt(ringId.seq);
+    if (qdevice.name === name) this.engine.polls.polled(castsVote, sameRing);
     if (!sameRing) return CsErrorCode.ERR_MESSAGE_ERROR;
     if (qdevice.name !== name) return ERR_INVALID_PARAM;
     qdevice.polled(castsVote);

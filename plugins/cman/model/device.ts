@@ -1,4 +1,4 @@
-import type { Clock, DeviceVote, Timer } from 'chorale/sdk/engine';
+import type { Clock, DeviceVote, LiveVoting, Timer } from 'chorale/sdk/engine';
 import { NodeState } from '../libcman/protocol.js';
 
 /**
@@ -43,6 +43,15 @@ export class QuorumDevice implements DeviceVote {
 
   maxDelayMs(ringMs: number): number {
     return ringMs + (1 + CYCLE_SHARE) * this.staleMs;
+  }
+
+  /** `holdsMs`: the time for which a poll is valid. */
+  voting(holdsMs: number): Pick<LiveVoting, 'device' | 'deviceVote'> {
+    const staleMs = Math.max(MIN_STALE_MS, holdsMs);
+    return {
+      device: { votes: this.votes, needsHalf: false, staleMs, delayMs: (1 + CYCLE_SHARE) * staleMs },
+      deviceVote: { since: this.votesSince, isReliable: this.isUp && this.clock.now() <= this.polledAt + holdsMs },
+    };
   }
 
   ringChanged(): void {

@@ -227,7 +227,14 @@ export class Membership {
     const { nodes, expectedVotes, twoNode } = this.configuration;
     const votes = new Map(nodes.map(({ id, votes }) => [id, votes]));
     const { device } = this;
-    const rules = { votes, ownVotes: this.own.votes, expectedVotes, disjoint: twoNode || device !== undefined };
+    const voting = () => ({
+      ...{ votes, expectedVotes, twoNode, ...device?.voting(this.configuration.devicePollMs) },
+      current: {
+        votes: new Map(this.nodes.members.map(({ id, votes }) => [id, votes])),
+        expectedVotes: this.expectedVotes || expectedVotes,
+      },
+    });
+    const rules = { votes, ownVotes: this.own.votes, expectedVotes, voting, disjoint: twoNode || device !== undefined };
     if (twoNode) return { ...rules, tieBreaker: { by: 'fencing' } };
     return { ...rules, ...(device && { tieBreaker: { by: 'device', device } }) };
   }

@@ -9,6 +9,7 @@ import { wrongTargets } from '../agents/plugs.js';
 import { readConfiguration } from '../configuration/source.js';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import { findAgent, readMetadata, runAgent } from './metadata.js';
+import { checkQuorum } from './quorum-check.js';
 
 /** Every agent accepts these, whatever its metadata says. */
 const ALWAYS_KNOWN = ['agent', 'nodename', 'action', 'option'];
@@ -47,9 +48,12 @@ const hostCheck: HostCheck = async (keys) => {
     }
   }
   const hazards = wrongTargets(nodes, ({ device }) => agents.get(device.agent));
-  if (watchdogSeconds > 0 && nodes.length === 2)
-    found.warnings.add('of two nodes, the watchdog resets the survivor too or is not used: add a third node');
-  return { errors: [...found.errors], hazards, warnings: [...found.warnings] };
+  const quorum = checkQuorum(keys, { nodes, watchdogSeconds }, ({ agent }) => agents.get(agent));
+  return {
+    errors: [...found.errors],
+    hazards: [...hazards, ...quorum.hazards],
+    warnings: [...found.warnings, ...quorum.warnings],
+  };
 };
 
 export default hostCheck;

@@ -36,6 +36,7 @@ export interface Mutation {
     | 'lone-start'
     | 'outdated-domain'
     | 'watchdog'
+    | 'watchdog-quorum'
     | 'trees'
     | 'fulldisk'
     | 'resize'

@@ -45,6 +45,7 @@ const SCENARIOS: Record<
   'outdated-domain': async (seed) => (await import('../../fence/outdated-domain-run.js')).runOutdatedDomain(seed),
   race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
+  'watchdog-quorum': async (seed) => (await import('../../fence/watchdog-quorum-run.js')).runWatchdogQuorum(seed),
   fulldisk: async (seed) => (await import('./full-disk-run.js')).runFullDisk(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),
   resize: async (seed) => (await import('./resize-run.js')).runResize(seed),

@@ -176,13 +176,7 @@ export const fenceMutations: readonly Mutation[] = [
     'surplus <= 0 &&',
     'surplus <= -Infinity &&',
   ),
-  watchdogMutation(
-    'no-wait',
-    'the others wait for the reset',
-    'watchdog-wait.ts',
-    'MARGIN * domain.watchdogMsOf(nodeId) +',
-    '',
-  ),
+  watchdogMutation('no-wait', 'the others wait for the reset', 'watchdog-wait.ts', 'MARGIN * resetMs +', ''),
   watchdogMutation(
     'one-timeout',
     'the death of a daemon feeds its watchdog once more',
