@@ -19,6 +19,8 @@ interface Ring {
 interface Client {
   ring: Ring | undefined;
   quorate: boolean;
+  /** With `lms`, each notice of quorum is a new question to the server. */
+  hasQuestion?: boolean;
   session: Session | undefined;
   connectsAt: number;
   /** Undefined while it waits for the server, and does not poll. */
@@ -36,12 +38,16 @@ interface Session {
   answer: boolean | undefined;
   /** With `lms`, a question that cannot be answered yet is repeated by a timer of its own. */
   asksAt: number;
+  /** With `lms`: the last decision. A client without one is new, and is refused while another ring has the vote. */
+  result?: 'granted' | 'refused' | 'wait';
 }
 
 /**
  * A model of corosync-qnetd and its clients. The server remembers nothing of a client that it has dropped, the two ends of a connection
  * notice its loss at different times, and with `lms` and `wait_for_all` a client reconnects without ever withdrawing its vote.
  * A client confirms an answer for an earlier ring and ignores it. With `ffsplit` it exits unless each node, and the device, has one vote.
+ *
+ * The ring with more connected clients wins. At a tie, `ffsplit` keeps the active side, and otherwise the lowest node decides.
  */
 export class QuorumDevice {
   /** The nodes that cannot reach the server. */
@@ -52,6 +58,8 @@ export class QuorumDevice {
   readonly exits: string[] = [];
   private readonly clients = new Map<number, Client>();
   private readonly sessions = new Map<number, Session>();
+  /** With `ffsplit`: the members of the ring that was chosen last. */
+  private active: readonly number[] = [];
 
   constructor(
     private readonly cluster: SimulatedCluster,
@@ -98,7 +106,8 @@ export class QuorumDevice {
     let listed = this.nodelist(node);
     for await (const event of await votequorum.track()) {
       if (this.clients.get(node) !== client) return program.kill();
-      if (event.kind === 'quorum') client.quorate = event.quorate;
+      if (event.kind === 'quorum')
+        Object.assign(client, { quorate: event.quorate, hasQuestion: this.algorithm === 'lms' });
       if (event.kind !== 'nodes') {
         const isReconfigured = event.kind !== 'quorum' || listed !== this.nodelist(node);
         listed = this.nodelist(node);
@@ -149,8 +158,9 @@ export class QuorumDevice {
       this.sessions.set(node, (client.session = { ring, heartbeatAt: now, answer: undefined, asksAt: now }));
     } else if (isReachable && this.sessions.get(node) === session) {
       if (now >= session.heartbeatAt + HEARTBEAT_MS) session.heartbeatAt = now;
-      if (session.ring !== ring && now >= client.pausedUntil)
-        Object.assign(session, { ring, answer: undefined, asksAt: now });
+      if ((session.ring === ring && !client.hasQuestion) || now < client.pausedUntil) return;
+      client.hasQuestion = false;
+      Object.assign(session, { ring, answer: undefined, asksAt: now });
     } else if (isReachable || (!keepsVote && now >= session.heartbeatAt + 2 * HEARTBEAT_MS)) {
       client.session = undefined;
       client.connectsAt = now + RECONNECT_MS;
@@ -162,23 +172,50 @@ export class QuorumDevice {
     const { sessions, cluster } = this;
     for (const [node, { heartbeatAt }] of sessions)
       if (cluster.now >= heartbeatAt + 1.5 * HEARTBEAT_MS) sessions.delete(node);
+    if (this.algorithm === 'ffsplit') this.decideFfsplit();
+    else for (const [node, session] of sessions) this.decideLms(node, session);
+  }
+
+  /** Decides for all clients at once, and grants the vote only after the losers have confirmed its loss. */
+  private decideFfsplit(): void {
+    const { sessions, nodeCount } = this;
     const rings = [...sessions.values()].map(({ ring }) => ring);
-    const isStable = rings.every((ring) =>
-      ring.members.every((node) => isSame(sessions.get(node)?.ring ?? ring, ring)),
+    if (rings.some((ring) => ring.members.some((node) => !isSame(sessions.get(node)?.ring ?? ring, ring)))) return;
+    const candidates = [...sessions].filter(([, { ring }]) => 2 * ring.members.length >= nodeCount);
+    const [best] = candidates.sort(
+      ([nodeA, { ring: a }], [nodeB, { ring: b }]) =>
+        this.clientsOn(b) - this.clientsOn(a) ||
+        Number(this.active.includes(nodeB)) - Number(this.active.includes(nodeA)) ||
+        a.members[0]! - b.members[0]!,
     );
-    const [best] = rings.sort((a, b) => b.members.length - a.members.length || a.members[0]! - b.members[0]!);
-    if (this.algorithm === 'lms') {
-      for (const [node, session] of sessions) {
-        if (session.answer !== undefined || cluster.now < session.asksAt) continue;
-        session.asksAt = cluster.now + HEARTBEAT_MS / 4;
-        if (isStable) this.answer(node, isSame(session.ring, best!));
-      }
-    } else if (isStable) {
-      const winners = best !== undefined && 2 * best.members.length >= this.nodeCount ? best.members : [];
-      const losers = [...sessions.keys()].filter((node) => !winners.includes(node));
-      if (losers.map((node) => this.answer(node, false)).includes(false)) return;
-      for (const node of winners) if (sessions.has(node)) this.answer(node, true);
+    const winners = (this.active = best?.[1].ring.members ?? []);
+    const losers = [...sessions.keys()].filter((node) => !winners.includes(node));
+    if (losers.map((node) => this.answer(node, false)).includes(false)) return;
+    for (const node of winners) if (sessions.has(node)) this.answer(node, true);
+  }
+
+  /** Answers one client's question. The server never takes a vote back unasked. */
+  private decideLms(node: number, session: Session): void {
+    const { now } = this.cluster;
+    if (session.answer !== undefined || now < session.asksAt) return;
+    session.asksAt = now + HEARTBEAT_MS / 4;
+    const all = [...this.sessions];
+    const rivals = all.filter(([, { ring }]) => !isSame(ring, session.ring));
+    if (rivals.some(([other, { ring }]) => session.ring.members.includes(other) || ring.members.includes(node))) {
+      session.result = 'wait';
+    } else if (session.result === undefined && rivals.some(([, { result }]) => result === 'granted')) {
+      this.answer(node, false);
+    } else {
+      const [best] = all.sort(
+        ([nodeA, a], [nodeB, b]) => this.clientsOn(b.ring) - this.clientsOn(a.ring) || nodeA - nodeB,
+      );
+      session.result = isSame(session.ring, best![1].ring) ? 'granted' : 'refused';
+      this.answer(node, session.result === 'granted');
     }
+  }
+
+  private clientsOn(ring: Ring): number {
+    return [...this.sessions.values()].filter((session) => isSame(session.ring, ring)).length;
   }
 
   /** Returns whether the client has the answer. */

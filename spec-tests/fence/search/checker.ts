@@ -1,0 +1,140 @@
+import type { Daemon } from './daemon.js';
+import type { Host } from './host.js';
+import { Property } from './properties.js';
+import type { Violation } from './properties.js';
+import type { Observer, World } from './world.js';
+
+/** Hosts that reach each other form a ring within this time, and an attempt that began before has ended. */
+const REJOIN_MS = 6000;
+/** A node that has regained quorum feeds its watchdog within this time. */
+const FEED_MS = 2000;
+const SAMPLE_MS = 250;
+
+interface CleanStop {
+  readonly daemon: Daemon;
+  /** The members that saw it, and whose memory still counts. */
+  readonly witnesses: Set<Daemon>;
+}
+
+/** Checks at each event that there is one copy and no needless victim. */
+export class Checker implements Observer {
+  /** The first one. Later ones could be its consequences. */
+  violation: Violation | undefined;
+  /** By `pairOf`: since when the first host's daemon has run within reach of the second host. */
+  private readonly reachableSince = new Map<string, number>();
+  /** The daemons that have hung, or have been apart from another. */
+  private readonly separated = new Set<Daemon>();
+  private readonly quorateSince = new Map<Host, number>();
+  private readonly stops = new Map<Host, CleanStop>();
+  /** The ring on which a daemon was quorate when its port was closed. */
+  private readonly closedOn = new Map<Daemon, string | undefined>();
+
+  constructor(private readonly world: World) {
+    const timer = world.clock.timer(() => {
+      timer.start(SAMPLE_MS);
+      for (const host of world.hosts) this.track(this.quorateSince, host, isOnQuorateRing(host));
+    });
+    if (world.setting.method === 'watchdog') timer.start(SAMPLE_MS);
+  }
+
+  violate(property: Violation['property'], text: string): void {
+    this.world.note(`VIOLATION of "${property}": ${text}`);
+    this.violation ??= { property, text: `${text}, at ${Math.round(this.world.now)} ms` };
+  }
+
+  /** Whether a member of this ring knows that the host has stopped cleanly. */
+  knowsStop(ring: readonly Host[], host: Host): boolean {
+    const witnesses = this.stops.get(host)?.witnesses;
+    return ring.some(({ daemon }) => daemon !== undefined && !daemon.isStopping && witnesses?.has(daemon));
+  }
+
+  changed(): void {
+    const { hosts, setting, fenceDevice } = this.world;
+    for (const host of hosts) {
+      const { daemon } = host;
+      for (const other of hosts) {
+        const isReachable = host.isRunning && !other.isHung && host.reaches(other);
+        this.track(this.reachableSince, pairOf(host, other), isReachable);
+        if (daemon && other.hasPower && !isReachable) this.separated.add(daemon);
+      }
+      if (daemon && daemon !== this.stops.get(host)?.daemon) this.stops.delete(host);
+      if (setting.method === 'fabric' && !fenceDevice.works(host, host)) this.dropWitness(host);
+    }
+  }
+
+  started(host: Host): void {
+    this.checkCopies(`n${host.id} starts the work`);
+    const daemon = host.daemon!;
+    if (!host.isPortOpen && this.closedOn.get(daemon) !== daemon.node.status.ringId)
+      this.violate(Property.OPEN_PORT, `n${host.id} starts the work`);
+  }
+
+  unfenced(host: Host): void {
+    this.checkCopies(`the port of n${host.id} opens`);
+  }
+
+  fencing(victim: Host, by: Host): void {
+    const { daemon } = victim;
+    const text = `n${by.id} fences n${victim.id}`;
+    if (!victim.isPortOpen) return;
+    if (this.knowsStop(by.ring, victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
+    if (daemon === undefined) return;
+    const isReachable = this.hasLasted(this.reachableSince, pairOf(victim, by), REJOIN_MS);
+    if (isReachable && this.isHealthy(victim)) this.violate(Property.NO_HEALTHY_VICTIM, text);
+    if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
+    if (daemon.isQuorate) this.closedOn.set(daemon, daemon.node.status.ringId);
+    this.dropWitness(victim);
+  }
+
+  resetting(victim: Host): void {
+    const text = `the watchdog resets n${victim.id}`;
+    if (this.stops.has(victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
+    if (victim.isRunning && this.hasLasted(this.quorateSince, victim, FEED_MS) && this.isHealthy(victim))
+      this.violate(Property.NO_HEALTHY_VICTIM, text);
+  }
+
+  leaving(host: Host): void {
+    const daemon = host.daemon!;
+    if (host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim') return;
+    const members = host.ring.filter((other) => other.isPortOpen && other.daemon!.stateOf(other.id) === 'member');
+    this.stops.set(host, { daemon, witnesses: new Set(members.map((other) => other.daemon!)) });
+  }
+
+  private isHealthy({ resource, ring, daemon }: Host): boolean {
+    // A release fences a node that returns from a partition without a restart.
+    const isOwedToRelease = this.separated.has(daemon!) && ring.some((other) => other.daemon?.isReleased);
+    return !resource.failsToStop && !isOwedToRelease;
+  }
+
+  private checkCopies(cause: string): void {
+    const names = this.world.copies.map(({ id }) => `n${id}`);
+    if (names.length > 1) this.violate(Property.ONE_COPY, `${cause}, and ${names.join(' and ')} write`);
+  }
+
+  private dropWitness({ daemon }: Host): void {
+    if (daemon) for (const { witnesses } of this.stops.values()) witnesses.delete(daemon);
+  }
+
+  private track<K>(since: Map<K, number>, key: K, holds: boolean): void {
+    if (!holds) since.delete(key);
+    else if (!since.has(key)) since.set(key, this.world.now);
+  }
+
+  private hasLasted<K>(since: Map<K, number>, key: K, durationMs: number): boolean {
+    return this.world.now - (since.get(key) ?? Infinity) >= durationMs;
+  }
+}
+
+/** A daemon goes on reporting its last ring for a while after a fault. */
+export function isOnQuorateRing(host: Host): boolean {
+  const isPresent = (other: Host): boolean =>
+    other.isRunning &&
+    host.reaches(other) &&
+    other.daemon!.node.state === 'operational' &&
+    other.daemon!.node.members.includes(host.id);
+  return host.isQuorate && host.ring.every(isPresent);
+}
+
+function pairOf(a: Host, b: Host): string {
+  return `${a.id} ${b.id}`;
+}

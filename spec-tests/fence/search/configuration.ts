@@ -1,0 +1,77 @@
+import type { ClusterElement } from 'chorale/sdk';
+import type { RingParameters } from '../../../core/totem/srp/parameters.js';
+import { DEVICE_TIMEOUT_MS } from '../../authority/quorum-device.js';
+import type { QuorumKeys } from '../../durable/journal-cluster.js';
+import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { nodesOf } from './history.js';
+import type { Setting } from './history.js';
+
+/** The name of the cluster's only resource. */
+export const RESOURCE = 'a';
+
+export function ringParametersOf({ hasLeases }: Setting): RingParameters {
+  // The rotations of an idle token would take most of the CPU time.
+  return { ...QUICK_RING, seqnoUnchangedConst: 2, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
+}
+
+/** With `weighted`, the last node is quorate with any other one, or alone in a cluster of two. */
+export function votesOf({ rule, size }: Setting): Map<number, number> {
+  const heavy = rule === 'weighted' ? Math.max(2, size - 2) : 1;
+  return new Map(nodesOf({ size }).map((node) => [node, node === size ? heavy : 1]));
+}
+
+export function quorumKeysOf({ rule, size }: Setting): QuorumKeys {
+  if (rule === 'two_node') return { two_node: 1 };
+  if (rule === 'tie') return { auto_tie_breaker: 1 };
+  if (rule === 'last_man') return { last_man_standing: 1, last_man_standing_window: 5000, wait_for_all: 1 };
+  if (rule !== 'ffsplit' && rule !== 'lms') return {};
+  return {
+    'device.model': 'net',
+    'device.net.algorithm': rule,
+    'device.votes': rule === 'lms' ? size - 1 : 1,
+    'device.timeout': DEVICE_TIMEOUT_MS,
+    'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS,
+  };
+}
+
+/** The keys that the plugins read. Only cman, the provider beside a quorum disk, needs more than the document. */
+export function keysOf(setting: Setting): Record<string, string | number> {
+  const keys: Record<string, string | number> = { 'cluster.document': JSON.stringify(documentOf(setting)) };
+  if (setting.rule !== 'disk') return keys;
+  for (const node of nodesOf(setting)) {
+    keys[`nodelist.node.${node - 1}.nodeid`] = node;
+    keys[`nodelist.node.${node - 1}.name`] = `n${node}`;
+  }
+  return { ...keys, 'totem.cluster_name': 'test', 'quorum.expected_votes': 2 * setting.size - 1 };
+}
+
+export function amfFileOf(setting: Setting): string {
+  const components = { [RESOURCE]: { agent: 'ocf:test:Address', parameters: { name: RESOURCE } } };
+  const app = { nodes: nodesOf(setting).map(String), retry: true, fenceOnStopFailure: true, components };
+  return JSON.stringify({ applications: { app } });
+}
+
+function documentOf(setting: Setting): ClusterElement {
+  const hasWatchdog = setting.method === 'watchdog';
+  const nodes = nodesOf(setting).map((node) =>
+    element('clusternode', { name: `n${node}`, nodeid: `${node}` }, methodsOf(setting, node)),
+  );
+  const script = element('script', { name: RESOURCE, file: `/etc/init.d/${RESOURCE}` });
+  return element('cluster', { name: 'test', config_version: '1' }, [
+    element('fence_daemon', hasWatchdog ? { watchdog_timeout: '5' } : {}),
+    element('clusternodes', {}, nodes),
+    element('fencedevices', {}, hasWatchdog ? [] : [element('fencedevice', { name: 'switch', agent: 'fence_switch' })]),
+    element('rm', {}, [element('service', { name: RESOURCE, fence_on_stop_failure: '1' }, [script])]),
+  ]);
+}
+
+function methodsOf({ method }: Setting, node: number): ClusterElement[] {
+  if (method === 'watchdog') return [];
+  const devices = (action: string) => [element('device', { name: 'switch', port: `${node}`, action })];
+  const fence = element('fence', {}, [element('method', { name: '1' }, devices(method === 'reboot' ? method : 'off'))]);
+  return method === 'fabric' ? [fence, element('unfence', {}, devices('on'))] : [fence];
+}
+
+function element(name: string, attributes: Record<string, string>, children: ClusterElement[] = []): ClusterElement {
+  return [name, attributes, children];
+}

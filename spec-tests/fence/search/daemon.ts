@@ -1,0 +1,30 @@
+import type { FenceState, Fencing } from 'chorale/sdk/engine';
+import type { ChoraleNode } from '../../../core/node/node.js';
+import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
+
+/** One run of a node's daemon. It shows only what an operator can read in the status. */
+export class Daemon {
+  isStopping = false;
+
+  constructor(
+    readonly node: ChoraleNode,
+    readonly isReleased: boolean,
+  ) {}
+
+  /** False once it has unloaded its services to leave. */
+  get isQuorate(): boolean {
+    return (this.node.host.service('quorum')?.engine as QuorumEngine | undefined)?.quorate === true;
+  }
+
+  get mayStartWork(): boolean {
+    return this.fencing.mayStartWork;
+  }
+
+  stateOf(nodeId: number): FenceState {
+    return this.fencing.stateOf(nodeId);
+  }
+
+  private get fencing(): Fencing {
+    return this.node.host.service('fence')!.engine as unknown as Fencing;
+  }
+}

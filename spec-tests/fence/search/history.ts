@@ -1,0 +1,90 @@
+export const RULES = ['majority', 'weighted', 'two_node', 'tie', 'last_man', 'ffsplit', 'lms', 'disk'] as const;
+/** `reboot` and `off` are the actions of a power switch. */
+export const METHODS = ['reboot', 'off', 'fabric', 'watchdog'] as const;
+export const MANAGERS = ['amf', 'rgmanager'] as const;
+/** steps.ts describes them. */
+export const ACTIONS = [
+  ...['start', 'stop', 'drain', 'resume', 'upgrade', 'wipe', 'ack', 'unfence', 'mend', 'thaw'],
+  ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam'],
+] as const;
+
+export type Action = (typeof ACTIONS)[number];
+
+export interface Setting {
+  readonly rule: (typeof RULES)[number];
+  readonly size: number;
+  readonly method: (typeof METHODS)[number];
+  readonly manager: (typeof MANAGERS)[number];
+  /** The time that the resource needs to stop. */
+  readonly stopMs: number;
+  readonly seed: number;
+  readonly hasLeases: boolean;
+  /** These nodes run the plugins of a release until their upgrade. */
+  readonly released?: { readonly commit: string; readonly nodes: readonly number[] } | undefined;
+}
+
+export interface Step {
+  readonly action: Action;
+  readonly node: number;
+  /** Milliseconds until the next step. `settle` waits until the cluster is at rest, and checks that the work has returned. */
+  readonly wait: number | 'settle';
+}
+
+export interface History {
+  readonly setting: Setting;
+  readonly steps: readonly Step[];
+}
+
+export const SYNTAX =
+  'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
+
+export function nodesOf({ size }: Pick<Setting, 'size'>): number[] {
+  return Array.from({ length: size }, (_, at) => at + 1);
+}
+
+/** The same cluster with the plugins of a release on all nodes. */
+export function onRelease(setting: Setting, commit: string): Setting {
+  return { ...setting, released: { commit, nodes: nodesOf(setting) } };
+}
+
+export function formatSetting({ rule, size, method, manager, stopMs, seed, hasLeases, released }: Setting): string {
+  const words: (string | number)[] = [rule, size, method, manager, stopMs, seed];
+  if (hasLeases) words.push('leases');
+  if (released) words.push(`${released.commit}=${released.nodes.join('+')}`);
+  return words.join(' ');
+}
+
+export function formatHistory({ setting, steps }: History): string {
+  return `${formatSetting(setting)}: ${steps.map(({ action, node, wait }) => `${action} ${node} ${wait}`).join(', ')}`;
+}
+
+export function parseHistory(text: string): History {
+  const parts = /^(\w+) (\d) (\w+) (\w+) (\d+) (\d+)( leases)?(?: (\w+)=([\d+]+))?:(.*)$/.exec(text);
+  if (parts === null) throw new Error(`"${text}" is not a history: write "${SYNTAX}"`);
+  const [, rule, size, method, manager, stopMs, seed, leases, commit, released, steps] = parts;
+  const nodeOf = (word: string): number => oneOf(nodesOf({ size: Number(size) }), word);
+  const stepOf = (step: string): Step => {
+    const [, action, node, wait] = /^(\w+) (\d) (\d+|settle)$/.exec(step.trim()) ?? [];
+    if (action === undefined) throw new Error(`"${step}" is not a step: write "${SYNTAX}"`);
+    return { action: oneOf(ACTIONS, action), node: nodeOf(node), wait: wait === 'settle' ? wait : Number(wait) };
+  };
+  return {
+    setting: {
+      rule: oneOf(RULES, rule),
+      size: Number(size),
+      method: oneOf(METHODS, method),
+      manager: oneOf(MANAGERS, manager),
+      stopMs: Number(stopMs),
+      seed: Number(seed),
+      hasLeases: leases !== undefined,
+      released: commit === undefined ? undefined : { commit, nodes: released.split('+').map(nodeOf) },
+    },
+    steps: steps.trim() === '' ? [] : steps.split(',').map(stepOf),
+  };
+}
+
+function oneOf<T extends string | number>(choices: readonly T[], word: string): T {
+  const choice = choices.find((one) => `${one}` === word);
+  if (choice === undefined) throw new Error(`"${word}" is unknown: use one of ${choices.join(', ')}`);
+  return choice;
+}

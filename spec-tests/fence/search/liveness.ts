@@ -1,0 +1,67 @@
+import { isOnQuorateRing } from './checker.js';
+import type { Checker } from './checker.js';
+import type { Host } from './host.js';
+import { Property } from './properties.js';
+import { perform, repairOf } from './steps.js';
+import type { World } from './world.js';
+
+const POLL_MS = 500;
+/** The time in which the work must return. It covers `startup_wait`, the wait for a watchdog, and a manager's longest pause. */
+const RETURN_MS = 180_000;
+/** A cluster that does not change for this time is at rest: the first if nothing is left to do, and otherwise the second. */
+const IDLE_MS = 3000;
+const BLOCKED_MS = 12_000;
+/** Nodes that reboot each other never come to rest. */
+const LIMIT_MS = 2 * RETURN_MS;
+
+/** Lets the cluster come to rest with its present faults. The work must return if any ring is able to take it. */
+export async function settle(world: World, checker: Checker): Promise<void> {
+  const end = world.now + LIMIT_MS;
+  let state = '';
+  let changedAt = world.now;
+  let owedMs = 0;
+  while (checker.violation === undefined && world.now < end) {
+    await world.cluster.run(POLL_MS);
+    const server = serverOf(world);
+    const isOwed = server === undefined && world.hosts.some((host) => canTakeWork(world, checker, host));
+    if (isOwed) owedMs += POLL_MS;
+    if (owedMs >= RETURN_MS) return checker.violate(Property.WORK_RETURNS, world.describe());
+    const before = state;
+    state = world.describe();
+    if (isOwed || state !== before || world.hosts.some(({ daemon, isHung }) => daemon?.isStopping && !isHung))
+      changedAt = world.now;
+    const isIdle = server !== undefined && world.hosts.every(({ id }) => server.daemon!.stateOf(id) !== 'victim');
+    if (world.now - changedAt >= (isIdle ? IDLE_MS : BLOCKED_MS)) return;
+  }
+}
+
+/** Repairs and starts every host. Then the work must run, and every node must be able to take it. */
+export async function recover(world: World, checker: Checker): Promise<void> {
+  const end = world.now + RETURN_MS;
+  for (let wholeMs = 0; wholeMs < IDLE_MS && checker.violation === undefined;) {
+    if (world.now >= end) return checker.violate(Property.RECOVERS, world.describe());
+    for (const host of world.hosts) {
+      const action = repairOf(host);
+      if (action !== undefined) perform(world, action, host);
+    }
+    await world.cluster.run(POLL_MS);
+    const isReady = (host: Host): boolean =>
+      host.takesCommands && host.isQuorate && host.isPortOpen && host.daemon!.mayStartWork;
+    wholeMs = serverOf(world) !== undefined && world.hosts.every(isReady) ? wholeMs + POLL_MS : 0;
+  }
+}
+
+function serverOf(world: World): Host | undefined {
+  return world.copies.find((host) => isOnQuorateRing(host) && !host.resource.isStopping);
+}
+
+function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, host: Host): boolean {
+  const { daemon, ring } = host;
+  if (!host.isQuorate || daemon!.isStopping || host.isDrained || host.resource.failsToStop) return false;
+  if (setting.method === 'watchdog') return true;
+  if (setting.method === 'fabric' && (!fenceDevice.works(host, host) || daemon!.stateOf(host.id) === 'fenced'))
+    return false;
+  const needsFencing = (other: Host): boolean =>
+    ring.includes(other) ? other.resource.failsToStop : !checker.knowsStop(ring, other);
+  return hosts.filter(needsFencing).every((other) => fenceDevice.works(host, other));
+}

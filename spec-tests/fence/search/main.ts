@@ -1,0 +1,75 @@
+import { Command, InvalidArgumentError } from 'commander';
+import { MIXED_RELEASES, settingOf } from './generator.js';
+import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory } from './history.js';
+import type { History } from './history.js';
+import { explore, exploreRelease, replay } from './play.js';
+import type { Outcome } from './play.js';
+import { shrink } from './shrinker.js';
+
+interface Options {
+  readonly from: number;
+  readonly count: number;
+  readonly only?: RegExp;
+  readonly release?: string;
+  readonly mixed: boolean;
+  readonly shrink?: boolean;
+  readonly log?: boolean;
+}
+
+await new Command('search')
+  .description('Checks the promises of fencing in random histories, or in the given ones.')
+  .argument('[history...]', SYNTAX, addHistory)
+  .option('--from <seed>', 'the first seed', wholeNumber, 1)
+  .option('--count <seeds>', 'the number of seeds', wholeNumber, 100)
+  .option('--only <pattern>', 'skip the seeds whose setting does not match', (text) => new RegExp(text))
+  .option('--release <commit>', 'run the plugins of this release on all nodes')
+  .option('--no-mixed', 'leave out mixed releases, which have to be built first')
+  .option('--shrink', 'shorten each history that has a violation')
+  .option('--log', 'print the logs of the given histories')
+  .action(run)
+  .parseAsync();
+
+async function run(histories: readonly History[], options: Options): Promise<void> {
+  let [played, violations] = [0, 0];
+  for await (const outcome of histories.length > 0 ? given(histories, options) : random(options)) {
+    played++;
+    if (outcome.violation === undefined) continue;
+    violations++;
+    const { violation, history } = options.shrink ? await shrink(outcome) : outcome;
+    console.log(`${violation!.property} (${violation!.text})\n  '${formatHistory(history)}'`);
+  }
+  const { user, system } = process.cpuUsage();
+  console.log(
+    `${violations} of ${played} histories have a violation; ${((user + system) / 1e6).toFixed(1)} s of CPU time`,
+  );
+  if (violations > 0) process.exitCode = 1;
+}
+
+async function* given(histories: readonly History[], { release, log }: Options): AsyncIterable<Outcome> {
+  const print = (line: string): void => {
+    if (log && !/ (debug|trace) /.test(line)) console.log(line);
+  };
+  for (const { setting, steps } of histories)
+    yield await replay({ setting: release === undefined ? setting : onRelease(setting, release), steps }, print);
+}
+
+async function* random({ from, count, only, release, mixed }: Options): AsyncIterable<Outcome> {
+  for (let seed = from; seed < from + count; seed++) {
+    const setting = settingOf(seed, mixed ? MIXED_RELEASES : []);
+    if (only?.test(formatSetting(setting)) === false) continue;
+    yield await (release === undefined ? explore(setting) : exploreRelease(setting, release));
+  }
+}
+
+function addHistory(text: string, earlier: readonly History[] = []): History[] {
+  try {
+    return [...earlier, parseHistory(text)];
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
+  }
+}
+
+function wholeNumber(text: string): number {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Give a whole number.');
+  return Number(text);
+}

@@ -1,0 +1,68 @@
+import { Checker } from './checker.js';
+import { StepGenerator } from './generator.js';
+import { onRelease } from './history.js';
+import type { History, Setting, Step } from './history.js';
+import { recover, settle } from './liveness.js';
+import { Property } from './properties.js';
+import type { Violation } from './properties.js';
+import { softwareOf } from './software.js';
+import { perform } from './steps.js';
+import { World } from './world.js';
+import type { Log } from './world.js';
+
+export interface Outcome {
+  /** The steps up to the violation. */
+  readonly history: History;
+  readonly violation: Violation | undefined;
+}
+
+export function replay({ setting, steps }: History, log?: Log): Promise<Outcome> {
+  return play(setting, () => steps, log);
+}
+
+/** Plays the random history of the setting's seed. */
+export function explore(setting: Setting): Promise<Outcome> {
+  return play(setting, function* (world) {
+    const generator = new StepGenerator(world);
+    yield* generator.upgrade();
+    yield* generator.faults();
+  });
+}
+
+/** The same on nodes that all stay on a release, to show that the search finds its known faults. */
+export function exploreRelease(setting: Setting, commit: string): Promise<Outcome> {
+  return play(onRelease(setting, commit), (world) => new StepGenerator(world).faults());
+}
+
+async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>, log?: Log): Promise<Outcome> {
+  const software = { current: await softwareOf(), released: await softwareOf(setting.released?.commit) };
+  const world = new World(setting, software, log);
+  const checker = (world.observer = new Checker(world));
+  const steps: Step[] = [];
+  try {
+    await recover(world, checker);
+    for (const step of stepsOf(world)) {
+      if (checker.violation !== undefined) break;
+      steps.push(step);
+      perform(world, step.action, world.host(step.node));
+      await (step.wait === 'settle' ? settle(world, checker) : world.cluster.run(step.wait));
+    }
+    await finish(world, checker);
+  } catch (error) {
+    world.note((error as Error).stack!);
+    checker.violate(Property.NO_ERROR, (error as Error).message.split('\n')[0]);
+  } finally {
+    world.cluster.close();
+  }
+  return { history: { setting, steps }, violation: checker.violation };
+}
+
+/** Looks for the work with all faults in place, then with the network and the devices mended, and then with all hosts. */
+async function finish(world: World, checker: Checker): Promise<void> {
+  await settle(world, checker);
+  if (checker.violation !== undefined) return;
+  const impaired = world.hosts.filter((host) => host.needsMending);
+  for (const host of impaired) perform(world, 'mend', host);
+  if (impaired.length > 0) await settle(world, checker);
+  await recover(world, checker);
+}

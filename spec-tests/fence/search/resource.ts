@@ -1,0 +1,73 @@
+import type { Clock } from 'chorale/sdk';
+import type { ResourceAgents } from '../../../plugins/rgmanager/node/types.js';
+import { AgentMachine } from '../../ais/amf/agent-machine.js';
+import { RESOURCE, amfFileOf } from './configuration.js';
+import type { Host } from './host.js';
+import type { World } from './world.js';
+
+const ACTION_MS = 20;
+const FAILED = 1;
+const NOT_RUNNING = 7;
+
+/** A host's copy of the work, with its agent for each manager. Like a mount, it outlives the daemon. */
+export class Resource extends AgentMachine {
+  /** Every stop fails, until the host reboots. */
+  isJammed = false;
+  /** A stop has begun since the last start. Such a copy may still write, but serves nobody. */
+  isStopping = false;
+
+  constructor(world: World, host: Host) {
+    super(host.id, () => world.cluster, amfFileOf(world.setting));
+    this.delayMs = (action) => (action === 'stop' && this.isActive ? world.setting.stopMs : ACTION_MS);
+    this.fault = (action) => (action === 'stop' && this.isJammed ? FAILED : undefined);
+    this.activated = () => world.observer.started(host);
+    this.began = (action) => {
+      if (action === 'start' || action === 'stop') {
+        world.note(`the agent on n${host.id} runs "${action}"`);
+        this.isStopping = action === 'stop';
+      }
+      host.after(this.delayMs(action), () => this.advance());
+    };
+  }
+
+  get isActive(): boolean {
+    return this.active.has(RESOURCE);
+  }
+
+  get failsToStop(): boolean {
+    return this.isJammed && this.isStopping;
+  }
+
+  override powerOff(): void {
+    super.powerOff();
+    this.isJammed = false;
+  }
+
+  /** For the resource manager. Its agents end with the daemon's clock. */
+  agents(clock: Clock): ResourceAgents {
+    return {
+      run: ({ action }, done) => {
+        this.began(action, RESOURCE);
+        if (action === 'start') {
+          this.active.add(RESOURCE);
+          this.activated(RESOURCE);
+        }
+        const fault = action === 'stop' && this.isJammed ? FAILED : undefined;
+        let isKilled = false;
+        const timer = clock.timer(() =>
+          done({ code: isKilled ? undefined : (fault ?? this.complete(action)), text: '' }),
+        );
+        timer.start(this.delayMs(action));
+        return () => {
+          isKilled = true;
+          timer.start(1);
+        };
+      },
+    };
+  }
+
+  private complete(action: string): number {
+    if (action === 'stop') this.active.clear();
+    return action === 'status' && !this.isActive ? NOT_RUNNING : 0;
+  }
+}
