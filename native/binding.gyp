@@ -7,9 +7,7 @@
     ['OS=="linux" and (target_arch=="x64" or target_arch=="arm64")', {
       'targets': [{
         'target_name': 'chorale',
-        'sources': ['<!@(echo direct/*.cc src/*.cc src/*/*.cc)'],
-        # Only the C library of direct messages has this file.
-        'sources!': ['direct/library.cc'],
+        'sources': ['src/units/network.cc', 'src/units/ipc.cc', 'src/units/system.cc'],
         'include_dirs': ['<!(node -p "require(\'node-addon-api\').include_dir")'],
         # A terminating worker cannot take exceptions; unless they are swallowed, the process aborts.
         'defines': ['NAPI_VERSION=8', 'NAPI_CPP_EXCEPTIONS', 'NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS', '_GNU_SOURCE'],

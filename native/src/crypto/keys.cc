@@ -133,6 +133,6 @@ class CryptorObject : public Wrapped<CryptorObject> {
 
 std::shared_ptr<Keys> KeysArgument(Napi::Value value) { return CryptorObject::Of(value, "A Cryptor is required.").keys; }
 
-static const Exports kExports(CryptorObject::Define);
+static const Exports kKeysExports(CryptorObject::Define);
 
 }  // namespace chorale

@@ -154,7 +154,7 @@ void LookUp(Done done, const std::string& name) {
 }  // namespace
 
 /** core/platform/native-calls.ts describes the interface. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kBlockingCallsExports([](Napi::Object exports) {
   Napi::Object calls = Napi::Object::New(exports.Env());
   Export<Open>(calls, "open");
   Export<Close>(calls, "close");

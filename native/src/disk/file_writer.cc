@@ -81,7 +81,7 @@ class FileWriter : public Wrapped<FileWriter> {
   std::atomic<int32_t> result_{0};
 };
 
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kFileWriterExports([](Napi::Object exports) {
   FileWriter::ExportClass(exports, "FileWriter", {Method<&FileWriter::Write>("write")});
 });
 

@@ -137,7 +137,7 @@ uint32_t MergeRequests(Napi::Env env, Napi::Value fieldArray, Napi::Value ringAr
 }  // namespace
 
 /** `expandEvents` and `mergeRequests` of core/platform/native-ipc.ts: conversions between lists and the chunks of a libqb ring buffer. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kChunkListsExports([](Napi::Object exports) {
   Export<ExpandEvents>(exports, "expandEvents");
   Export<MergeRequests>(exports, "mergeRequests");
 });

@@ -239,6 +239,6 @@ class DirectChannel : public Wrapped<DirectChannel> {
   uint8_t* outbox_ = nullptr;
 };
 
-static const Exports kExports(DirectChannel::Define);
+static const Exports kDirectChannelExports(DirectChannel::Define);
 
 }  // namespace chorale

@@ -52,7 +52,7 @@ void IpcPoller::Define(Napi::Object exports) {
   });
 }
 
-static const Exports kExports(IpcPoller::Define);
+static const Exports kIpcPollerExports(IpcPoller::Define);
 
 IpcPoller::IpcPoller(const Napi::CallbackInfo& info) : Wrapped(info) {
   Napi::Env env = info.Env();

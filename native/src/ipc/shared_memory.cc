@@ -226,6 +226,6 @@ class SharedMemory : public Wrapped<SharedMemory> {
 
 std::shared_ptr<SharedMapping> MappingArgument(Napi::Value value) { return SharedMemory::Of(value, "A SharedMemory is required.").mapping_; }
 
-static const Exports kExports(SharedMemory::Define);
+static const Exports kSharedMemoryExports(SharedMemory::Define);
 
 }  // namespace chorale

@@ -38,7 +38,7 @@ class Alarm : public Wrapped<Alarm> {
   Napi::FunctionReference onRing_;
 };
 
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kAlarmExports([](Napi::Object exports) {
   Alarm::ExportClass(exports, "Alarm", {
     Method<&Alarm::Set>("set"),
     Method<&Alarm::KeepAlive>("keepAlive"),

@@ -78,8 +78,6 @@ struct Cells {
   size_t bytes() const { return sizeof *this; }
 };
 
-}  // namespace
-
 /**
  * A thread that samples which service the event loop is calling, and logs one that does not return. It sleeps while no service is
  * called. core/platform/native-calls.ts describes the interface.
@@ -194,7 +192,9 @@ class CallSampler : public Wrapped<CallSampler> {
   bool isClosed_ = false;
 };
 
-static const Exports kExports([](Napi::Object exports) {
+}  // namespace
+
+static const Exports kCallSamplerExports([](Napi::Object exports) {
   CallSampler::ExportClass(exports, "CallSampler", {
     Method<&CallSampler::SetText>("setText"),
     Method<&CallSampler::SetDestinations>("setDestinations"),

@@ -34,7 +34,7 @@ bool AreAllBusy() {
 
 }  // namespace
 
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kCpusExports([](Napi::Object exports) {
   Export<AreAllBusy>(exports, "areAllCpusBusy");
   Export<Sleep>(exports, "sleep");
 });

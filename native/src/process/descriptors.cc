@@ -74,7 +74,7 @@ Napi::Value ConfigureWatchdog(Napi::Env env, int fd, int seconds) {
 }  // namespace
 
 /** System calls on files and sockets that Node.js lacks. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kDescriptorsExports([](Napi::Object exports) {
   Export<BindAbstract>(exports, "bindAbstract");
   Export<MakeFifo>(exports, "makeFifo");
   Export<OpenPipe>(exports, "openPipe");

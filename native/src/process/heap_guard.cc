@@ -70,6 +70,6 @@ bool GuardHeap(Napi::Env env, Napi::Uint8Array memory) {
 
 }  // namespace
 
-static const Exports kExports([](Napi::Object exports) { Export<GuardHeap>(exports, "guardHeap"); });
+static const Exports kHeapGuardExports([](Napi::Object exports) { Export<GuardHeap>(exports, "guardHeap"); });
 
 }  // namespace chorale

@@ -138,7 +138,7 @@ void LockMemory(Napi::Env env) {
 
 }  // namespace
 
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kMemoryExports([](Napi::Object exports) {
   Export<ReleaseMemory>(exports, "releaseMemory");
   Export<TrimHeap>(exports, "trimHeap");
   Export<LockMemory>(exports, "lockMemory");

@@ -55,6 +55,6 @@ bool HoldMemoryAtExit() {
 
 }  // namespace
 
-static const Exports kExports([](Napi::Object exports) { Export<HoldMemoryAtExit>(exports, "holdMemoryAtExit"); });
+static const Exports kMemoryHolderExports([](Napi::Object exports) { Export<HoldMemoryAtExit>(exports, "holdMemoryAtExit"); });
 
 }  // namespace chorale

@@ -169,7 +169,7 @@ Napi::Value SocketPeer(Napi::Env env, int fd) {
 }  // namespace
 
 /** Process control for the daemon: scheduling, readiness notification and the pid file lock. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kProcessExports([](Napi::Object exports) {
   Export<RoundRobinRange>(exports, "roundRobinRange");
   Export<SetChildrenOrdinary>(exports, "setChildrenOrdinary");
   Export<SetRoundRobin>(exports, "setRoundRobin");

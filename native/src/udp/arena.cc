@@ -62,6 +62,6 @@ class ArenaObject : public Wrapped<ArenaObject> {
 
 std::shared_ptr<Arena> ArenaArgument(Napi::Value value) { return ArenaObject::Of(value, "An Arena is required.").arena; }
 
-static const Exports kExports([](Napi::Object exports) { ArenaObject::ExportClass(exports, "Arena", {}); });
+static const Exports kArenaExports([](Napi::Object exports) { ArenaObject::ExportClass(exports, "Arena", {}); });
 
 }  // namespace chorale

@@ -153,7 +153,7 @@ int64_t Decompress(Napi::Value arena, uint32_t method, double from, double lengt
 }  // namespace
 
 /** `compress` and `decompress` of core/platform/native.ts, with the libraries that Kronosnet uses: each is loaded when it is needed. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kCompressionExports([](Napi::Object exports) {
   Export<Compress>(exports, "compress");
   Export<Decompress>(exports, "decompress");
 });

@@ -64,6 +64,6 @@ static int OpenLeaseSocket(Napi::Env env, Napi::Object options) {
   return socket.fd.Release();
 }
 
-static const Exports kExports([](Napi::Object exports) { Export<OpenLeaseSocket>(exports, "openLeaseSocket"); });
+static const Exports kLeaseSocketExports([](Napi::Object exports) { Export<OpenLeaseSocket>(exports, "openLeaseSocket"); });
 
 }  // namespace chorale

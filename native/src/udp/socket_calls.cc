@@ -88,7 +88,7 @@ Napi::Value InterfaceEntries(Napi::Env env) {
 }  // namespace
 
 /** Node.js lacks these: the type of service of a TCP socket, ICMP sockets, and the state and MTU of an interface. */
-static const Exports kExports([](Napi::Object exports) {
+static const Exports kSocketCallsExports([](Napi::Object exports) {
   Export<InterfaceEntries>(exports, "interfaceEntries");
   Export<InterfaceOf>(exports, "interfaceOf");
   Export<OpenEchoSocket>(exports, "openEchoSocket");

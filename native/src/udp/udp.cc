@@ -26,7 +26,7 @@ void UdpEndpoints::Define(Napi::Object exports) {
   exports.Set("counterNames", names);
 }
 
-static const Exports kExports(UdpEndpoints::Define);
+static const Exports kUdpExports(UdpEndpoints::Define);
 
 UdpEndpoints::UdpEndpoints(const Napi::CallbackInfo& info) : Wrapped(info), Endpoints(info, kMaxReceive, kCounters) {
   reading_ = std::make_unique<Reading>();

@@ -118,6 +118,6 @@ std::shared_ptr<VerbsDevice> DeviceArgument(Napi::Value value) {
   return device;
 }
 
-static const Exports kExports(VerbsDeviceObject::Define);
+static const Exports kVerbsDeviceExports(VerbsDeviceObject::Define);
 
 }  // namespace chorale

@@ -28,7 +28,7 @@ void VerbsEndpoints::Define(Napi::Object exports) {
   exports.Set("verbsCounterNames", names);
 }
 
-static const Exports kExports(VerbsEndpoints::Define);
+static const Exports kVerbsEndpointsExports(VerbsEndpoints::Define);
 
 VerbsEndpoints::VerbsEndpoints(const Napi::CallbackInfo& info) : Wrapped(info), Endpoints(info, kMaxReceive, kVerbsCounters) {
   Napi::Env env = info.Env();

@@ -1,0 +1,17 @@
+// One translation unit of the addon: see native/README.md.
+#include "../../direct/card.cc"
+#include "../../direct/channel.cc"
+#include "../../direct/group.cc"
+#include "../../direct/incoming.cc"
+#include "../../direct/outgoing.cc"
+#include "../../direct/peer.cc"
+#include "../../direct/remote.cc"
+#include "../../direct/sockets.cc"
+#include "../ipc/chunk_lists.cc"
+#include "../ipc/fault_guard.cc"
+#include "../ipc/ipc_poller.cc"
+#include "../ipc/ipc_socket.cc"
+#include "../ipc/mapping.cc"
+#include "../ipc/shared_memory.cc"
+// Last, because its using-directive would apply to the following files.
+#include "../ipc/direct_channel.cc"
