@@ -1,12 +1,11 @@
 // @slow
 // @busy
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { expect } from 'chai';
+import { makeLibraries } from '../../spec-tests/ais/c-build.js';
 import { TestCluster } from '../../spec-tests/cli/processes.js';
 import { execFileSync, spawnSync } from '../../spec-tests/support/commands.js';
 import { eventually } from '../../spec-tests/support/wait.js';
-
-const SOURCES = resolve(import.meta.dirname, '../../native/ais');
 
 describe('the active and the standby in C', function () {
   if (spawnSync('pkg-config', ['--exists', 'libqb']).status !== 0) {
@@ -18,8 +17,7 @@ describe('the active and the standby in C', function () {
   after(() => cluster?.close());
 
   function build(directory: string): void {
-    const options = [`BUILD=${directory}/build`, `PREFIX=${directory}`, 'CFLAGS=-O0', 'FAMILY=opensaf'];
-    execFileSync('make', ['-s', '-j2', '-C', SOURCES, ...options, 'install'], { stdio: 'pipe' });
+    makeLibraries(['install', `PREFIX=${directory}`, 'FAMILY=opensaf']);
     const env = { ...process.env, PKG_CONFIG_PATH: join(directory, 'lib/pkgconfig') };
     const packages = ['--cflags', '--libs', 'opensaf-amf', 'opensaf-ckpt'];
     const flags = execFileSync('pkg-config', packages, { env, encoding: 'utf8' }).trim().split(/\s+/);

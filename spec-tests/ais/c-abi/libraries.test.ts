@@ -7,8 +7,8 @@ import { expect } from 'chai';
 import { TestCluster } from '../../cli/processes.js';
 import type { TestDaemon } from '../../cli/processes.js';
 import { execFileSync, spawnSync } from '../../support/commands.js';
+import { C_SOURCES, makeLibraries } from '../c-build.js';
 
-const SOURCES = fileURLToPath(new URL('../../../native/ais', import.meta.url));
 const PROGRAMS = ['scenarios', 'component'] as const;
 const PREFIX = '/opt/ais';
 
@@ -66,8 +66,7 @@ describe('the C libraries of the AIS services', function () {
 
   before(() => {
     directory = mkdtempSync(join(tmpdir(), 'chorale-ais-'));
-    const words = ['-s', '-j2', '-C', SOURCES, `BUILD=${directory}/build`, 'CFLAGS=-O0 -Werror'];
-    execFileSync('make', [...words, 'install', `DESTDIR=${directory}`, `PREFIX=${PREFIX}`], { stdio: 'pipe' });
+    makeLibraries(['install', `DESTDIR=${directory}`, `PREFIX=${PREFIX}`]);
   });
   after(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -130,7 +129,7 @@ describe('the C libraries of the AIS services', function () {
   }
 
   it('lack the functions that the manual lists as missing', () => {
-    const page = readFileSync(join(SOURCES, '../../docs/programming/ais-c.md'), 'utf8');
+    const page = readFileSync(join(C_SOURCES, '../../docs/programming/ais-c.md'), 'utf8');
     const missing = /## What is missing\n([^#]*)/.exec(page)![1]!.match(/(?<=`)sa\w+(?=`)/g)!;
     const { numbers, headers } = FAMILIES.OpenSAF;
     const exported = Object.keys(numbers).flatMap((service) => functionsOf(service, headers));
@@ -145,8 +144,7 @@ describe('the C libraries of the AIS services', function () {
   });
 
   it('have OpenSAF’s headers and links where OpenSAF has them if they are alone', () => {
-    const words = ['-s', '-C', SOURCES, `BUILD=${directory}/build`, 'CFLAGS=-O0 -Werror', 'FAMILY=opensaf'];
-    execFileSync('make', [...words, 'install', `DESTDIR=${directory}/alone`, 'PREFIX=/usr'], { stdio: 'pipe' });
+    makeLibraries(['install', `DESTDIR=${directory}/alone`, 'PREFIX=/usr', 'FAMILY=opensaf']);
     const usr = join(directory, 'alone/usr');
     expect(readdirSync(join(usr, 'include'))).to.include('saCkpt.h');
     expect(readFileSync(join(usr, 'include/saAis.h'), 'utf8')).to.include('#define SA_AIS_OPENSAF 1');

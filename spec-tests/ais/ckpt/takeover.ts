@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -10,22 +10,21 @@ import { TestCluster } from '../../cli/processes.js';
 import { execFileSync } from '../../support/commands.js';
 import { range } from '../../support/effort.js';
 import { programFile } from '../../support/program-file.js';
+import { C_SOURCES, buildFolder, makeLibraries } from '../c-build.js';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const EXAMPLE = join(ROOT, 'examples/hot-standby');
 
 function buildServer(directory: string): string[] {
-  const [native, built] = [join(ROOT, 'native/ais'), join(ROOT, 'native/build/ais')];
+  const built = buildFolder();
   const libraries = ['Amf.so.0', 'Ckpt.so.1', 'Msg.so.1'].map((name) => `${built}/opensaf/libSa${name}`);
-  mkdirSync(built, { recursive: true });
-  const make = ['make', '-s', '-j2', '-C', native, 'FAMILY=opensaf', `BUILD=${built}`];
-  execFileSync('flock', [join(built, 'lock'), ...make, ...libraries]);
+  makeLibraries(['FAMILY=opensaf', ...libraries]);
   const flags = [
     '-Wall',
     '-Wextra',
     '-Werror',
     '-DSA_AIS_OPENSAF',
-    `-I${native}/include`,
+    `-I${C_SOURCES}/include`,
     `-Wl,-rpath,${built}/opensaf`,
   ];
   execFileSync('cc', [...flags, '-o', join(directory, 'server'), join(EXAMPLE, 'server.c'), ...libraries]);

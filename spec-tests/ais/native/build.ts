@@ -1,22 +1,18 @@
-import { mkdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { withLock } from '../../long/build-cache.js';
 import { execFileSync } from '../../support/commands.js';
+import { C_SOURCES, SANITIZERS, buildFolder, makeLibraries } from '../c-build.js';
+import type { Family } from '../c-build.js';
 
-const SOURCES = fileURLToPath(new URL('.', import.meta.url));
-const BUILD = fileURLToPath(new URL('../../../native/build/', import.meta.url));
+const VALGRIND = ['valgrind', '-q', '--error-exitcode=9', '--leak-check=full', '--show-leak-kinds=definite'];
+/** The program has its own connections in place of these files. */
+const REPLACED = ['wire_libqb.c', 'daemon.c'];
 
 /** What looks at the C program while it runs, by the name that CHORALE_C_CHECK has for it. */
-const CHECKS = {
-  none: { sanitize: '', before: [] },
-  thread: { sanitize: '-fsanitize=thread', before: [] },
-  address: { sanitize: '-fsanitize=address,undefined -fno-sanitize-recover=undefined', before: [] },
-  valgrind: { sanitize: '', before: ['valgrind', '-q', '--error-exitcode=9', '--leak-check=full', '--show-leak-kinds=definite'] },
-} as const;
-type Check = keyof typeof CHECKS;
+type Check = keyof typeof SANITIZERS | 'valgrind';
 
-/** openais's family, or OpenSAF's, which is the specification's. */
-type Family = 'openais' | 'opensaf';
+const built = new Set<string>();
 
 /** Which C program. */
 export interface ProgramOptions {
@@ -29,12 +25,17 @@ export function builtPuppet({
   family = 'opensaf',
   check = (process.env['CHORALE_C_CHECK'] ?? 'none') as Check,
 }: ProgramOptions): readonly string[] {
-  const { sanitize, before } = CHECKS[check];
-  const directory = join(BUILD, `ais-puppet-${family}${sanitize === '' ? '' : `-${check}`}`);
-  mkdirSync(directory, { recursive: true });
-  const options = [`BUILD=${directory}`, `SANITIZE=${sanitize}`, `FAMILY=${family}`];
-  // Several processes of a test run want it at once.
-  const make = [join(directory, 'lock'), 'make', '-s', '-j2', '-C', SOURCES, ...options];
-  execFileSync('flock', make, { stdio: ['ignore', 'inherit', 'inherit'] });
-  return [...before, join(directory, 'puppet')];
+  const sanitizer = check === 'valgrind' ? 'none' : check;
+  const directory = join(buildFolder(sanitizer), `puppet-${family}`);
+  if (!built.has(directory)) {
+    const objects = readdirSync(join(C_SOURCES, 'src'), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.c') && !REPLACED.includes(file))
+      .map((file) => join(buildFolder(sanitizer), family, file.replace(/c$/, 'o')));
+    makeLibraries([`FAMILY=${family}`, ...objects], sanitizer);
+    const options = [`BUILD=${directory}`, `SANITIZE=${SANITIZERS[sanitizer]}`, `FAMILY=${family}`];
+    const make = ['-s', '-C', import.meta.dirname, ...options, `LIBRARY=${objects.join(' ')}`];
+    withLock(directory, () => execFileSync('make', make));
+    built.add(directory);
+  }
+  return [...(check === 'valgrind' ? VALGRIND : []), join(directory, 'puppet')];
 }
