@@ -1,5 +1,6 @@
 const { existsSync, readFileSync, readdirSync } = require('node:fs');
 const { availableParallelism } = require('node:os');
+const { buildFor } = require('./spec-tests/support/current-build.cjs');
 
 /** Files and folders on the command line: they are tested, and nothing else. A mistyped path must not run everything. */
 const named = process.argv
@@ -22,6 +23,8 @@ function testFiles() {
   );
   return [...new Set(files)].filter((file) => groups.includes(groupOf(file)));
 }
+
+buildFor(named.length > 0 ? named : ['spec-tests']);
 
 module.exports = {
   import: ['./spec-tests/support/sources.mjs'],

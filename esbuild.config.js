@@ -39,7 +39,7 @@ const shared = new Set(await sharedWithPlugins());
 rmSync(BUNDLE, { recursive: true, force: true });
 await bundleDaemon(shared);
 await bundleCommands();
-await bundleBenchmarkNode(shared);
+if (!process.argv.includes('--product')) await bundleBenchmarkNode(shared);
 await bundleServiceThread();
 await import('./dist/core/daemon/loader/write-cache.js');
 

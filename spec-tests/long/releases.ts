@@ -68,6 +68,8 @@ function build(commit: string, directory: string): string {
   // A release is built with today's dependencies, and @noble/hashes 2 exports its modules only with their extension.
   const cipher = 'core/platform/node-cipher.ts';
   if (existsSync(join(directory, cipher))) run('sed', '-i', "s#hashes/blake2'#hashes/blake2.js'#", cipher);
+  // Its types were checked against its own dependencies, of which some are no longer installed.
+  run('sed', '-i', 's#tsc -p#node_modules/typescript-native/bin/tsc --noCheck -p#', 'package.json');
   run('npm', 'run', 'build');
   return directory;
 }

@@ -1,4 +1,5 @@
 process.env['CHORALE_SLICE'] = 'true';
+require('../support/current-build.cjs').buildFor([__dirname]);
 
 /** A short part of the long suites, chosen by RUN_SEED. CI always runs it. */
 module.exports = {

@@ -24,7 +24,10 @@ describe("the client's guarantees in a container", function () {
         const sockets = Object.entries(nodes.paths).map(([where, path]) => [where, streamPath(path)] as const);
         const mounts = Object.fromEntries(sockets.map(([where, path]) => [`/run/${where}`, dirname(path)]));
         const inside = Object.fromEntries(sockets.map(([where, path]) => [where, `/run/${where}/${basename(path)}`]));
-        container = new Container(MOCHA, { mounts, env: { CHORALE_TEST_STREAMS: JSON.stringify(inside) } });
+        container = new Container(MOCHA, {
+          mounts,
+          env: { CHORALE_KEEP_BUILD: 'true', CHORALE_TEST_STREAMS: JSON.stringify(inside) },
+        });
         const { stdin, stderr } = container.child;
         let isRunning = true;
         // The mounts stay while the daemons are killed and started again.

@@ -2,16 +2,16 @@ import { relative } from 'node:path';
 import Mocha from 'mocha';
 import { RowReport } from '../ais/row-report.js';
 import { LONG } from './effort.js';
+import { FileTimes } from './file-times.js';
 
-const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS, EVENT_TEST_PENDING } = Mocha.Runner.constants;
+const { EVENT_HOOK_END, EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS, EVENT_TEST_PENDING } = Mocha.Runner.constants;
 const SLOWEST = 5;
-const SLOWEST_FILES = 20;
 const SLOW_MS = 1000;
 
 /** The interval between progress lines. */
 const PROGRESS_MS = 20_000;
 
-/** A short report: progress, failures, the rows of the AIS tables and the slowest tests. `--reporter spec` lists every test. */
+/** A short report: progress, failures, each file's CPU time, the rows of the AIS tables and the slowest tests. `--reporter spec` lists every test. */
 class Reporter extends Mocha.reporters.Base {
   constructor(runner: Mocha.Runner, options: Mocha.MochaOptions) {
     super(runner, options);
@@ -26,11 +26,11 @@ class Reporter extends Mocha.reporters.Base {
       );
     };
     const rows = new RowReport();
-    const fileMs = new Map<string, number>();
+    const times = new FileTimes();
+    runner.on(EVENT_HOOK_END, (hook) => times.add(hook));
     const passed: Mocha.Test[] = [];
     runner.on(EVENT_TEST_PASS, (test) => {
       passed.push(test);
-      fileMs.set(test.file!, (fileMs.get(test.file!) ?? 0) + test.duration!);
       progress(test);
       rows.add(test.file!, test.title, true);
     });
@@ -45,6 +45,7 @@ class Reporter extends Mocha.reporters.Base {
       skipped.add(/.*\(skipped: .*?\)+/.exec(test.fullTitle())?.[0] ?? test.fullTitle()),
     );
     runner.on(EVENT_RUN_END, () => {
+      console.log(`${times}\n`);
       if (LONG) for (const title of skipped) console.log(`SKIPPED: ${title}`);
       if (rows.ran) console.log(`${rows}\n`);
       const slow = passed.filter(({ duration }) => duration! >= SLOW_MS);
@@ -52,11 +53,6 @@ class Reporter extends Mocha.reporters.Base {
       if (slowest.length > 0) console.log('The slowest tests:');
       for (const test of slowest)
         console.log(`${(test.duration! / 1000).toFixed(1).padStart(7)} s  ${test.titlePath().join(' › ')}`);
-      if (fileMs.size > SLOWEST_FILES) {
-        console.log('The slowest files:');
-        for (const [file, ms] of [...fileMs].sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_FILES))
-          console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${relative('.', file)}`);
-      }
       // Last, so that the end of a log has the failures.
       this.epilogue();
       if (this.stats.pending > 0 && !LONG)

@@ -1,6 +1,7 @@
 import { relative } from 'node:path';
 import fc from 'fast-check';
 import { LONG, RUN_SEED, SLICE } from './effort.js';
+import { measureFile } from './file-times.js';
 
 fc.configureGlobal({ seed: RUN_SEED });
 
@@ -27,6 +28,8 @@ export const mochaHooks = {
     // Simulations get only the CPU time that the other tests leave. `.ci/run` and the long tests limit their total.
     if (process.env['CHORALE_GROUPS'] === 'simulation') this.currentTest!.timeout(0);
   },
+
+  afterAll: measureFile,
 };
 
 // Node.js reads these certificates at every start, which adds 0.05 s to each of thousands of programs. Only the long tests download.

@@ -29,6 +29,7 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
   const env = {
     ...process.env,
     CHORALE_LONG_TESTS: 'true',
+    CHORALE_KEEP_BUILD: 'true',
     CHORALE_GROUPS: isSimulation ? 'simulation' : undefined,
     CHORALE_SEED: `${seed}`,
     CHORALE_PART: unit.part,
