@@ -8,12 +8,44 @@
  */
 export type FenceState = 'member' | 'outside' | 'victim' | 'fenced';
 
+/**
+ * This node's access to the storage, which is always `open` without fabric fencing. `checking`: its status is awaited. `unknown`: the
+ * device gives none. `fenced`: it is closed, and the domain has recorded the fencing.
+ *
+ * @internal
+ */
+export type FabricPort = 'open' | 'checking' | 'unknown' | 'closed' | 'fenced';
+
+/**
+ * What an engine has on this node that would outlive the daemon. `frozen`: only what an operator has told it to leave running. `unknown`:
+ * it has not read its start records.
+ */
+export type LocalWork = 'none' | 'frozen' | 'active' | 'unknown';
+
+/** @internal */
+export interface ServiceWork {
+  readonly service: string;
+  readonly work: LocalWork;
+  /** The service is no longer loaded, and `work` is its last answer. */
+  readonly hasEnded: boolean;
+}
+
 /** The fence service as other engines see it: `context.service<Fencing>('fence')`. Its answers are those of this node's partition. */
 export interface Fencing {
-  /** Whether a node is a member of the fence domain, outside it, a victim, or fenced. */
+  /** Whether a node is a member of the fence domain, outside it, a victim, or fenced. Another node is `fenced` only with `mayTakeOver`. */
   stateOf(nodeId: number): FenceState;
   /** This node may begin to take work: it is an unfenced member, and startup fencing is complete. */
   readonly mayStartWork: boolean;
+  /** This node is quorate, and every absent member is fenced. Only then may work start that has not been seen to stop. */
+  readonly mayTakeOver?: boolean;
+  /** @internal Nothing may start here, not even a restart in place: this node may be fenced, or has left the domain. */
+  readonly holdsStarts?: boolean;
+  /** @internal It changes when a member fails, or when this node may have missed a quorate ring. */
+  readonly failures?: number;
+  /** @internal */
+  readonly fabricPort?: FabricPort;
+  /** @internal The node is absent, and has left the domain with nothing running. */
+  hasStopped?(nodeId: number): boolean;
   /**
    * The domain is new, and still waits for absent nodes: it has neither allowed work nor begun to fence.
    *

@@ -93,7 +93,7 @@ export class PlannedStop {
     // Last, because workloads may need the durable services, and their leases.
     yield* this.onAllServices(
       (service, done) => service.resign(done),
-      () => STEP_MS,
+      (service) => (service.engine.finishStop === undefined ? STEP_MS : stopTimeoutOf(service)),
     );
     // A node that has just returned may owe its quorum to this one until its quorum device votes.
     if (this.peers?.running.some((node) => !members.includes(node))) yield* this.awaitCopies(STEP_MS);

@@ -13,6 +13,7 @@ import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { LocalService } from './local-service.js';
+import { LocalWorkTable } from './local-work.js';
 import { PlannedStop } from './planned-stop.js';
 import type { StoppingNode } from './planned-stop.js';
 import { checkManifest } from './plugin.js';
@@ -32,6 +33,7 @@ import { SharedPhase } from './shared-phase.js';
 export class PluginHost {
   /** By service name, in the order of starting. */
   private loaded = new Map<string, PluginInstance>();
+  private readonly localWork = new LocalWorkTable();
   private started = false;
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasUnannouncedChange = false;
@@ -131,7 +133,8 @@ export class PluginHost {
     const made: PluginInstance[] = [];
     try {
       for (const request of order) {
-        const instance = createInstance(this.node, request, this.isolated, this.announceChange);
+        const localWork = () => this.localWork.of(this.services);
+        const instance = createInstance(this.node, request, this.isolated, this.announceChange, localWork);
         made.push(instance);
         publish(this.node.container, instance);
       }
@@ -412,6 +415,7 @@ export class PluginHost {
     if (service.synchronizes) this.sync.remove(service);
     withdraw(this.node.container, instance);
     this.loaded.delete(service.name);
+    this.localWork.removed(service);
     for (const listener of this.changeListeners) listener();
     // The other members warn of a conflict until the next ring.
     if (!isAwaited && service.naming.conflicts.length === 0) return;

@@ -15,6 +15,7 @@ import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import type { ServiceWork } from '../base/fencing.js';
 import type { MessageView } from '../base/message-view.js';
 import type { Store } from '../base/store.js';
 import { HostedService } from './hosted-service.js';
@@ -70,6 +71,7 @@ export function createInstance(
   request: LoadRequest,
   failed: (service: HostedService) => void,
   synchronizeAgain: () => void = () => undefined,
+  localWork: () => readonly ServiceWork[] = () => [],
 ): PluginInstance {
   const { plugin } = request;
   const { id, name } = plugin.service;
@@ -118,6 +120,7 @@ export function createInstance(
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
       synchronizeAgain,
+      localWork,
       capability: <T>(wanted: string): T => {
         if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
         throw new PluginError(

@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.js';
 import type { ConfigurationView } from '../base/configuration.js';
 import type { Entropy } from '../base/entropy.js';
 import type { Files } from '../base/files.js';
+import type { ServiceWork } from '../base/fencing.js';
 import type { Logger } from '../base/logger.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { ServiceDisk } from '../base/service-disk.js';
@@ -66,6 +67,8 @@ export interface PluginContext {
   readonly configuration?: ConfigurationView | undefined;
   /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */
   synchronizeAgain?(): void;
+  /** @internal The `localWork` of this node's engines. */
+  localWork?(): readonly ServiceWork[];
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */
   capability<T>(name: string): T;
   /** The engine of a service that this one can do without; undefined while it is not loaded. Do not keep it: it may be restarted. */

@@ -1,3 +1,4 @@
+import type { LocalWork } from '../base/fencing.js';
 import { CsError } from '../base/errors.js';
 import type { Grant } from '../base/grant.js';
 import type { Ballot } from '../base/leases.js';
@@ -98,6 +99,8 @@ export interface ServiceEngine {
    * why they cannot. The next engine on this node is not drained.
    */
   drainNode?(done: (problem?: string) => void): void;
+  /** The node leaves the fence domain only with `none` or `frozen`, and unfences itself only with `none`. Default: `none`. */
+  readonly localWork?: LocalWork;
   /** Ends a drain, also an unfinished one. */
   resumeNode?(): void;
   /** The current step of `drainNode` or `prepareStop`, as a clause. Each new text is progress, and starts `stopTimeoutMs` again. */
@@ -107,7 +110,7 @@ export interface ServiceEngine {
    * still run. End here whatever other nodes will take over. Default: `drainNode`.
    */
   prepareStop?(done: () => void): void;
-  /** The last step of a graceful shutdown, after every engine's `prepareStop`. It has 3 s. */
+  /** The last step of a graceful shutdown, after every engine's `prepareStop`. It has 3 s, or `stopTimeoutMs`. */
   finishStop?(done: () => void): void;
   /** As `prepareStop`, before an operator unloads or restarts only this service. */
   prepareUnload?(done: () => void): void;

@@ -9,6 +9,7 @@ export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervisio
 export type { StopFailureFencingOptions } from '../supervision/recovery.js';
 export { StartRecords } from '../supervision/start-records.js';
 export type { StartRecordsOptions } from '../supervision/start-records.js';
+export { TakeoverGate, clearanceOf } from '../supervision/takeover.js';
 
 export { OCF_ROOT, OcfCode, agentName, ocfCodeText, parseResourceAgent } from '../supervision/agents/agent.js';
 export type { ActionResult, ResourceAction, ResourceAgent } from '../supervision/agents/agent.js';

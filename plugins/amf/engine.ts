@@ -21,6 +21,7 @@ import type {
   Departure,
   DepartureAnswer,
   Files,
+  LocalWork,
   Machine,
   OrderedContext,
   OwnerId,
@@ -38,7 +39,7 @@ import { Configurator } from './configurator.js';
 import { healthOf, workloadOf } from './health.js';
 import type { ApplicationHealth } from './health.js';
 import type { FailedLeftovers } from './leftovers.js';
-import { LostNodes } from './lost-nodes.js';
+import { LostNodes, hasDiverged } from './lost-nodes.js';
 import { Callback, ConfigurationText } from './messages.proto.js';
 import type { Effects } from './model/effects.js';
 import type { AmfNode } from './model/entities.js';
@@ -158,6 +159,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   start(): void {
     this.duty.resources.records.load();
+  }
+
+  get localWork(): LocalWork {
+    return this.duty.resources.localWork;
   }
 
   dump(): unknown {
@@ -306,9 +311,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
-  protected override merge([first]: readonly Branch<AmfState>[]): AmfState {
-    this.lostNodes.merged(first!);
-    return first!.state;
+  protected override merge(branches: readonly Branch<AmfState>[]): AmfState {
+    this.lostNodes.merged(branches[0]!);
+    // A side that has kept its quorum, and is not fenced, may have started or stopped components meanwhile.
+    if (hasDiverged(branches, this.nodeId) && this.duty.gate.isOpen) this.duty.gate.close();
+    return branches[0]!.state;
   }
 
   protected override activated({ participants, ringId }: Activation): void {
@@ -517,6 +524,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       isServing: () => this.state.serving.has(nodeId),
       isSettling: () => this.unsettled > 0,
       isMember: () => this.participants.has(nodeId),
+      isServingMember: (node) => this.state.serving.get(node)?.run === (this.participants.get(node)?.run ?? 0),
       isSynchronizing: () => this.ring.synchronizing,
       isLocal: (owner) => this.isLocal(owner),
       ask: (owner, asked) => this.notify(owner, callback, { ...NO_CALLBACK, ...asked }),

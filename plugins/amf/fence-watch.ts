@@ -1,3 +1,4 @@
+import { clearanceOf } from 'chorale/sdk/agents';
 import type { Clock, Fencing, QuorumView, Timer } from 'chorale/sdk/engine';
 
 const POLL_MS = 10;
@@ -44,10 +45,11 @@ export class FenceWatch {
     for (const nodeId of waiting) {
       const status = statusOf(nodeId);
       if (status === 'lost') fence?.demand(nodeId);
-      const hasLeft = status === 'unknown' && fence?.stateOf(nodeId) === 'outside';
-      if (fence?.stateOf(nodeId) !== 'fenced' && !hasLeft) continue;
+      const hasLeft = status === 'unknown' && fence?.mayTakeOver !== false && fence?.stateOf(nodeId) === 'outside';
+      const clearance = hasLeft ? 'stopped' : clearanceOf(fence, nodeId);
+      if (clearance === undefined) continue;
       this.reported.add(nodeId);
-      release(nodeId, hasLeft);
+      release(nodeId, clearance === 'stopped');
     }
     if (waiting.length > 0) this.timer.start(POLL_MS);
   }

@@ -130,3 +130,11 @@ export class LostNodes {
     }
   }
 }
+
+/** Whether the winner of a merge has a serving node's components in other states than the node's own side. */
+export function hasDiverged([winner, ...losers]: readonly Branch<AmfState>[], nodeId: number): boolean {
+  const own = losers.find(({ nodes }) => nodes.includes(nodeId));
+  const startedIn = ({ state: { model } }: Branch<AmfState>): string =>
+    JSON.stringify(model?.startedOn(nodeId).map(({ name, state }) => [name, state.life, state.presence, state.held]));
+  return own !== undefined && winner!.state.serving.has(nodeId) && startedIn(own) !== startedIn(winner!);
+}

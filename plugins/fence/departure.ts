@@ -12,7 +12,7 @@ export function checkFencing(
   const isRemoved = (nodeId: number): boolean => departure.kind === 'removal' && departure.nodes.includes(nodeId);
   const nameOf = (id: number): string => local.configuration.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `${id}`;
   // At a reboot the host unmounts before the daemon stops, but a removal stops the daemon at once.
-  if (isRemoved(self) && local.hasKernelState) {
+  if (isRemoved(self) && local.work.hasKernelState) {
     const obstacle = `node ${nameOf(self)} has DLM lockspaces or GFS2 mounts, and would be fenced; release them first`;
     return { obstacle, isPermanent: true };
   }

@@ -37,6 +37,7 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
     const stateNow = () => local.domain?.state.stateOf(node.nodeId);
     const state = stateNow();
     if (!quorum.quorate) throw new SaError('ERR_FAILED_OPERATION', 'this node is not quorate');
+    const isClosed = state === 'fenced' || (isOwn && local.unfencing.isClosed);
     // Its work may have moved, and it may still write.
     if (state === 'victim' || (state === 'fenced' && !isOwn))
       throw new SaError(
@@ -44,10 +45,16 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
         `${name} is ${state === 'victim' ? 'being ' : ''}fenced: restart it, and it unfences itself`,
       );
     // The other nodes have recovered its locks and its journal, and its pending writes would corrupt the storage.
-    if (state === 'fenced' && local.hasKernelState)
+    if (isClosed && local.work.hasKernelState)
       throw new SaError(
         'ERR_BAD_OPERATION',
         `${name} was fenced and still has DLM lockspaces or GFS2 mounts: reboot it`,
+      );
+    // Only the node itself knows whether anything of it runs.
+    if (isOwn ? isClosed && !local.work.isIdle : local.domain?.reports.of(node.nodeId)?.isMember === false)
+      throw new SaError(
+        'ERR_BAD_OPERATION',
+        `${name} may still run work from before a fencing: stop that, and run "chorale fence unfence" on ${name}`,
       );
     // An agent that went on could enable a port after another node has disabled it.
     const cancelIfOvertaken = (): void => {

@@ -4,6 +4,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';
+import type { Report } from './reports.js';
 import type { DomainHandler, OperationServer } from './server.js';
 
 const MAX_TEXT_LENGTH = 1000;
@@ -17,10 +18,14 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
       handle(request, domain, cause, context);
       return LATER;
     });
-  serve(NodeOperations.confirm, ({ ring, startup, watchdogMs }, domain, cause) => {
+  serve(NodeOperations.confirm, ({ ring, startup, watchdogMs, report: json }, domain, cause) => {
     if (ring !== domain.ring) return;
+    const report = json === '' ? undefined : (JSON.parse(json) as Report);
+    if (report !== undefined) domain.report(cause.reporter, report, cause);
     domain.confirm(startup, watchdogMs, cause);
-    if (cause.reporter === nodeId) local.executor.isConfirming = false;
+    if (cause.reporter !== nodeId) return;
+    if (report === undefined) local.executor.isConfirming = false;
+    else local.admission.reported(report);
   });
   serve(NodeOperations.begin, ({ ring, node, caseId }, domain, { reporter }, { owner, sequence }) => {
     if (ring !== domain.ring) return;
@@ -41,7 +46,10 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
     domain.declare(cause.reporter, membership, cause);
     if (cause.reporter === nodeId) local.isDeclaring = false;
   });
-  serve(NodeOperations.readmit, (_nothing, domain, cause) => domain.readmit(cause.reporter, cause));
+  serve(NodeOperations.readmit, (_nothing, domain, cause) => {
+    domain.readmit(cause.reporter, cause);
+    if (cause.reporter === nodeId) local.isReentering = false;
+  });
   serve(NodeOperations.external, ({ ring, node }, domain, cause) => {
     // On a later ring the node may be back from that fencing.
     const isBack = ring !== domain.ring && domain.members.includes(node);
@@ -67,7 +75,7 @@ export function serveRequests(server: OperationServer): void {
       const isDown = record?.state === 'fenced' && !domain.members.includes(node);
       if (isDown || (record?.lastFence?.timeMs ?? -Infinity) >= sinceMs) return {};
     }
-    if (!domain.executors.some((executor) => executor !== node))
+    if (domain.executorsAgainst(node).length === 0)
       throw new SaError('ERR_FAILED_OPERATION', 'no other member of the fence domain could run the agent');
     domain.request(node, limited(by), { owner, call }, `${domain.ring}#${sequence}`, cause);
     return LATER;

@@ -1,6 +1,9 @@
 import { formatRingId } from 'chorale/sdk/engine';
 import type { ReplyTo, RingId } from 'chorale/sdk/engine';
-import type { LiveNode, Membership, Result } from './messages.proto.js';
+import type { Membership, Result } from './messages.proto.js';
+import { Reports } from './reports.js';
+import type { ListEntry, Report } from './reports.js';
+import type { FenceRules } from './rules.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
 
 /** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
@@ -24,6 +27,10 @@ export interface DomainEffects {
  */
 export class Domain {
   readonly ring: string;
+  readonly reports: Reports;
+  private hasAppliedLists = false;
+  /** The nodes that this ring has fenced, or that a complete list lacks. Reports that were sent earlier may still list them. */
+  private readonly cleared = new Set<number>();
 
   constructor(
     readonly state: DomainState,
@@ -31,21 +38,52 @@ export class Domain {
     readonly members: readonly number[],
     readonly nodes: Map<number, DomainNode>,
     private readonly effects: DomainEffects,
-    private readonly generation: number,
+    readonly rules: FenceRules,
   ) {
     this.ring = formatRingId(ringId);
+    this.reports = new Reports(nodes);
   }
 
-  /** The members that may run agents, by ascending node id. */
+  /** The records lack no node that may have work. */
+  get isComplete(): boolean {
+    return this.rules.has('memberLists') ? this.hasAppliedLists : this.state.isStarted;
+  }
+
+  get allowsFencing(): boolean {
+    return !this.rules.has('memberLists') || this.hasAppliedLists || this.reports.allowFencing;
+  }
+
+  /** The victims that delay takeovers and new members. */
+  get awaited(): number[] {
+    const isAwaited = (nodeId: number, { reason }: Case): boolean =>
+      reason === 'startup' || (reason === 'failed' && !this.members.includes(nodeId));
+    return this.state.cases.flatMap(([nodeId, one]) => (isAwaited(nodeId, one) ? nodeId : []));
+  }
+
+  hasCleared(nodeId: number): boolean {
+    return this.cleared.has(nodeId);
+  }
+
+  /** The nodes that run agents, by ascending node id. */
   get executors(): number[] {
-    return this.members.filter((nodeId) => this.nodes.has(nodeId) && this.state.stateOf(nodeId) === 'member');
+    return this.executorsAgainst(undefined);
+  }
+
+  /** Any quorate node may fence, but members come first. */
+  executorsAgainst(victim: number | undefined): number[] {
+    const { state, reports } = this;
+    const others = this.members.filter((nodeId) => this.nodes.has(nodeId) && nodeId !== victim);
+    const quorate = others.filter((nodeId) => reports.of(nodeId)?.quorate && state.stateOf(nodeId) !== 'fenced');
+    const isMember = (nodeId: number): boolean => state.stateOf(nodeId) === 'member' && !reports.of(nodeId)?.isFenced;
+    return [quorate.filter(isMember), quorate].find(({ length }) => length > 0) ?? others.filter(isMember);
   }
 
   /** The node that runs the victim's attempt, or will begin the next. */
-  executorOf({ attempt, failures }: Case): number | undefined {
+  executorOf(victim: number, { attempt, failures }: Case): number | undefined {
+    const all = this.executorsAgainst(victim);
     // A daemon that has just started would need longer to start an agent.
-    const ready = this.executors.filter((nodeId) => this.nodes.get(nodeId)!.ready);
-    const executors = ready.length > 0 ? ready : this.executors;
+    const ready = all.filter((nodeId) => this.nodes.get(nodeId)!.ready);
+    const executors = ready.length > 0 ? ready : all;
     return attempt?.executor ?? executors[Math.floor(failures / ATTEMPTS_PER_EXECUTOR) % executors.length];
   }
 
@@ -55,22 +93,16 @@ export class Domain {
   }
 
   get needsConfirmation(): boolean {
-    return !this.state.isStarted || this.state.cases.some(([, one]) => !one.isConfirmed);
-  }
-
-  /** Startup fencing applies again to an absent node whose record is outdated. Call it before `install`. */
-  distrust({ node: nodeId, watchdogMs }: LiveNode): void {
-    const record = this.recordOf(nodeId);
-    const one = record.case ?? this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
-    // An open case keeps its progress.
-    record.case = { ...one, reason: 'startup', before: 'outside' };
-    Object.assign(record, { run: 0, bootId: '', watchdogMs });
-    this.state.wasOutdated = true;
+    if (!this.allowsFencing) return false;
+    return (!this.isComplete && this.mayComplete) || this.state.cases.some(([, one]) => !one.isConfirmed);
   }
 
   /** Call it once, when the ring is synchronized. `hasJoins`: the change has added nodes. */
   install(hasJoins: boolean, cause: Cause): void {
     for (const [nodeId, record] of this.state.records) {
+      // Earlier releases would not clear these, and a daemon without the service may take work.
+      if (!this.rules.has('memberLists')) delete record.wasRequested;
+      if (!this.rules.has('memberLists') || this.members.includes(nodeId)) delete record.hasStopped;
       // Quorum comes only now, if at all. The node gets the same time to return as at a start.
       if (record.case?.isConfirmed === false) Object.assign(record.case, { delay: 'join', isFromOutage: true });
       if (record.state === 'member' && !this.members.includes(nodeId))
@@ -85,21 +117,26 @@ export class Domain {
     this.reconcile(cause);
   }
 
+  report(nodeId: number, report: Report, cause: Cause): void {
+    this.reports.set(nodeId, report);
+    this.hasAppliedLists &&= this.reports.hasQuorum;
+    if (report.list !== 'complete') return;
+    const list = new Map(report.entries);
+    for (const other of new Set([...this.state.records.keys(), ...list.keys()])) {
+      const entry = list.get(other) ?? { state: 'outside', run: 0 };
+      if (entry.state !== 'member' && !this.members.includes(other)) this.clear(other, entry, cause);
+    }
+  }
+
+  /** `startup`: the nodes that may have work if no member knows better. `watchdogMs`: their configured time. */
   confirm(startup: readonly number[], watchdogMs: number, cause: Cause): void {
     const { state } = this;
-    for (const nodeId of state.isStarted ? [] : startup) {
-      if (state.records.has(nodeId)) continue;
-      this.open(nodeId, 'startup', 'join', `${this.ring}/${nodeId}`);
-      this.recordOf(nodeId).watchdogMs = watchdogMs;
-    }
-    state.isStarted = true;
-    const atStartup = state.wasOutdated
-      ? 'it may have work from a ring that the domain has missed'
-      : 'it has not joined since the cluster started';
+    if (!this.allowsFencing) return;
+    if (!this.isComplete && this.mayComplete) this.complete(startup, watchdogMs);
     for (const [nodeId, one] of state.cases) {
       if (one.isConfirmed) continue;
       one.isConfirmed = true;
-      const text = one.reason === 'startup' ? atStartup : 'it has failed';
+      const text = one.reason === 'startup' ? 'it has not joined since the cluster started' : 'it has failed';
       this.publish({ ...cause, nodeId, kind: 'pending', text });
     }
   }
@@ -108,7 +145,7 @@ export class Domain {
   begin(nodeId: number, caseId: string, attempt: Attempt): void {
     const one = this.state.records.get(nodeId)?.case;
     if (one?.id !== caseId || !one.isConfirmed || one.attempt !== undefined) return;
-    if (this.executorOf(one) !== attempt.executor) return;
+    if (this.executorOf(nodeId, one) !== attempt.executor) return;
     one.attempt = attempt;
     // Even an attempt that is cancelled may have cut the node off from its storage.
     delete one.isFromOutage;
@@ -152,8 +189,11 @@ export class Domain {
   fenced(nodeId: number, how: FencedBy, text: string, cause: Cause): void {
     const record = this.recordOf(nodeId);
     const waiters = record.case?.waiters ?? [];
+    const wasRequested = waiters.length > 0 || record.case === undefined || record.case.reason === 'requested';
+    if (wasRequested && this.rules.has('memberLists')) record.wasRequested = true;
     delete record.case;
     record.state = 'fenced';
+    this.cleared.add(nodeId);
     // The agent has hit this run, so only a later one is a restart.
     if (this.hasServed(nodeId)) record.run = this.nodes.get(nodeId)!.run;
     record.lastFence = { ...cause, how };
@@ -169,19 +209,60 @@ export class Domain {
     this.reconcile(cause);
   }
 
-  /** An operator has unfenced a node that was fenced while it kept running. */
+  /** A node that was fenced while it kept running has stopped its work. */
   readmit(nodeId: number, cause: Cause): void {
     if (this.state.stateOf(nodeId) !== 'fenced') return;
     this.admit(nodeId);
     this.publish({ ...cause, nodeId, kind: 'unfenced', text: 'it may take work again' });
   }
 
-  /** The node has lost the merge after a race, but its command has come first. As a victim it could never confirm that. */
-  spareSurvivor(nodeId: number, cause: Cause): void {
-    const one = this.state.records.get(nodeId)?.case;
-    if (one?.reason !== 'failed' || one.waiters.length > 0) return;
-    this.admit(nodeId);
-    this.publish({ ...cause, nodeId, kind: 'averted', text: 'it has survived the race of two nodes' });
+  private get mayComplete(): boolean {
+    return !this.rules.has('memberLists') || this.reports.lists.length > 0 || this.reports.allowStartup;
+  }
+
+  /** Makes victims of the absent nodes that all complete lists have. A ring without such a list begins with all of `startup`. */
+  private complete(startup: readonly number[], watchdogMs: number): void {
+    const { state, cleared } = this;
+    const { lists } = this.reports;
+    if (lists.length === 0) {
+      cleared.clear();
+      for (const nodeId of startup) {
+        if (this.rules.has('memberLists') || !state.records.has(nodeId))
+          this.suspect(nodeId, { state: 'member', run: 0, watchdogMs });
+      }
+    }
+    for (const [nodeId, entry] of lists[0] ?? []) {
+      const entries = lists.map((list) => list.get(nodeId));
+      if (cleared.has(nodeId) || entries.some((one) => one?.state !== 'member')) continue;
+      const times = entries.map((one) => one!.watchdogMs ?? 0);
+      this.suspect(nodeId, { ...entry, watchdogMs: times.includes(0) ? 0 : Math.max(...times) });
+    }
+    state.isStarted = this.hasAppliedLists = true;
+  }
+
+  /** An absent node may have work, whatever its record says. */
+  private suspect(nodeId: number, { run, bootId = '', watchdogMs = 0 }: ListEntry): void {
+    if (this.members.includes(nodeId)) return;
+    const record = this.recordOf(nodeId);
+    const known = record.case;
+    if (known !== undefined && isListed(known) && (run === 0 || record.run !== 0)) return;
+    // An attempt that began under another record may have hit an earlier run.
+    Object.assign(record, { state: run === 0 ? 'outside' : 'member', run, bootId, watchdogMs });
+    delete record.hasStopped;
+    const one = this.open(nodeId, run === 0 ? 'startup' : 'failed', 'join', `${this.ring}/${nodeId}`);
+    if (known?.waiters.length) Object.assign(one, { waiters: known.waiters, delay: 'none' });
+  }
+
+  /** A member knows that an absent node has left the domain, or has been fenced. */
+  private clear(nodeId: number, entry: ListEntry, cause: Cause): void {
+    const record = this.recordOf(nodeId);
+    const one = record.case;
+    if (one !== undefined && (!isListed(one) || one.waiters.length > 0)) return;
+    // Of two members, the one with the evidence counts.
+    if (this.cleared.has(nodeId) && (record.state === 'fenced' || record.hasStopped)) return;
+    this.cleared.add(nodeId);
+    this.state.records.set(nodeId, { ...entry });
+    if (one?.isConfirmed) this.publish({ ...cause, nodeId, kind: 'averted', text: 'a member knows that it is down' });
   }
 
   /** Brings the records of the ring's members up to date. */
@@ -209,7 +290,11 @@ export class Domain {
     const node = this.nodes.get(nodeId);
     if (!one.isConfirmed) return true;
     if (node === undefined) return one.reason === 'startup';
+    const hasLists = this.rules.has('memberLists');
+    // Nobody has recovered its locks, and nobody is left who could fence it.
+    if (hasLists && this.members.length === 1 && node.run === record.run) return true;
     if (node.hasKernelState) return false;
+    if (hasLists && one.reason !== 'requested' && one.waiters.length === 0) return true;
     // After an outage the nodes return one by one, and the last must not be fenced for that.
     return (one.isFromOutage === true && one.waiters.length === 0) || (node.run !== record.run && !node.served);
   }
@@ -222,7 +307,7 @@ export class Domain {
   }
 
   private hasServed(nodeId: number): boolean {
-    return this.generation >= 1 && this.nodes.get(nodeId)?.served === true;
+    return this.rules.has('fencesUnknownRuns') && this.nodes.get(nodeId)?.served === true;
   }
 
   private avert(nodeId: number, one: Case, cause: Cause): void {
@@ -234,9 +319,10 @@ export class Domain {
     const isClean = this.nodes.get(nodeId)?.run !== record.run;
     this.admit(nodeId);
     record.lastRejoin = cause;
-    for (const waiter of one.waiters) this.effects.answer(waiter, 'it has restarted and rejoined before it was fenced');
+    const refusal = isClean ? 'it has restarted and rejoined before it was fenced' : 'no other node could fence it';
+    for (const waiter of one.waiters) this.effects.answer(waiter, refusal);
     if (!one.isConfirmed) return;
-    const text = isClean ? 'it has rejoined cleanly' : 'it has returned from an outage before any attempt';
+    const text = isClean ? 'it has rejoined cleanly' : 'it is back on the ring';
     this.publish({ ...cause, nodeId, kind: 'averted', ...(isClean && { isClean }), text });
     // While nodes keep arriving, the other victims get more time.
     for (const [, other] of this.state.cases) {
@@ -260,6 +346,8 @@ export class Domain {
     record.run = node?.run ?? 0;
     record.bootId = node?.bootId ?? '';
     record.watchdogMs = node?.joined === true ? node.watchdogMs : 0;
+    delete record.wasRequested;
+    if (node?.hasStopped && this.rules.has('memberLists')) record.hasStopped = true;
   }
 
   private open(nodeId: number, reason: Case['reason'], delay: Case['delay'], id: string): Case {
@@ -279,4 +367,9 @@ export class Domain {
   private publish(event: FenceEvent): void {
     this.effects.event(this.state.remember(event));
   }
+}
+
+/** Whether the victim may be a member. Others are fenced only because a caller or a manager has asked. */
+function isListed({ reason, before }: Case): boolean {
+  return reason === 'startup' || before === 'member';
 }

@@ -1,4 +1,11 @@
-import { LeasedQuorum, ReplicatedEngine, assertPrivileged, ringExtension } from 'chorale/sdk/engine';
+import {
+  LeasedQuorum,
+  ReplicatedEngine,
+  assertPrivileged,
+  latestGeneration,
+  ringExtension,
+  rulesOf,
+} from 'chorale/sdk/engine';
 import type {
   Activation,
   Branch,
@@ -6,6 +13,7 @@ import type {
   Configuration,
   Departure,
   DepartureAnswer,
+  FabricPort,
   FenceState,
   Fencing,
   Machine,
@@ -20,13 +28,13 @@ import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
 import { Domain } from './domain.js';
 import type { Cause, DomainEffects } from './domain.js';
+import { mergeStartup } from './earlier-releases.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
-import { inheritStartup, unfinishedStartup } from './inherit-startup.js';
-import { missedNodes } from './last-ring.js';
 import { LocalNode } from './local-node.js';
 import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
+import { SINCE } from './rules.js';
 import type { OperationServer } from './server.js';
 import { DomainState } from './state.js';
 import type { DomainNode, FenceEvent } from './state.js';
@@ -35,12 +43,7 @@ import { isUnprotected } from './warnings.js';
 
 /** It starts before the services that wait for it, and stops after them. */
 const PRIORITY = 8;
-/**
- * 1: a fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. Startup fencing
- *    outlasts a lost merge.
- * 2: startup fencing applies to the absent members of a quorate ring that the domain has missed.
- */
-const GENERATION = 2;
+const GENERATION = latestGeneration(SINCE);
 const STOP_MARGIN_MS = 3000;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
 const encoder = new TextEncoder();
@@ -64,7 +67,9 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   private readonly demanded = new Set<number>();
   /** Callers whose requests were on the losing side of the last merge. */
   private dropped: ReplyTo[] = [];
+  private hasLostMerge = false;
   private isIsolated = false;
+  private readonly rules = rulesOf(SINCE, () => this.generation);
 
   constructor(
     private readonly context: PluginContext,
@@ -90,10 +95,35 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   // Fencing
 
   stateOf(nodeId: number): FenceState {
-    const state = this.state.stateOf(nodeId);
-    // A state that is no longer updated must release no work.
-    const isStale = this.isIsolated || this.ring.synchronizing;
-    return isStale && nodeId !== this.nodeId ? 'victim' : state;
+    const recorded = this.state.stateOf(nodeId);
+    const state = recorded === 'member' && this.local.domain?.reports.of(nodeId)?.isFenced ? 'fenced' : recorded;
+    if (nodeId === this.nodeId) return state;
+    // A state that is no longer updated must release no work, and a fenced node may have handed its work to another absent one.
+    return this.isIsolated || this.ring.synchronizing || (state === 'fenced' && !this.mayTakeOver) ? 'victim' : state;
+  }
+
+  get mayTakeOver(): boolean {
+    return !this.isIsolated && !this.ring.synchronizing && this.local.mayTakeOver;
+  }
+
+  /** @internal */
+  get holdsStarts(): boolean {
+    return this.local.holdsStarts;
+  }
+
+  /** @internal */
+  get failures(): number {
+    return this.local.admission.failures;
+  }
+
+  /** @internal */
+  get fabricPort(): FabricPort {
+    return this.local.unfencing.port;
+  }
+
+  /** @internal */
+  hasStopped(nodeId: number): boolean {
+    return this.stateOf(nodeId) === 'outside' && this.state.records.get(nodeId)?.hasStopped === true;
   }
 
   get mayStartWork(): boolean {
@@ -107,18 +137,19 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   get isExcluded(): boolean {
-    return this.state.stateOf(this.nodeId) === 'fenced';
+    return this.state.stateOf(this.nodeId) === 'fenced' || this.local.unfencing.isClosed;
   }
 
   demand(nodeId: number): void {
     const { domain } = this.local;
     if (domain === undefined || this.stateOf(nodeId) !== 'outside' || this.demanded.has(nodeId)) return;
+    if (!domain.isComplete || this.hasStopped(nodeId)) return;
     this.demanded.add(nodeId);
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
   }
 
   request(nodeId: number, by: string): boolean {
-    const sender = this.local.domain?.executors.find((executor) => executor !== nodeId);
+    const sender = this.local.domain?.executorsAgainst(nodeId)[0];
     const isDue = this.context.quorum.quorate && this.stateOf(nodeId) === 'member' && this.canFence(nodeId);
     if (sender !== this.nodeId || !isDue) return false;
     this.command(Operations.fence, { node: nodeId, by });
@@ -161,6 +192,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   configurationChanged(configuration: Configuration): void {
     this.ringChange = configuration;
+    this.local.admission.configurationChanged(configuration);
     this.local.setDomain(undefined);
   }
 
@@ -173,15 +205,9 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return 2 * ringExtension(this.context.ring, 'contact').timeoutMs + STOP_MARGIN_MS;
   }
 
-  prepareStop(done: () => void): void {
-    if (this.local.hasKernelState) done();
-    else this.local.leave(done);
-  }
-
-  /** The handover of the workloads may have released the last lockspace or mount. */
+  /** Not before: a stop may fail or hang in the handover, and the node must then be fenced. */
   finishStop(done: () => void): void {
-    if (this.local.wantsToJoin) this.local.leave(done);
-    else done();
+    this.local.leave(done);
   }
 
   override stop(): void {
@@ -224,15 +250,12 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   /** The side that was quorate last has decided. What the others saw as failures were their own isolation. */
-  protected override merge([first, ...others]: readonly Branch<DomainState>[]): DomainState {
-    const { state } = first!;
-    const { members } = this.ringChange!;
-    for (const other of others) {
-      // The stored rings decide again whether the winner is outdated too.
-      if (this.generation >= 2 && !other.state.isNew) continue;
-      if (this.generation >= 1) inheritStartup(first!, other.state, members);
-      else for (const [nodeId] of unfinishedStartup(other.state, members)) this.warnOfSkipped(nodeId);
-    }
+  protected override merge(branches: readonly Branch<DomainState>[]): DomainState {
+    const [first, ...others] = branches;
+    const { state, nodes } = first!;
+    this.hasLostMerge = !nodes.includes(this.nodeId);
+    if (!this.rules.has('memberLists'))
+      for (const nodeId of mergeStartup(branches, this.ringChange!.members, this.rules)) this.warnOfSkipped(nodeId);
     const waiters = others.flatMap((other) => other.state.cases.flatMap(([, one]) => one.waiters));
     const kept = new Set(state.cases.flatMap(([, one]) => one.waiters.map(({ owner, call }) => `${owner}#${call}`)));
     this.dropped = waiters.filter(({ owner, call }) => !kept.has(`${owner}#${call}`));
@@ -251,14 +274,14 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
       answer: (to, error) =>
         error === undefined ? this.reply(to, Operations.fence, {}) : this.refuse(to, 'ERR_FAILED_OPERATION', error),
     };
-    const domain = new Domain(this.state, ringId, members, nodes, effects, this.generation);
+    const domain = new Domain(this.state, ringId, members, nodes, effects, this.rules);
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
-    this.checkForMissedRing(domain);
+    // A restart ends that state, but has not opened the node's fabric port.
+    if (this.state.stateOf(this.nodeId) === 'fenced') this.local.unfencing.fenced();
     domain.install(hasJoins, this.localCause);
-    // Local knowledge may change the state only on a ring of one.
-    if (members.length === 1 && this.local.executor.hasInterruptedCommand)
-      domain.spareSurvivor(this.nodeId, this.localCause);
+    this.local.admission.beginRing(domain, this.hasLostMerge);
+    this.hasLostMerge = false;
     this.local.setDomain(domain);
   }
 
@@ -275,18 +298,6 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   protected override clientGone(owner: OwnerId): void {
     this.followers.delete(owner);
-  }
-
-  private checkForMissedRing(domain: Domain): void {
-    const rings = [...domain.nodes.values()].flatMap(({ lastRing }) => lastRing ?? []);
-    const missed = this.generation >= 2 ? missedNodes(rings, domain.members, this.state.isNew) : [];
-    if (missed.length === 0) return;
-    for (const node of missed) domain.distrust(node);
-    const names = [...new Set(missed.map(({ node }) => this.nameOf(node)))].join(', ');
-    this.log.log(
-      'warning',
-      `The fence domain may have missed a quorate ring, so startup fencing applies again to ${names}`,
-    );
   }
 
   /** No message makes a node of 0.4.0 hold its work back. */
@@ -327,6 +338,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   private publish(happened: FenceEvent): void {
     const json = JSON.stringify(happened);
+    if (happened.kind === 'fenced' && happened.nodeId === this.nodeId) this.local.unfencing.fenced();
     for (const follower of this.followers) this.notify(follower, event, { json });
     const line = logLineOf(happened, this.nameOf(happened.nodeId));
     if (line !== undefined) this.log.log(...line);

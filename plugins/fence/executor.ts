@@ -4,6 +4,8 @@ import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
 import { NodeOperations } from './operations.js';
 import { Race } from './race.js';
+import type { Report } from './reports.js';
+import { bootWaitText } from './state-text.js';
 import type { Case } from './state.js';
 
 /** A quorum device's poll has no notice. */
@@ -33,8 +35,6 @@ export class Executor {
   /** In a cluster of two, from this node's first attempt of a case. */
   private contest: { readonly nodeId: number; readonly caseId: string; readonly race: Race } | undefined;
   private ringAt = 0;
-  /** The time at which the last race ended while this node's agent was switching. */
-  private interruptedAt = -Infinity;
   private readonly timer: Timer;
   private domain: Domain | undefined;
   /** This node's confirmation has not been delivered yet. */
@@ -51,14 +51,8 @@ export class Executor {
     this.isConfirming = false;
   }
 
-  /** A device may have completed a command of this node after the two nodes of a race had merged. */
-  get hasInterruptedCommand(): boolean {
-    const { clock, configuration } = this.dependencies;
-    return clock.now() < this.interruptedAt + configuration().agentTimeoutMs;
-  }
-
   /** The configured nodes that startup fencing applies to. */
-  get startupNodes(): number[] {
+  private get startupNodes(): number[] {
     const hasWatchdog = this.dependencies.watchdogMs() > 0;
     const { cleanStart, skipUndefined, nodes } = this.dependencies.configuration();
     const wanted = nodes.filter(({ methods }) => methods.length > 0 || hasWatchdog || !skipUndefined);
@@ -81,12 +75,12 @@ export class Executor {
     this.schedule(domain);
     this.followRace(domain);
     this.followAttempts(domain);
-    if (!quorum.quorate) return;
-    if (domain.needsConfirmation && domain.executors[0] === self && !this.isConfirming) this.confirm(domain);
+    if (!quorum.quorate || !domain.allowsFencing) return;
+    if (domain.needsConfirmation && !this.isConfirming) this.confirm(domain);
     let nextMs = Infinity;
     for (const [nodeId, one] of domain.state.cases) {
       const schedule = this.schedules.get(nodeId);
-      if (schedule === undefined || one.attempt !== undefined || domain.executorOf(one) !== self) continue;
+      if (schedule === undefined || one.attempt !== undefined || domain.executorOf(nodeId, one) !== self) continue;
       if (this.hasOnlyWatchdog(nodeId, domain)) continue;
       const waitMs = this.waitMsOf(nodeId, one)!;
       if (waitMs > 0) nextMs = Math.min(nextMs, waitMs);
@@ -102,15 +96,23 @@ export class Executor {
     delete this.schedules.get(nodeId)?.askedOn;
   }
 
+  /** Declares the victims. With a report, that happens once those of all nodes allow it. */
+  confirm({ ring }: Domain, report?: Report): void {
+    const { command, watchdogMs } = this.dependencies;
+    this.isConfirming ||= report === undefined;
+    const json = report === undefined ? '' : JSON.stringify(report);
+    command(NodeOperations.confirm, { ring, watchdogMs: watchdogMs(), startup: this.startupNodes, report: json });
+  }
+
+  /** The victim gets `startup_wait`, because the whole cluster may have been stopped, and boots take different times. */
+  awaitsBoot({ reason, delay, failures }: Case): boolean {
+    const nodes = [...(this.domain?.nodes.values() ?? [])];
+    return reason === 'startup' && delay === 'join' && failures === 0 && nodes.some((one) => one.followsGracefulStop);
+  }
+
   private hasOnlyWatchdog(nodeId: number, domain: Domain): boolean {
     const node = this.dependencies.configuration().nodes.find((one) => one.nodeId === nodeId);
     return domain.watchdogMsOf(nodeId) > 0 && (node?.methods.length ?? 0) === 0;
-  }
-
-  private confirm({ ring }: Domain): void {
-    const watchdogMs = this.dependencies.watchdogMs();
-    this.isConfirming = true;
-    this.dependencies.command(NodeOperations.confirm, { ring, watchdogMs, startup: this.startupNodes });
   }
 
   private schedule({ state }: Domain): void {
@@ -118,14 +120,20 @@ export class Executor {
     // Without quorum the delays do not run: they start over when it returns.
     const cases = new Map(state.cases.filter(([, one]) => one.isConfirmed && dependencies.quorum.quorate));
     for (const nodeId of schedules.keys()) if (!cases.has(nodeId)) schedules.delete(nodeId);
-    for (const [nodeId, { id, delayStamp, failures }] of cases) {
-      const key = `${id} ${delayStamp} ${failures}`;
-      if (schedules.get(nodeId)?.key !== key) schedules.set(nodeId, { key, since: dependencies.clock.now() });
+    for (const [nodeId, one] of cases) {
+      const key = `${one.id} ${one.delayStamp} ${one.failures}`;
+      if (schedules.get(nodeId)?.key === key) continue;
+      schedules.set(nodeId, { key, since: dependencies.clock.now() });
+      if (!this.awaitsBoot(one) || this.hasOnlyWatchdog(nodeId, this.domain!)) continue;
+      const { name = `${nodeId}` } = dependencies.configuration().nodes.find((node) => node.nodeId === nodeId) ?? {};
+      dependencies.log.log('warning', bootWaitText(name, this.delayMsOf(one)));
     }
   }
 
-  private delayMsOf({ delay, failures, waiters }: Case): number {
-    const { postFailDelayMs, postJoinDelayMs, retryMs } = this.dependencies.configuration();
+  private delayMsOf(one: Case): number {
+    const { delay, failures, waiters } = one;
+    const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = this.dependencies.configuration();
+    if (this.awaitsBoot(one)) return startupWaitMs;
     if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
     if (delay === 'none') return 0;
     return delay === 'join' ? postJoinDelayMs : postFailDelayMs;
@@ -164,13 +172,10 @@ export class Executor {
   private followRace({ members, state }: Domain): void {
     if (this.contest === undefined) return;
     const { nodeId, caseId, race } = this.contest;
-    if (state.records.get(nodeId)?.case?.id !== caseId) {
-      const isSwitching = !race.isWaiting && [...this.running.values()].some(({ cancel }) => cancel !== undefined);
-      if (isSwitching) this.interruptedAt = this.dependencies.clock.now();
-      this.contest = undefined;
-    } else if (members.includes(nodeId) && !race.isOver) {
+    if (state.records.get(nodeId)?.case?.id !== caseId) this.contest = undefined;
+    else if (members.includes(nodeId) && !race.isOver) {
       race.end();
-      // A node that has restarted is spared, unless an attempt is running.
+      // A node that returns is spared, unless an attempt is running.
       if (race.isWaiting) this.cancelAll('it is back on the ring');
     }
   }

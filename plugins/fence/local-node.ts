@@ -1,16 +1,19 @@
 import { ringExtension } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
+import { Admission } from './admission.js';
 import { Agents } from './agents/agents.js';
 import { Inventory } from './agents/inventory.js';
 import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
 import { DeviceMonitor } from './device-monitor.js';
 import type { Domain } from './domain.js';
+import { CURRENT_RING } from './earlier-releases.js';
 import { Executor } from './executor.js';
-import { LastRingStore } from './last-ring.js';
+import { GracefulStop } from './graceful-stop.js';
 import type { Announcement, Membership } from './messages.proto.js';
 import { NodeOperations } from './operations.js';
 import { otherFencersOf } from './other-fencers.js';
+import { OwnWork } from './own-work.js';
 import { liveQuorumWarnings } from './quorum-warnings.js';
 import type { OperationServer } from './server.js';
 import type { DomainState } from './state.js';
@@ -22,8 +25,6 @@ import { WatchdogQuorum } from './watchdog-quorum.js';
 import { WatchdogWait } from './watchdog-wait.js';
 import { SelfFencing } from './watchdog.js';
 
-/** An entry in one of these is a lockspace or a mount that outlives the daemon. */
-const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SETTLING_POLL_MS = 10;
 
@@ -42,15 +43,21 @@ export class LocalNode {
   readonly agents: Agents;
   readonly inventory: Inventory;
   readonly executor: Executor;
-  private readonly unfencing: Unfencing;
+  readonly admission: Admission;
+  readonly unfencing: Unfencing;
+  readonly work: OwnWork;
   private readonly monitor: DeviceMonitor;
   private readonly watchdog: SelfFencing;
   private readonly wait: WatchdogWait;
-  private readonly lastRing: LastRingStore;
+  private readonly gracefulStop: GracefulStop;
   private readonly settling: Timer;
   /** `domain` is that of the present ring. */
   isCurrent = false;
-  wantsToJoin = true;
+  private wantsToJoin = true;
+  private isStopping = false;
+  private hasStopped = false;
+  /** This node's `readmit` message has not been delivered yet. */
+  isReentering = false;
   /** Other nodes may count this one as a member. */
   private isAnnounced = false;
   private hasServed = false;
@@ -81,7 +88,19 @@ export class LocalNode {
       watchdogMs: () => this.watchdog.configuredMs,
       rules: () => context.cluster?.rules(),
     });
-    this.unfencing = new Unfencing(common);
+    this.work = new OwnWork(context);
+    this.unfencing = new Unfencing({
+      ...common,
+      isIdle: () => this.work.isIdle,
+      isMember: () => this.admission.isMember,
+      resign: () => this.admission.resign(),
+    });
+    this.admission = new Admission({
+      ...common,
+      unfencing: this.unfencing,
+      rules: () => context.cluster?.rules(),
+      send: (domain, report) => this.executor.confirm(domain, report),
+    });
     this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
     const rule = new WatchdogQuorum(context, () => this.domain);
     this.watchdog = new SelfFencing({
@@ -89,23 +108,32 @@ export class LocalNode {
       power: context.capability<Power>('power'),
       rule,
       peers: new WatchdogPeers(context, () => this.domain),
-      isQuorateMember: () => this.isSettled && quorum.quorate && this.isMember,
+      isQuorateMember: () => this.isSettled && quorum.quorate && this.isListed,
     });
     this.wait = new WatchdogWait({ ...common, rule, ownMs: () => this.watchdog.plannedMs });
-    this.lastRing = new LastRingStore(context);
+    this.gracefulStop = new GracefulStop(context);
   }
 
   get mayStartWork(): boolean {
-    if (!this.unfencing.isDone || !this.watchdog.allowsWork) return false;
-    return this.isMember && !this.replica.state().awaitsStartup;
+    if (!this.unfencing.allowsWork || !this.watchdog.allowsWork) return false;
+    return this.isListed && this.admission.allowsWork;
+  }
+
+  get mayTakeOver(): boolean {
+    return this.isCurrent && this.admission.mayTakeOver(this.domain!);
+  }
+
+  get holdsStarts(): boolean {
+    const { port, isNeeded } = this.unfencing;
+    return !this.isCurrent || !this.wantsToJoin || port !== 'open' || (isNeeded && !this.isListed);
   }
 
   announce(): Announcement {
     this.isAnnounced = true;
-    const { hasKernelState } = this;
+    const { hasKernelState } = this.work;
     const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
-    const lastRing = this.lastRing.announce(this.executor.startupNodes);
-    return { ...this.membership, served: this.hasServed, hasKernelState, bootId, ...(lastRing && { lastRing }) };
+    const past = { served: this.hasServed, followsGracefulStop: this.gracefulStop.isRecorded, lastRing: CURRENT_RING };
+    return { ...this.membership, ...past, hasKernelState, bootId };
   }
 
   get status(): FenceStatus {
@@ -115,10 +143,12 @@ export class LocalNode {
       ...{ nodeId: context.nodeId, state: this.replica.state(), domain, configuration, mayStartWork },
       quorate: context.quorum.quorate,
       unfenceError: this.unfencing.error,
+      isPortClosed: this.unfencing.isClosed,
       watchdog: this.watchdog.status,
       quorumWarnings: liveQuorumWarnings(context, configuration, this.inventory),
       otherFencers: otherFencersOf(context),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
+      awaitsBoot: (one) => this.executor.awaitsBoot(one),
       watchdogLeftMsOf: ({ id }) => this.wait.leftMsOf(id),
     });
   }
@@ -126,7 +156,7 @@ export class LocalNode {
   start(): void {
     // A reload that loads this service creates it before the new keys are in place.
     this.readConfiguration();
-    this.lastRing.load(this.executor.startupNodes.map((node) => ({ node, watchdogMs: this.watchdog.configuredMs })));
+    this.gracefulStop.load();
     const reload = this.context.clock.timer(() => {
       this.readConfiguration();
       if (this.isPrepared) this.monitor.restart();
@@ -145,26 +175,27 @@ export class LocalNode {
   setDomain(domain: Domain | undefined): void {
     this.domain = domain ?? this.domain;
     this.isCurrent = domain !== undefined;
-    this.isDeclaring = false;
+    this.isDeclaring = this.isReentering = false;
     this.executor.setDomain(domain);
     this.wait.setDomain(domain);
     this.update();
   }
 
   join(): void {
-    this.wantsToJoin = true;
+    this.wantsToJoin ||= !this.isStopping;
     this.update();
   }
 
-  /** Leaves the fence domain, unless others have to fence this node if it goes away. */
+  /** Leaves the fence domain, unless others have to fence this node if it goes away. Only a daemon that stops passes `done`. */
   leave(done?: () => void): void {
-    if (this.hasKernelState) {
-      this.context.log.log(
-        'warning',
-        'This node has DLM lockspaces or GFS2 mounts, and is fenced if it leaves the ring',
-      );
+    const obstacle = this.work.obstacleToLeaving();
+    this.isStopping ||= done !== undefined;
+    if (obstacle !== undefined) {
+      this.context.log.log('warning', `This node ${obstacle}, and is fenced if it leaves the ring`);
       return done?.();
     }
+    this.hasStopped = this.isStopping && this.work.isIdle;
+    if (this.isStopping) this.gracefulStop.record(true);
     this.wantsToJoin = false;
     if (!this.isAnnounced) return done?.();
     this.whenLeft = done ?? this.whenLeft;
@@ -172,10 +203,10 @@ export class LocalNode {
   }
 
   stop(): void {
-    // An unloaded plugin has had no `prepareStop`, and cannot wait for the delivery.
-    if (this.wantsToJoin && !this.hasKernelState) {
+    // An unloaded plugin has had no `finishStop`, and cannot wait for the delivery.
+    if (this.wantsToJoin && this.work.obstacleToLeaving(!this.isStopping) === undefined) {
       this.replica.command(NodeOperations.membership, { ...this.membership, joined: false });
-      if (this.isSettled && this.context.quorum.quorate && this.isMember) this.watchdog.disarm();
+      if (this.isSettled && this.context.quorum.quorate && this.isListed) this.watchdog.disarm();
     }
     this.watchdog.abandon();
   }
@@ -185,20 +216,30 @@ export class LocalNode {
     const { nodeId, quorum } = this.context;
     const { quorate } = quorum;
     const state = this.replica.state();
+    this.admission.followQuorum();
+    this.updateUnfencing(state);
+    if (this.domain !== undefined) this.admission.update(this.domain, this.isCurrent, this.wantsToJoin);
+    if (this.admission.isMember) this.gracefulStop.record(false);
     this.executor.update();
     this.wait.update();
-    if (state.stateOf(nodeId) === 'fenced') this.unfencing.isDone = false;
-    this.unfencing.update(this.isPrepared && quorate && this.isMember && state.isStarted);
     this.monitor.update(this.isPrepared && quorate && this.domain?.executors[0] === nodeId);
     if (!this.isDeclaring) this.watchdog.update(state.records.get(nodeId)?.watchdogMs ?? 0);
     this.hasServed ||= quorate && this.mayStartWork;
-    if (this.isCurrent) {
-      this.lastRing.update(this.domain!.ringId.seq, this.domain!.members, state, quorate);
-      this.declare(state);
-    }
+    if (this.isCurrent) this.declare(state);
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
     this.replica.updated();
+  }
+
+  private updateUnfencing({ records }: DomainState): void {
+    const { nodeId, quorum } = this.context;
+    const { state = 'outside', wasRequested } = records.get(nodeId) ?? {};
+    const mayUnfence = this.isSettled && quorum.quorate && this.wantsToJoin;
+    if (this.isPrepared) this.unfencing.update({ state, mayUnfence, mayTakeOver: this.mayTakeOver });
+    const mayReenter = state === 'fenced' && !wasRequested && mayUnfence && this.domain!.rules.has('memberLists');
+    if (!mayReenter || this.isReentering || !this.unfencing.isClosed || !this.work.isIdle) return;
+    this.isReentering = true;
+    this.replica.command(NodeOperations.readmit, {});
   }
 
   /** Tells the domain of a change in this node's membership, and completes its leaving. */
@@ -224,19 +265,16 @@ export class LocalNode {
   }
 
   private get membership(): Membership {
-    return { joined: this.wantsToJoin, ready: this.isPrepared, watchdogMs: this.watchdog.promisedMs };
+    const { wantsToJoin: joined, isPrepared: ready, hasStopped } = this;
+    return { joined, ready, hasStopped, watchdogMs: this.watchdog.promisedMs };
   }
 
   private get isSettled(): boolean {
     return this.isCurrent && !this.context.ring.synchronizing;
   }
 
-  private get isMember(): boolean {
+  /** The others fence this node if it fails. It may still wait for its admission. */
+  private get isListed(): boolean {
     return this.domain !== undefined && this.replica.state().stateOf(this.context.nodeId) === 'member';
-  }
-
-  get hasKernelState(): boolean {
-    const files = this.context.capability<Files>('files');
-    return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
   }
 }

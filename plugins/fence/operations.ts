@@ -24,8 +24,8 @@ export const NodeOperations = {
   demand: ordered(3, NodeOnRing, Nothing),
   /** Safe, because the sender disarms its watchdog on delivery. */
   membership: ordered(4, Membership, Nothing, { safe: true }),
-  /** The sender has been fenced, and has unfenced itself. */
-  readmit: ordered(5, Nothing, Nothing),
+  /** The sender has been fenced, and nothing of it runs. Safe, because it may take work on delivery. */
+  readmit: ordered(5, Nothing, Nothing, { safe: true }),
   monitored: ordered(6, Monitored, Nothing),
   expired: ordered(7, Expired, Nothing),
   /** fence_node has fenced the node. */

@@ -5,6 +5,7 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   const { state, victim, isOnRing, hasService, isPresumed } = node;
   if (isPresumed) return 'fenced, unless it stopped gracefully';
   if (state === 'outside') return isOnRing ? (hasService ? 'has left the domain' : 'has no fence service') : 'down';
+  if (node.isJoining) return 'joining';
   if (victim === undefined) return state;
   const { stage, waitMs, executor, watchdogLeftMs } = victim;
   if (stage === 'quorum') return 'lost; fencing waits for quorum';
@@ -15,5 +16,14 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
       ? 'its watchdog is about to reset it'
       : `lost; counts as reset by its watchdog in ${Math.ceil(watchdogLeftMs / 1000)} s`;
   if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
+  if (victim.awaitsBoot && waitMs !== undefined) return `has ${Math.ceil(waitMs / 1000)} s left to start`;
   return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
+}
+
+export function bootWaitText(name: string, waitMs = Infinity): string {
+  const wait =
+    waitMs === Infinity
+      ? `until ${name} starts`
+      : `up to ${Math.ceil(waitMs / 1000)} s for ${name} to start, which is then fenced`;
+  return `work waits ${wait}. To go on now, run "chorale fence node ${name}", or "chorale fence ack ${name}" if it is off`;
 }

@@ -38,7 +38,7 @@ export interface Case {
   readonly before: FenceState;
   /** A quorate node has declared the victim. Until then, nobody can have acted on its failure. */
   isConfirmed: boolean;
-  /** It was lost when no side had quorum, as in the failure of a switch, and no agent has been started since. */
+  /** Before `memberLists`: it was lost when no side had quorum, as in the failure of a switch, and no agent has been started since. */
   isFromOutage?: true;
   delay: 'fail' | 'join' | 'none';
   /** Counts the restarts of the delay. */
@@ -63,6 +63,10 @@ export interface NodeRecord {
   lastRejoin?: { readonly timeMs: number; readonly reporter: number };
   /** See `Membership`. For a victim it is the time that held when it failed. */
   watchdogMs?: number;
+  /** For `outside`: see `Fencing.hasStopped`. */
+  hasStopped?: true;
+  /** For `fenced`: a caller has asked for that, so the node does not enter again by itself. */
+  wasRequested?: true;
 }
 
 /** A ring member that runs the service. */
@@ -72,7 +76,7 @@ export type DomainNode = Announcement & { readonly run: number };
 export class DomainState {
   /** The cluster has had quorum, and the victims of startup fencing are declared. */
   isStarted = false;
-  /** Startup fencing has been applied again, because the domain may have missed a quorate ring. */
+  /** Generation 2 has applied startup fencing again. */
   wasOutdated?: true;
   records = new Map<number, NodeRecord>();
   /** Oldest first. */
@@ -105,11 +109,6 @@ export class DomainState {
   /** No node may take work yet. */
   get awaitsStartup(): boolean {
     return !this.isStarted || this.cases.some(([, { reason }]) => reason === 'startup');
-  }
-
-  /** It awaits its first startup fencing. */
-  get isNew(): boolean {
-    return this.awaitsStartup && this.wasOutdated !== true;
   }
 
   /** See `Fencing.isProvisional`. */

@@ -13,6 +13,8 @@ export interface VictimStatus {
   readonly watchdogLeftMs?: number;
   /** Missing if the delay has no end. */
   readonly waitMs?: number;
+  /** The delay is `startup_wait`. */
+  readonly awaitsBoot?: true;
   readonly executor?: number;
   readonly failures: number;
   readonly lastError: string;
@@ -24,6 +26,8 @@ export interface FenceNodeStatus {
   readonly state: FenceState;
   /** It is `fenced` only by startup fencing's wait for its watchdog, which a graceful stop would have disarmed. */
   readonly isPresumed?: true;
+  /** It is fenced if it fails, but takes no work until every absent member is fenced and it has unfenced itself. */
+  readonly isJoining?: true;
   readonly isOnRing: boolean;
   /** It is on the ring and runs the fence service. */
   readonly hasService: boolean;
@@ -44,6 +48,8 @@ export interface FenceStatus {
   readonly mayStartWork: boolean;
   /** The error of this node's unfencing; empty if there is none. */
   readonly unfenceError: string;
+  /** This node's fabric port is closed. */
+  readonly isPortClosed?: boolean;
   /** This node's watchdog. */
   readonly watchdog: WatchdogStatus;
   readonly nodes: readonly FenceNodeStatus[];
@@ -58,13 +64,21 @@ export interface FenceStatus {
 
 export interface StatusSources extends Pick<
   FenceStatus,
-  'nodeId' | 'quorate' | 'mayStartWork' | 'unfenceError' | 'watchdog' | 'otherFencers' | 'quorumWarnings'
+  | 'nodeId'
+  | 'quorate'
+  | 'mayStartWork'
+  | 'unfenceError'
+  | 'watchdog'
+  | 'otherFencers'
+  | 'quorumWarnings'
+  | 'isPortClosed'
 > {
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;
   readonly wrongTargets: readonly string[];
   waitMsOf(nodeId: number, one: Case): number | undefined;
+  awaitsBoot(one: Case): boolean;
   watchdogLeftMsOf(one: Case): number | undefined;
 }
 
@@ -74,13 +88,14 @@ export function statusOf({
   configuration,
   wrongTargets,
   waitMsOf,
+  awaitsBoot,
   watchdogLeftMsOf,
   ...own
 }: StatusSources): FenceStatus {
   const { nodes, devices, problems } = configuration;
   const victimOf = (nodeId: number, one: Case, hasOnlyWatchdog: boolean): VictimStatus => {
     const waitMs = waitMsOf(nodeId, one);
-    const executor = domain?.executorOf(one);
+    const executor = domain?.executorOf(nodeId, one);
     const watchdogLeftMs = watchdogLeftMsOf(one);
     const idle = hasOnlyWatchdog ? 'watchdog' : 'delay';
     const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? idle : 'fencing';
@@ -90,6 +105,7 @@ export function statusOf({
       reason,
       stage,
       ...wait,
+      ...(stage === 'delay' && awaitsBoot(one) && { awaitsBoot: true as const }),
       ...(watchdogLeftMs !== undefined && { watchdogLeftMs }),
       ...(executor && { executor }),
       failures,
@@ -100,10 +116,12 @@ export function statusOf({
     const { name = `${nodeId}`, methods = [] } = nodes.find((one) => one.nodeId === nodeId) ?? {};
     const record = state.records.get(nodeId);
     const watchdogMs = record?.watchdogMs ?? 0;
+    const { isMember = true, isFenced = false } = (record?.state === 'member' && domain?.reports.of(nodeId)) || {};
     return {
       nodeId,
       name,
-      state: state.stateOf(nodeId),
+      state: isFenced ? 'fenced' : state.stateOf(nodeId),
+      ...(!isMember && !isFenced && { isJoining: true as const }),
       ...(state.isPresumed(nodeId) && { isPresumed: true as const }),
       isOnRing: domain?.members.includes(nodeId) === true,
       hasService: domain?.nodes.has(nodeId) === true,

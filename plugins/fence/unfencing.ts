@@ -1,46 +1,220 @@
-import type { Timer } from 'chorale/sdk/engine';
+import type { FabricPort, FenceState, Timer } from 'chorale/sdk/engine';
 import { unfenceNode } from './agents/actions.js';
+import type { Outcome } from './agents/actions.js';
+import type { AgentWork } from './agents/agents.js';
+import { ownPortStatus, unfenceUsesOf } from './agents/fabric.js';
+import type { OwnPortStatus } from './agents/fabric.js';
+import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
+import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
 
-/** Enables this node's fabric ports before it takes work, and retries until that succeeds. */
+/** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */
+const STATUS_WAIT_MS = 10_000;
+const POLL_MS = 100;
+const REREAD_MS = 30_000;
+
+export interface UnfencingDependencies extends Dependencies {
+  /** This node has no start record, lockspace or mount. */
+  isIdle(): boolean;
+  isMember(): boolean;
+  /** The port is closed, or may have been. */
+  resign(): void;
+}
+
+export interface Situation {
+  /** This node's state in the domain. */
+  readonly state: FenceState;
+  /** The ring is synchronized and quorate. Otherwise this node could undo its own fencing. */
+  readonly mayUnfence: boolean;
+  readonly mayTakeOver: boolean;
+}
+
+/**
+ * This node's fabric ports. Fabric fencing erases no memory, so the node asks for their status whenever it may have been fenced, and
+ * opens a closed one only when nothing of it runs.
+ */
 export class Unfencing {
-  isDone = false;
-  /** The error of the last attempt. */
+  port: FabricPort = 'checking';
+  /** The node has fabric ports. */
+  isNeeded = false;
+  /** The error of the last agent. */
   error = '';
-  private cancel: (() => void) | undefined;
+  /** The configuration from which `lines` was read, and those unfence lines as JSON. */
+  private node: ConfiguredNode | undefined;
+  private lines: string | undefined;
+  /** Agents such as fence_scsi need `on` after each start, whatever their status. */
+  private needsOn = true;
+  /** The gravest change since the last status. */
+  private unchecked: Continuity | undefined = 'broken';
+  private wasFenced = false;
+  private hasLostQuorum = false;
+  /** The lines were added while the node was quorate. Their ports are closed without any fencing, and its work is no leftover. */
+  private hasNewLines: boolean;
+  private state: FenceState = 'member';
+  private running: { readonly action: 'metadata' | 'status' | 'on'; cancel?: () => void } | undefined;
   private readonly pause: Timer;
+  private readonly poll: Timer;
+  private readonly patience: Timer;
+  private readonly reread: Timer;
 
-  constructor(private readonly dependencies: Dependencies) {
-    this.pause = dependencies.clock.timer(dependencies.changed);
-  }
-
-  /** `mayUnfence`: this node is a member of a quorate domain. Otherwise it could undo its own fencing. */
-  update(mayUnfence: boolean): void {
-    const { agents, inventory, configuration, log, nodeId, changed } = this.dependencies;
-    if (!mayUnfence) {
-      this.cancel?.();
-      this.cancel = undefined;
-      return;
-    }
-    if (this.isDone || this.cancel !== undefined || this.pause.running) return;
-    const node = configuration().nodes.find((one) => one.nodeId === nodeId);
-    // A node with an error in its unfence devices has none.
-    if (node === undefined || node.unfence.length === 0) {
-      this.error = node?.unfenceProblem ?? '';
-      this.isDone = this.error === '';
-      return;
-    }
-    let isOver = false;
-    const cancel = agents.run(unfenceNode(node, inventory), ({ ok, text }) => {
-      if (ok) log.log('notice', `unfence ${node.name} success`);
-      else if (text !== this.error) log.log('error', `unfence ${node.name} failed, so it takes no work: ${text}`);
-      isOver = true;
-      this.cancel = undefined;
-      this.isDone = ok;
-      this.error = text;
-      if (!ok) this.pause.start(configuration().retryMs);
+  constructor(private readonly dependencies: UnfencingDependencies) {
+    const { clock, quorum, changed } = dependencies;
+    this.hasNewLines = quorum.quorate;
+    this.pause = clock.timer(changed);
+    this.poll = clock.timer(changed);
+    this.patience = clock.timer(() => {
+      if (this.port === 'checking') this.port = this.unchecked === 'broken' ? 'unknown' : 'open';
       changed();
     });
-    if (!isOver) this.cancel = cancel;
+    this.reread = clock.timer(() => {
+      this.node = undefined;
+      changed();
+    });
+  }
+
+  get isDone(): boolean {
+    return this.port === 'open' && !this.needsOn;
+  }
+
+  /** A status that is still awaited only delays the starts. */
+  get allowsWork(): boolean {
+    return !this.needsOn && (this.port === 'open' || this.port === 'checking');
+  }
+
+  get isClosed(): boolean {
+    return this.port === 'closed' || this.port === 'fenced';
+  }
+
+  /** The ring or quorum has changed, so an earlier answer proves nothing. */
+  doubt(continuity: Continuity): void {
+    if (!this.isNeeded) return;
+    this.hasLostQuorum ||= !this.dependencies.quorum.quorate;
+    if (continuity === 'majority') return void (this.unchecked ??= continuity);
+    if (this.unchecked !== 'broken') this.unchecked = continuity;
+    if (continuity === 'broken') this.hasNewLines = false;
+    if (this.port === 'open') this.port = 'checking';
+    if (this.running?.action !== 'metadata') this.cancel();
+    this.pause.stop();
+  }
+
+  /** The domain has recorded this node as fenced, perhaps under an earlier daemon. */
+  fenced(): void {
+    this.wasFenced = this.isNeeded || this.lines === undefined;
+    this.hasNewLines = false;
+    this.doubt('broken');
+  }
+
+  update({ state, mayUnfence, mayTakeOver }: Situation): void {
+    const { configuration, inventory, nodeId, isIdle, isMember } = this.dependencies;
+    const node = configuration().nodes.find((one) => one.nodeId === nodeId);
+    // Even an attempt that has failed may have closed a port.
+    if (state !== this.state && this.state === 'victim') this.doubt('broken');
+    this.state = state;
+    const mayOpen = mayUnfence && state === 'member';
+    if (!mayOpen && this.running?.action === 'on') this.cancel();
+    if (node === undefined) return this.useLines([], '');
+    if (node !== this.node) this.readLines(node);
+    if (!this.isNeeded || this.running !== undefined || this.pause.running) return;
+    const isHarmless = (): boolean => this.port === 'open' || this.hasNewLines || (!isMember() && isIdle());
+    if (this.needsOn && mayOpen && isHarmless())
+      return this.run('on', unfenceNode(node, inventory), (outcome) => this.unfenced(node, outcome));
+    if (this.hasNewLines) return;
+    // Many devices accept only one login, so a check that nothing waits for leaves them to the fencing.
+    if (this.unchecked !== undefined && (this.unchecked !== 'majority' || mayTakeOver)) {
+      this.patience.start(STATUS_WAIT_MS);
+      return this.run('status', ownPortStatus(node, inventory), (status) => this.checked(node, status));
+    }
+    // The end of the work has no notice.
+    if (this.needsOn && mayUnfence) this.poll.start(POLL_MS);
+  }
+
+  private readLines(node: ConfiguredNode): void {
+    this.node = node;
+    this.cancel();
+    this.run('metadata', unfenceUsesOf(node, this.dependencies.inventory), (uses) => {
+      if (typeof uses !== 'string') return this.useLines(uses, '');
+      // Only the other nodes need the agent of this node's power switch.
+      if (node.unfenceProblem === undefined) this.reread.start(REREAD_MS);
+      this.useLines(node.unfence, node.unfenceProblem ?? '');
+    });
+  }
+
+  private useLines(uses: readonly DeviceUse[], problem: string): void {
+    const lines = JSON.stringify([uses, problem]);
+    if (lines === this.lines) return;
+    const { quorum, isMember } = this.dependencies;
+    if (this.lines !== undefined) this.hasNewLines = this.port === 'open' && quorum.quorate && isMember();
+    this.lines = lines;
+    this.error = problem;
+    this.isNeeded = uses.length > 0;
+    this.needsOn = this.isNeeded || problem !== '';
+    this.pause.stop();
+    if (!this.isNeeded || this.hasNewLines) this.opened();
+    else this.doubt('broken');
+  }
+
+  private checked({ name }: ConfiguredNode, { state, text }: OwnPortStatus): void {
+    const { isMember, isIdle, resign, log } = this.dependencies;
+    const isUnanswered = state === 'error' || state === 'unsupported';
+    const wasOpen = this.unchecked !== 'broken' && (this.port === 'open' || this.port === 'checking');
+    if (!this.needsOn) this.error = '';
+    if (isUnanswered ? wasOpen : state !== 'off') return this.opened();
+    if (state === 'error' && !this.wasFenced && !this.isClosed) {
+      if (this.port !== 'unknown' && isMember())
+        log.log('error', `${name} cannot tell whether it is fenced, so it takes no work: ${text}`);
+      this.port = 'unknown';
+      this.needsOn ||= !isMember();
+      return this.retry(text);
+    }
+    // Without a status, work that has never lost quorum goes on, but the member's list no longer counts.
+    const keepsWork = state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !isIdle();
+    resign();
+    if (keepsWork) return this.opened();
+    if (!this.isClosed && !isIdle())
+      log.log('warning', `${name} unfences itself only when none of its work, lockspaces or mounts is left: ${text}`);
+    this.port = this.wasFenced ? 'fenced' : 'closed';
+    this.needsOn = true;
+    this.unchecked = undefined;
+  }
+
+  private unfenced({ name }: ConfiguredNode, { ok, text }: Outcome): void {
+    const { log } = this.dependencies;
+    if (!ok) {
+      if (text !== this.error) log.log('error', `unfence ${name} failed, so it takes no work: ${text}`);
+      if (this.port === 'checking') this.port = 'unknown';
+      return this.retry(text);
+    }
+    log.log('notice', `unfence ${name} success`);
+    this.needsOn = this.hasNewLines = false;
+    this.error = '';
+    this.opened();
+  }
+
+  private opened(): void {
+    this.port = 'open';
+    this.unchecked = undefined;
+    this.wasFenced = this.hasLostQuorum = false;
+  }
+
+  private retry(error: string): void {
+    this.error = error;
+    this.pause.start(this.dependencies.configuration().retryMs);
+  }
+
+  private run<T>(action: 'metadata' | 'status' | 'on', work: AgentWork<T>, done: (result: T) => void): void {
+    const running: typeof this.running = (this.running = { action });
+    running.cancel = this.dependencies.agents.run(work, (result) => {
+      this.running = undefined;
+      this.patience.stop();
+      done(result);
+      // Work that needs no agent ends within `update`.
+      if (running.cancel === undefined) this.poll.start(0);
+      else this.dependencies.changed();
+    });
+  }
+
+  private cancel(): void {
+    this.running?.cancel?.();
+    this.running = undefined;
   }
 }

@@ -1,4 +1,4 @@
-import { stateText } from './state-text.js';
+import { bootWaitText, stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 export const unusedWatchdogText = (obstacle: string): string =>
@@ -20,6 +20,8 @@ export function warningsOf(status: FenceStatus): string[] {
   const warn = (text: string): number => warnings.push(text);
   const twice = 'or a failed node is fenced twice';
   if (unfenceError) warn(`this node cannot unfence itself, and takes no work: ${unfenceError}`);
+  else if (status.isPortClosed)
+    warn("this node's fabric port is closed, and stays so while it has no quorum, or has work, lockspaces or mounts");
   if (watchdog.state === 'failed') warn(`this node cannot arm its watchdog, and takes no work: ${watchdog.error}`);
   if (watchdog.state === 'unsafe') warn(unusedWatchdogText(watchdog.error));
   if (watchdog.state === 'expiring') warn('this node no longer feeds its watchdog, and is about to be reset');
@@ -49,6 +51,7 @@ function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): string[] {
       `${name} is fenced but still on the ring, and takes no work: restart it, or run "chorale fence unfence" on it`,
     ];
   if (victim === undefined) return [];
+  if (victim.awaitsBoot) return [bootWaitText(name, victim.waitMs)];
   if (victim.failures === 0) return [`${name} is not fenced yet, and its work waits: ${stateText(node, status)}`];
   return [
     `fencing of ${name} is stuck after attempt ${victim.failures}: ${victim.lastError}. ` +

@@ -16,6 +16,7 @@ import type {
   Configuration,
   Departure,
   DepartureAnswer,
+  LocalWork,
   Machine,
   OwnerId,
   PluginContext,
@@ -124,6 +125,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.executor = new Executor({
       ...{ context, nodeId, configurations },
       cluster: () => this.cluster,
+      fencing: () => this.member.fencing,
       obstacleTo: (service) => this.member.ineligible.get(service),
       createRunner: (events) => environment.createRunner(events),
       report: (report) => this.report(report),
@@ -186,6 +188,10 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       if (depend?.mode === 'hard' && !holdings.holds(name)) roots.push(root);
     const runningMs = Math.max(0, ...roots.map(longestActionMsOf));
     return roots.reduce((sum, root) => sum + stopTimeMsOf(root), STOP_MARGIN_MS + runningMs);
+  }
+
+  get localWork(): LocalWork {
+    return this.member.localWork;
   }
 
   start(): void {

@@ -1,6 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { rulesOf } from 'chorale/sdk/engine';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
+import { FenceEngine } from '../../plugins/fence/engine.js';
+import { SINCE } from '../../plugins/fence/rules.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
 import { ClusterRun, QUICK_RING } from '../sim/mutations/cluster-run.js';
@@ -36,6 +39,14 @@ const LAYOUTS: readonly Layout[] = [
   { votes: [1, 1, 1, 1, 1, 1], restarted: [1, 2, 3, 4], absent: 5 },
 ];
 
+/** It follows the rules of a ring with a node of 0.5.0. */
+class MixedRingEngine extends FenceEngine {
+  override start(): void {
+    Object.assign(this, { rules: rulesOf(SINCE, () => SINCE.inheritsStartup) });
+    super.start();
+  }
+}
+
 /** Restarted nodes form a quorate ring and declare startup fencing. Only then do they hear the others, one by one. */
 class LoneStartRun extends ClusterRun {
   protected readonly nodeIds: readonly number[];
@@ -43,15 +54,21 @@ class LoneStartRun extends ClusterRun {
   private readonly world: FenceCluster;
   private readonly random: Random;
   private readonly layout: Layout;
+  /** The absent node, unless the lists of the peers spare it. */
+  private readonly victim: number | undefined;
 
   constructor(seed: number) {
     super();
     this.random = new Random(seed, 'lone start');
     this.layout = LAYOUTS[(seed - 1) % LAYOUTS.length]!;
     const { votes, quorum = {} } = this.layout;
+    const isMixed = seed % 2 === 0;
+    this.victim = isMixed ? this.layout.absent : undefined;
     const votesById = new Map(votes.map((count, at) => [at + 1, count]));
     this.world = new FenceCluster({
       ...{ nodes: votes.length, seed, amf: true, parameters: QUICK_RING },
+      daemon: { startup_wait: '6' },
+      engine: () => (isMixed ? MixedRingEngine : undefined),
       plugins: (nodeId) => votequorumPlugins(nodeId, quorum, votesById),
     });
     this.cluster = this.world.cluster;
@@ -60,7 +77,7 @@ class LoneStartRun extends ClusterRun {
 
   protected async go(): Promise<void> {
     const { world, cluster, random } = this;
-    const { restarted, absent } = this.layout;
+    const { restarted } = this.layout;
     world.start(...this.nodeIds);
     await this.allServe();
     await this.stopNodes();
@@ -80,7 +97,7 @@ class LoneStartRun extends ClusterRun {
     await cluster.run(20_000);
     await this.allServe();
     const victims = world.switches.map(({ target }) => target);
-    if (absent !== undefined && !isDeepStrictEqual(victims, [absent]))
+    if (this.victim !== undefined && !isDeepStrictEqual(victims, [this.victim]))
       this.violate(STARTUP, `fenced: ${victims.join()}`);
   }
 
@@ -100,7 +117,7 @@ class LoneStartRun extends ClusterRun {
   private watch(peers: readonly number[]): void {
     const { world } = this;
     const [worker] = world.active;
-    let { absent } = this.layout;
+    let absent = this.victim;
     world.switched = ({ executor, target }) => {
       if (target === absent) absent = undefined;
       else this.violate(SPARED, `node ${executor} fences node ${target}, while ${peers.join()} kept running`);

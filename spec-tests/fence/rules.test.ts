@@ -103,8 +103,9 @@ describe('fence: the rules', () => {
     expect(world.engine(1).stateOf(4)).to.equal('member');
   });
 
-  it('fences a node that returns from a partition with its old state, and the minority fences nobody', async () => {
+  it('fences a node that returns from a partition with a lockspace, and the minority fences nobody', async () => {
     const world = await FenceCluster.started({ daemon: { post_fail_delay: '30' } });
+    world.lockspaces.add(1);
     world.cluster.partition([2, 3], [1]);
     await declared(world, 1, 2);
     world.cluster.partition();
@@ -125,7 +126,7 @@ describe('fence: the rules', () => {
     expect(words(world)).to.deep.equal([]);
   });
 
-  it('fences a node that returns from such a split after an attempt has begun', async () => {
+  it('spares a node that returns from such a split after an attempt was cancelled', async () => {
     const world = await FenceCluster.started();
     world.behaviour = () => 'hangs';
     world.cluster.partition([1], [2], [3]);
@@ -136,13 +137,14 @@ describe('fence: the rules', () => {
     await world.cluster.run(30_000);
     world.behaviour = () => 'works';
     world.cluster.partition();
-    await state(world, 3)('fenced');
+    await world.cluster.run(30_000);
+    expect([world.switches.length, world.engine(3).mayStartWork]).to.deep.equal([1, true]);
   });
 
   for (const when of ['during', 'after']) {
     it(`does not readmit a running node that it first meets ${when} its startup fencing`, async () => {
       const fence = (id: number) => [methods([device('fabric', { port: `${id}`, action: 'off' })])];
-      const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence });
+      const world = await FenceCluster.started({ nodes: 2, hasQuorum: false, fence, daemon: { startup_wait: '6' } });
       await world.shutDown(1);
       world.cluster.partition([1], [2]);
       world.start(1);

@@ -6,7 +6,6 @@ import { runFence } from '../sim/mutations/fence-run.js';
 import { runWatchdog } from '../sim/mutations/watchdog-run.js';
 import { seeds } from '../support/effort.js';
 import { runLoneStart } from './lone-start-run.js';
-import { runOutdatedDomain } from './outdated-domain-run.js';
 
 describe('fence: whole clusters under faults', () => {
   for (const seed of seeds(32)) {
@@ -22,11 +21,6 @@ describe('fence: whole clusters under faults', () => {
   for (const seed of seeds(144)) {
     it(`spare the running peers of restarted nodes with seed ${seed}`, async () => {
       expect((await runLoneStart(seed)).violations).to.deep.equal([]);
-    });
-  }
-  for (const seed of seeds(120)) {
-    it(`do not trust an outdated domain with seed ${seed}`, async () => {
-      expect((await runOutdatedDomain(seed)).violations).to.deep.equal([]);
     });
   }
   // With seed 131, a command is completed after the nodes have merged. With 195, one of two separate devices hangs.

@@ -117,7 +117,7 @@ export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js
 // Capabilities that a plugin can require
 export type { ClusterPorts } from '../../base/cluster-ports.js';
 export type { ConfigurationView } from '../../base/configuration.js';
-export type { FenceState, Fencing } from '../../base/fencing.js';
+export type { FabricPort, FenceState, Fencing, LocalWork } from '../../base/fencing.js';
 export type { Files } from '../../base/files.js';
 export type { Machine } from '../../base/machine.js';
 export type { Arming, Power, Watchdog } from '../../base/power.js';

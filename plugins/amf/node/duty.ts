@@ -1,3 +1,4 @@
+import { TakeoverGate } from 'chorale/sdk/agents';
 import type { RecordDisk } from 'chorale/sdk/agents';
 import { QuorumGate, turnsOf } from 'chorale/sdk/engine';
 import type {
@@ -31,6 +32,7 @@ import { Reports } from './reports.js';
 import type { Resources } from './resources.js';
 import { Supervisor } from './supervisor.js';
 import type { AmfRules } from '../rules.js';
+import { awaitsFencing, instancesOn } from './takeovers.js';
 
 /** The services that SA-aware components call, and that make requests wait while they transfer their state. */
 const AIS_SERVICES = ['ckpt', 'clm', 'evt', 'lck', 'msg'];
@@ -50,6 +52,8 @@ export interface DutyDependencies {
   isServing(): boolean;
   /** This node has completed service synchronization. */
   isMember(): boolean;
+  /** The node is on the ring with the engine that the cluster has recorded as serving. */
+  isServingMember(nodeId: number): boolean;
   isSynchronizing(): boolean;
   /** The model is between two fixed points. `update` follows. */
   isSettling(): boolean;
@@ -78,6 +82,7 @@ export class NodeDuty {
   private readonly supervisor: Supervisor;
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
+  private readonly takeovers: TakeoverGate;
   private cluster: Cluster | undefined;
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
@@ -105,6 +110,7 @@ export class NodeDuty {
       if (this.privateModel !== undefined) return;
       command(Operations.failed, { component, recovery, cause, ...(life !== undefined && { life }) });
     };
+    this.takeovers = new TakeoverGate(dependencies.fencing);
     this.monitors = new Monitors(processes, failed);
     const isWaiting = (): boolean => dependencies.isSynchronizing() || this.areCallsDelayed;
     this.healthChecks = new HealthChecks({ clock, isWaiting, ask, failed });
@@ -168,6 +174,7 @@ export class NodeDuty {
     if (this.dependencies.leftovers() || (this.reported && !isEmptyReport(this.reported))) this.reported = undefined;
     this.reportLeftovers();
     this.gate.synchronized();
+    this.observe(this.cluster?.applications ?? []);
   }
 
   /** Carries out the model's orders and calls, if this node may run components. */
@@ -181,6 +188,7 @@ export class NodeDuty {
     if (isNew) this.leftoversChanged();
     if (isNew && !this.dependencies.isServing()) this.probeAdded(cluster);
     this.cluster = cluster;
+    this.observe(changed);
     for (const { groups } of isNew ? cluster.applications : changed) {
       for (const { units } of groups)
         for (const { components } of units) for (const one of components) this.pending.add(one);
@@ -216,6 +224,10 @@ export class NodeDuty {
       else this.context.clock.timer(finish).start(1);
     };
     this.gate.retire(finish);
+  }
+
+  private observe(applications: readonly Application[]): void {
+    this.takeovers.observe(() => instancesOn(applications, this.dependencies.isServingMember));
   }
 
   private isClean(): boolean {
@@ -278,6 +290,15 @@ export class NodeDuty {
     return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
   }
 
+  private mustWait(component: Component): boolean {
+    const { fencing, isSynchronizing } = this.dependencies;
+    if (this.supervisor.hasBegun(component) || !awaitsFencing(component, this.takeovers)) return false;
+    // A node without work gives its assignments back if another node can start them, or if it departs.
+    const isBarred = fencing()?.mayTakeOver === true && !fencing()!.mayStartWork;
+    if ((isBarred || this.isWithdrawn) && !isSynchronizing() && this.resources.isClean) this.gate.close();
+    return true;
+  }
+
   /** Returns true if the turn has ended first. */
   private handlePending(): boolean {
     if (!this.gate.isOpen || this.dependencies.isSettling()) return false;
@@ -288,6 +309,11 @@ export class NodeDuty {
     for (const component of this.pending) {
       const { order, calls } = component.state;
       if (order?.kind === 'instantiate' && component.isAware && this.areCallsDelayed) {
+        this.pollTimer.start(POLL_MS);
+        continue;
+      }
+      if (component.unit.node.state.member === this.context.nodeId && this.mustWait(component)) {
+        if (!this.gate.isOpen) return false;
         this.pollTimer.start(POLL_MS);
         continue;
       }

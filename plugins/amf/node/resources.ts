@@ -1,7 +1,7 @@
 import { AgentAdvice, AgentRunner, StartRecords } from 'chorale/sdk/agents';
 import type { AdvisedTimeouts, RecordDisk } from 'chorale/sdk/agents';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
-import type { ActionDone, Clock, Logger, Processes, Store } from 'chorale/sdk/engine';
+import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
 import type { Component } from '../model/entities.js';
 import type { Order } from '../model/records.js';
 import { isSameJson, needsRestart } from '../reconfiguration.js';
@@ -81,6 +81,12 @@ export class Resources {
   get isClean(): boolean {
     const { isLoaded, failure, names } = this.records;
     return isLoaded && failure === undefined && this.resources.size + names.length === 0;
+  }
+
+  get localWork(): LocalWork {
+    if (!this.records.isLoaded) return 'unknown';
+    const mayRun = [...this.resources.values()].some(({ evidence }) => evidence !== 'none');
+    return mayRun || this.records.names.length > 0 ? 'active' : 'none';
   }
 
   /** `isServing`: the model knows what this engine has started. */

@@ -81,10 +81,12 @@ export class DerivedFlags {
   }
 
   private hasFailureEnded(cluster: Cluster, record: ServiceRecord): boolean {
-    const { nodeId, isClear } = this.dependencies;
+    const { nodeId, isClear, fencing } = this.dependencies;
     const failedOn = cluster.flag(record, 'failed');
     if (failedOn === 0 || failedOn in record.copies || cluster.isProbing(record)) return false;
-    return failedOn === nodeId ? isClear(record.policy.name) : this.isFenced(cluster, failedOn);
+    if (failedOn === nodeId) return isClear(record.policy.name);
+    // A fenced node on the ring withdraws its copy when its fabric port is closed.
+    return cluster.isPresent(failedOn) ? fencing()?.stateOf(failedOn) === 'fenced' : this.isFenced(cluster, failedOn);
   }
 
   private isFenced(cluster: Cluster, nodeId: number): boolean {

@@ -1,4 +1,5 @@
-import type { PluginContext } from 'chorale/sdk/engine';
+import { TakeoverGate } from 'chorale/sdk/agents';
+import type { FabricPort, Fencing, PluginContext } from 'chorale/sdk/engine';
 import type { Resource, Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { nodesIn } from '../model/state.js';
@@ -21,6 +22,7 @@ export interface ExecutorDependencies {
   readonly nodeId: number;
   readonly configurations: Configurations;
   cluster(): Cluster;
+  fencing(): Fencing | undefined;
   /** The reason why this node cannot run the service. */
   obstacleTo(name: string): string | undefined;
   createRunner(events: RunnerEvents): LocalRunner;
@@ -52,6 +54,8 @@ export class Executor {
   private readonly orphans: Orphans;
   private readonly rules: ProbeRules;
   private readonly jobs: Jobs;
+  private readonly takeovers: TakeoverGate;
+  private port: FabricPort = 'open';
   private readonly instances = new Map<string, Instance>();
   /** By service: the reason of a failed stop that the cluster does not know yet. */
   private readonly failedStops = new Map<string, string>();
@@ -85,7 +89,12 @@ export class Executor {
     };
     const holdings = (this.holdings = new Holdings(context, cluster, { loaded, changed }));
     const common = { ...dependencies, runner: this.runner, clock: context.clock, log: context.log, holdings };
-    this.orphans = new Orphans({ ...common, stop: (service, done) => this.stop(service, done) });
+    this.takeovers = new TakeoverGate(dependencies.fencing);
+    this.orphans = new Orphans({
+      ...common,
+      isCutOff: () => this.isCutOff,
+      stop: (service, done) => this.stop(service, done),
+    });
     this.eligibility = new Eligibility({ ...common, found: () => this.generation++ });
     this.leftovers = new Leftovers({ ...common, orphans: this.orphans });
     this.jobs = new Jobs({ ...dependencies, generation: () => this.generation });
@@ -127,6 +136,17 @@ export class Executor {
       this.orphans.stop(this.dependencies.cluster(), (name) => !this.instances.has(name) && isChosen(name));
   }
 
+  /** Behind a closed port all services are stopped, again and again, because only then does the node unfence itself. */
+  followFabricPort(): void {
+    const port = this.dependencies.fencing()?.fabricPort ?? 'open';
+    // The next probes withdraw the copies that have failed to stop.
+    if (port === 'fenced' && this.port !== port && this.holdings.active?.length) this.generation++;
+    this.port = port;
+    if (!this.isCutOff) return;
+    this.abandon(() => true);
+    this.stopOrphans(() => true);
+  }
+
   /** Begins the new tasks. `mayStart`: this node is quorate, and fencing allows work. */
   update(cluster: Cluster, mayStart: boolean): void {
     const { nodeId } = this.dependencies;
@@ -135,6 +155,7 @@ export class Executor {
     const isNew = ({ tasks, policy }: ServiceRecord): boolean =>
       nodeId in tasks && !this.jobs.isLast(policy.name, tasks[nodeId]!);
     this.leftovers.update();
+    this.takeovers.observe(() => records.filter((one) => runsOnRing(cluster, one)).map(({ policy }) => policy.name));
     // In the order of their ids, which is that of the services' priorities.
     for (const record of records.filter(isNew).sort((a, b) => a.tasks[nodeId]!.id - b.tasks[nodeId]!.id))
       this.begin(cluster, record, record.tasks[nodeId]!, mayStart);
@@ -150,6 +171,10 @@ export class Executor {
     if (!this.dependencies.configurations.hasErrors) this.stopOrphans(() => true);
   }
 
+  private get isCutOff(): boolean {
+    return this.port === 'closed' || this.port === 'fenced';
+  }
+
   private definitionOf(name: string): Service | undefined {
     return this.holdings.definitionOf(name) ?? this.dependencies.configurations.definitionOf(name);
   }
@@ -157,7 +182,11 @@ export class Executor {
   private mustWait(cluster: Cluster, record: ServiceRecord, { kind }: Task, mayStart: boolean): boolean {
     const { name } = record.policy;
     if (this.orphans.isStopping(name)) return true;
+    if (kind === 'start' && !this.takeovers.allows(name)) return true;
     if (kind === 'probe') {
+      // Agents may take a service behind a closed port for stopped, and its record would be lost.
+      if (this.port === 'checking' && this.holdings.inherited.has(name)) return true;
+      if (this.port === 'fenced' && this.instances.has(name)) return true;
       if (this.holdings.definitionOf(name) !== undefined || cluster.isLeaving(this.dependencies.nodeId)) return false;
       // It may be an orphan's new name.
       return this.orphans.namesIn(cluster).some((orphan) => this.leftovers.obstacleToStop(orphan) === undefined);
@@ -249,6 +278,12 @@ export class Executor {
     const service = this.definitionOf(name);
     // Its status checks are more recent than the merge that asks for the probe.
     if (this.instances.get(name)?.isUp === true) return job.end('running');
+    if (this.isCutOff && holdings.definitionOf(name) !== undefined && !this.instances.has(name)) {
+      const failure = this.failedStops.get(name) ?? this.orphans.failureOf(name);
+      this.failedStops.delete(name);
+      if (this.port === 'fenced') return job.end('stopped');
+      return job.end(failure === undefined ? 'mixed' : 'failed', failure);
+    }
     const isUnrecorded = rules.isUnrecorded(cluster, record);
     const isHeld = isUnrecorded || holdings.holds(name);
     // The stop that the cluster then orders waits for the leftover.
@@ -317,7 +352,7 @@ export class Executor {
       if (outcome.ok || isForced) rules.settled(name);
       if (!outcome.ok && isForced) holdings.override(name);
       if (outcome.ok && this.leftovers.blocks(record)) this.leftovers.whenClear(job, () => job.end('ok'));
-      else job.done(outcome);
+      else job.done(this.port === 'fenced' ? { ok: true } : outcome);
     };
     if (service === undefined) stopped({ ok: false, reason: NO_DEFINITION });
     else this.stop(service, stopped);
@@ -401,6 +436,10 @@ export class Executor {
     this.unconfirmed.add(service);
     this.dependencies.report({ service, task: 0, finding, ...(text && { text: text.slice(0, MAX_TEXT_LENGTH) }) });
   }
+}
+
+function runsOnRing(cluster: Cluster, { state, owner, tasks }: ServiceRecord): boolean {
+  return state === 'started' && cluster.isPresent(owner) && tasks[owner]?.kind !== 'probe';
 }
 
 function hasShared({ isShared, children }: Resource): boolean {

@@ -70,6 +70,11 @@ export class Holdings {
     return this.held.keys();
   }
 
+  /** The services that may run here, without those that an operator answers for; undefined until the records are read. */
+  get active(): string[] | undefined {
+    return this.isLoaded ? this.records.names.filter((name) => name !== BOOT && !this.isOverridden(name)) : undefined;
+  }
+
   load(): void {
     this.records.load();
   }

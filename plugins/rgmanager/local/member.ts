@@ -1,5 +1,6 @@
+import { clearanceOf } from 'chorale/sdk/agents';
 import { turnsOf } from 'chorale/sdk/engine';
-import type { Fencing, LeasedQuorum, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
+import type { Fencing, LeasedQuorum, LocalWork, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
 import { lostNodes } from '../model/membership.js';
 import type { Introduction } from '../model/membership.js';
@@ -79,6 +80,13 @@ export class Member {
 
   get fencing(): Fencing | undefined {
     return this.dependencies.context.service?.<Fencing>('fence');
+  }
+
+  get localWork(): LocalWork {
+    const { active } = this.dependencies.executor.holdings;
+    if (active === undefined) return 'unknown';
+    if (active.length === 0) return 'none';
+    return active.every((name) => this.isFrozen(name)) ? 'frozen' : 'active';
   }
 
   /** `<rm fencing="no">`, which counts only without the fence service. */
@@ -216,6 +224,7 @@ export class Member {
     this.wasQuorate = quorate;
     this.wasExclusive = quorate && (this.wasExclusive || quorum.isExclusive());
     if (isLost) this.dependencies.quorumLost();
+    executor.followFabricPort();
     if (!isLost && !isExcluded && !isLate) return;
     const { services } = cluster.state;
     // A frozen service that a restarted daemon finds was left running on purpose.
@@ -277,8 +286,10 @@ export class Member {
       // A node on the ring has only lost its engine, which finds the services again when it restarts.
       const isOnRing = this.dependencies.context.ring.servicesOf?.(nodeId) !== undefined;
       if (isNeeded) fencing?.demand(nodeId);
-      const isFenced = fencing?.stateOf(nodeId) === 'fenced';
-      if (released.has(nodeId) || !(isFenced || (isNeeded && !isOnRing && this.doesWithoutFencing))) continue;
+      const clearance = clearanceOf(fencing, nodeId);
+      const isFenced = clearance === 'fenced';
+      const isStopped = isNeeded && (clearance === 'stopped' || (!isOnRing && this.doesWithoutFencing));
+      if (released.has(nodeId) || !(isFenced || isStopped)) continue;
       released.add(nodeId);
       this.dependencies.release(nodeId, isFenced);
     }

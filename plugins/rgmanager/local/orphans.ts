@@ -7,6 +7,8 @@ const RETRY_MS = 30_000;
 
 export interface OrphansDependencies extends Dependencies {
   stop(service: Service, done: (outcome: Outcome) => void): void;
+  /** This node's fabric port is closed, so the cluster has no use for any of its services. */
+  isCutOff(): boolean;
 }
 
 /** Stops the services that have a start record and that the cluster does not know, such as those removed while the daemon was down. */
@@ -34,12 +36,12 @@ export class Orphans {
   }
 
   stop(cluster: Cluster, isChosen: (name: string) => boolean): void {
-    const { holdings, clock } = this.dependencies;
-    const names = this.namesIn(cluster);
+    const { holdings, clock, isCutOff } = this.dependencies;
+    const names = isCutOff() ? [...holdings.names].filter((one) => !holdings.isOverridden(one)) : this.namesIn(cluster);
     for (const name of this.failures.keys()) if (!names.includes(name)) this.failures.delete(name);
     for (const name of names.filter((one) => !this.stopping.has(one) && isChosen(one))) {
       const service = holdings.definitionOf(name)!;
-      if (!service.destroyOnDelete || holdings.isOverridden(name)) {
+      if (!isCutOff() && (!service.destroyOnDelete || holdings.isOverridden(name))) {
         // Until then the cluster may yet learn of the service.
         if (cluster.state.hasServed) holdings.drop(name);
       } else if (clock.now() >= (this.failures.get(name)?.atMs ?? -Infinity) + RETRY_MS) this.stopOne(service);
@@ -47,13 +49,14 @@ export class Orphans {
   }
 
   private stopOne(service: Service): void {
-    const { runner, holdings, clock, log, stop, changed } = this.dependencies;
+    const { runner, holdings, clock, log, stop, changed, isCutOff } = this.dependencies;
     const { name } = service;
-    if (!this.failures.has(name)) log.log('notice', `This node stops ${name}, which the configuration no longer has`);
+    const cause = isCutOff() ? 'because it has been fenced' : 'which the configuration no longer has';
+    if (!this.failures.has(name)) log.log('notice', `This node stops ${name}, ${cause}`);
     this.stopping.add(name);
     const stopped = (outcome: Outcome): void => {
       this.stopping.delete(name);
-      if (outcome.ok || !holdings.holds(name)) holdings.drop(name);
+      if (outcome.ok || !(holdings.holds(name) || isCutOff())) holdings.drop(name);
       else {
         if (!this.failures.has(name)) log.log('error', `${name} has failed to stop: ${outcome.reason}`);
         this.failures.set(name, { reason: outcome.reason, atMs: clock.now() });

@@ -34,7 +34,6 @@ export interface Mutation {
     | 'rgmanager'
     | 'race'
     | 'lone-start'
-    | 'outdated-domain'
     | 'watchdog'
     | 'watchdog-quorum'
     | 'trees'

@@ -89,8 +89,9 @@ class WatchdogRun extends ClusterRun {
         };
         restart(5);
       },
-      // It returns with its old state.
+      // It returns with a lockspace.
       () => {
+        world.lockspaces.add(victim);
         cutOff();
         after(5000 + random.below(3000), () => this.cluster.partition());
       },
@@ -111,6 +112,7 @@ class WatchdogRun extends ClusterRun {
     const { world, nodeIds } = this;
     for (const node of this.hit) world.powerOff(node);
     this.hit.clear();
+    world.lockspaces.clear();
     this.cluster.partition();
     world.start(...nodeIds);
     await world.until(

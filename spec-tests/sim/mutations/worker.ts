@@ -42,7 +42,6 @@ const SCENARIOS: Record<
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   'lone-start': async (seed) => (await import('../../fence/lone-start-run.js')).runLoneStart(seed),
-  'outdated-domain': async (seed) => (await import('../../fence/outdated-domain-run.js')).runOutdatedDomain(seed),
   race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   'watchdog-quorum': async (seed) => (await import('../../fence/watchdog-quorum-run.js')).runWatchdogQuorum(seed),

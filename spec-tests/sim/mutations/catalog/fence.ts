@@ -4,7 +4,6 @@ import type { Mutation } from '../mutation.js';
 const mutation = mutationsOf('fence', 'plugins', 'fence');
 const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);
 const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
-const outdatedMutation = mutationsOf('fence-outdated', 'plugins/fence', 'outdated-domain', ['fence: an outdated']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
 /** Bugs in fencing (docs/operating/fencing.md). */
@@ -29,8 +28,8 @@ export const fenceMutations: readonly Mutation[] = [
     'amf-does-not-wait',
     'AMF waits for fencing',
     'amf/fence-watch.ts',
-    "fence?.stateOf(nodeId) !== 'fenced'",
-    'fence === undefined',
+    'if (clearance === undefined) continue;',
+    'if (fence === undefined) continue;',
     ['fence: no work moves'],
   ),
   mutation(
@@ -104,16 +103,16 @@ export const fenceMutations: readonly Mutation[] = [
     'no-startup-fencing',
     'absent nodes are fenced at the start',
     'fence/domain.ts',
-    'state.isStarted ? [] : startup',
-    'startup.slice(0, 0)',
+    'of startup)',
+    'of startup.slice(0, 0))',
     ['fence: absent nodes'],
   ),
   mutation(
     'work-before-unfencing',
     'a node is unfenced before it works',
-    'fence/local-node.ts',
-    '!this.unfencing.isDone || ',
-    '',
+    'fence/unfencing.ts',
+    'if (!ok) {',
+    'if (ok === undefined) {',
     ['fence: a node is unfenced'],
   ),
   mutation('no-race-delay', 'the higher of two nodes waits', 'fence/race.ts', 'dependencies.nodeId < victim', 'true', [
@@ -165,9 +164,9 @@ export const fenceMutations: readonly Mutation[] = [
   raceMutation(
     'survivor-stays-victim',
     'a node whose command outlasts the merge goes on',
-    'engine.ts',
-    'members.length === 1 &&',
-    'members.length === 0 &&',
+    'domain.ts',
+    "const hasLists = this.rules.has('memberLists');",
+    'const hasLists = false;',
   ),
   raceMutation(
     'stale-vote',
@@ -188,14 +187,14 @@ export const fenceMutations: readonly Mutation[] = [
     'fed-without-quorum',
     'a node without quorum stops feeding',
     'local-node.ts',
-    'this.isSettled && quorum.quorate && this.isMember',
-    'this.isSettled && this.isMember',
+    'this.isSettled && quorum.quorate && this.isListed',
+    'this.isSettled && this.isListed',
   ),
   watchdogMutation(
     'fed-by-victim',
     'a victim that is back on the ring stops feeding',
     'local-node.ts',
-    'this.isSettled && quorum.quorate && this.isMember',
+    'this.isSettled && quorum.quorate && this.isListed',
     'this.isSettled && quorum.quorate',
     ['fence: every victim'],
   ),
@@ -210,27 +209,6 @@ export const fenceMutations: readonly Mutation[] = [
   watchdogMutation('stays-armed', 'a graceful stop disarms', 'watchdog.ts', 'this.armed.device.close();', '', [
     'fence: a watchdog resets no',
   ]),
-  outdatedMutation(
-    'trusted',
-    'restarted nodes remember their last quorate ring',
-    'last-ring.ts',
-    '...stored, isRestored: true',
-    '...{ seq: 0 }, isRestored: true',
-  ),
-  outdatedMutation(
-    'no-wait',
-    'work waits for the members of a missed ring',
-    'domain.ts',
-    "...one, reason: 'startup',",
-    "...one, reason: 'failed',",
-  ),
-  outdatedMutation(
-    'fences-stopped',
-    'a node that has left the missed ring is spared',
-    'last-ring.ts',
-    "state === 'member' || state === 'victim'",
-    "state !== 'fenced'",
-  ),
   loneStartMutation(
     'wins',
     'a provisional domain loses a merge',
@@ -241,14 +219,14 @@ export const fenceMutations: readonly Mutation[] = [
   loneStartMutation(
     'second-peer',
     'a peer without quorum is spared if it arrives after another',
-    'inherit-startup.ts',
+    'earlier-releases.ts',
     '!winner.quorate &&',
     'winner.quorate &&',
   ),
   loneStartMutation(
     'forgets-absent',
     'startup fencing outlasts a lost merge',
-    'inherit-startup.ts',
+    'earlier-releases.ts',
     'if (!loser.isProvisional) return [];',
     'if (loser.isProvisional) return [];',
     ['fence: absent nodes'],

@@ -1,0 +1,32 @@
+import type { TakeoverGate } from 'chorale/sdk/agents';
+import type { Application, Component } from '../model/entities.js';
+import { HaState } from '../states.js';
+
+/** The SIs that are active, at least in part, on these nodes. */
+export function* instancesOn(
+  applications: readonly Application[],
+  isPresent: (nodeId: number) => boolean,
+): Iterable<string> {
+  for (const unit of applications.flatMap(({ groups }) => groups.flatMap(({ units }) => units))) {
+    const { member } = unit.node.state;
+    if (member === undefined || !isPresent(member)) continue;
+    for (const [instance, { ha, components }] of unit.assignments) {
+      const isActive = ([work, name]: [string, string]): boolean => {
+        const { isAware, isRunning, state } = unit.component(name);
+        return isRunning && (state.held[work] === HaState.ACTIVE || (!isAware && ha === HaState.ACTIVE));
+      };
+      if (Object.entries(components).some(isActive)) yield instance;
+    }
+  }
+}
+
+/** Whether the component's next order or call would activate an SI that has to wait for fencing. */
+export function awaitsFencing({ unit, isAware, state }: Component, gate: TakeoverGate): boolean {
+  const starts = !isAware && state.order?.kind === 'instantiate';
+  const isCalled = (instance: string): boolean =>
+    state.calls.some(({ ha, works }) => ha === HaState.ACTIVE && works.some((work) => work.endsWith(`,${instance}`)));
+  if (!starts && (state.order !== undefined || state.calls.length === 0)) return false;
+  return unit.assignments.some(
+    ([instance, { ha }]) => (starts ? ha !== HaState.STANDBY : isCalled(instance)) && !gate.allows(instance),
+  );
+}

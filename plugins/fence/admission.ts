@@ -1,0 +1,117 @@
+import type { Configuration, QuorumRules } from 'chorale/sdk/engine';
+import { continuityOf } from './continuity.js';
+import type { Dependencies } from './dependencies.js';
+import type { Domain } from './domain.js';
+import { MemberList } from './member-list.js';
+import type { Report } from './reports.js';
+import type { Unfencing } from './unfencing.js';
+
+export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'quorum'> {
+  readonly unfencing: Unfencing;
+  rules(): QuorumRules | undefined;
+  send(domain: Domain, report: Report): void;
+}
+
+/** Decides whether this node is a member of the fence domain, and reports its list on each ring: see README.md. */
+export class Admission {
+  /** It has entered the domain, so nobody else can without its knowledge. */
+  isMember = false;
+  /** It is a member, and has seen all absent members fenced since it last gained quorum. */
+  allowsWork = false;
+  /** See `Fencing.failures`. */
+  failures = 0;
+  private readonly list = new MemberList();
+  /** It has had the complete list of a quorate ring, and no other ring can have been quorate since. */
+  private isUpToDate = false;
+  private wasQuorate = false;
+  private before: readonly number[] = [];
+  private survivors: readonly number[] = [];
+  /** The last report on this ring without its entries, as JSON. */
+  private sent = '';
+  /** Reports of a loss of quorum that have not been delivered. The domain is outdated until then. */
+  private unreportedLosses = 0;
+
+  constructor(private readonly dependencies: AdmissionDependencies) {}
+
+  configurationChanged({ members }: Configuration): void {
+    this.survivors = this.survivors.filter((nodeId) => members.includes(nodeId));
+  }
+
+  /** Call it when a ring is synchronized, before `update`. */
+  beginRing({ members: after }: Domain, hasLostMerge: boolean): void {
+    const { before, survivors, dependencies } = this;
+    const hasFailure = hasLostMerge || before.some((nodeId) => !survivors.includes(nodeId) && this.list.has(nodeId));
+    const continuity = continuityOf({ before, after, survivors, hasFailure }, dependencies.rules());
+    if (hasFailure) this.failures++;
+    this.isUpToDate &&= continuity === 'majority';
+    dependencies.unfencing.doubt(continuity);
+    this.before = this.survivors = after;
+    this.sent = '';
+    this.unreportedLosses = 0;
+  }
+
+  /** Call it first after every change. */
+  followQuorum(): void {
+    const { quorum, unfencing } = this.dependencies;
+    if (quorum.quorate === this.wasQuorate) return;
+    this.wasQuorate = quorum.quorate;
+    this.isUpToDate = this.allowsWork = false;
+    this.failures++;
+    unfencing.doubt('broken');
+  }
+
+  /** Others may have entered without this node's knowledge, or may from now on. */
+  resign(): void {
+    this.isMember = this.allowsWork = false;
+  }
+
+  /** Whether every absent member is fenced. */
+  mayTakeOver(domain: Domain): boolean {
+    return this.hasCompleteList(domain) && domain.awaited.length === 0;
+  }
+
+  /** `isCurrent`: the ring has not begun to change, so all its nodes have each safe message that this one has delivered. */
+  update(domain: Domain, isCurrent: boolean, wantsToJoin: boolean): void {
+    const { nodeId, quorum, unfencing } = this.dependencies;
+    const state = domain.state.stateOf(nodeId);
+    const hasLists = domain.rules.has('memberLists');
+    if (!wantsToJoin || state === 'fenced' || state === 'outside') this.resign();
+    if (hasLists || quorum.quorate) this.list.update(domain, hasLists && this.isMember);
+    if (!isCurrent) return;
+    // A member's list has not grown with the ring's, so it depends on the port.
+    this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
+    if (wantsToJoin && state === 'member' && unfencing.isDone && this.mayTakeOver(domain))
+      this.isMember = this.allowsWork = true;
+    if (hasLists) this.report(domain);
+  }
+
+  /** This node's report has been delivered on its ring. */
+  reported({ quorate }: Report): void {
+    if (!quorate) this.unreportedLosses--;
+  }
+
+  private hasCompleteList(domain: Domain): boolean {
+    return this.dependencies.quorum.quorate && this.unreportedLosses === 0 && domain.isComplete;
+  }
+
+  private report(domain: Domain): void {
+    const { quorum, unfencing, send } = this.dependencies;
+    const { isMember, listState: list } = this;
+    const report = { quorate: quorum.quorate, list, isMember, isFenced: unfencing.port === 'fenced' };
+    const text = JSON.stringify(report);
+    if (text === this.sent) return;
+    this.sent = text;
+    if (!report.quorate) this.unreportedLosses++;
+    send(domain, { ...report, entries: list === 'complete' ? this.list.absentFrom(domain) : [] });
+  }
+
+  private get listState(): Report['list'] {
+    const { quorum, unfencing } = this.dependencies;
+    if (this.isUpToDate) return 'complete';
+    if (!this.isMember) return 'none';
+    // A quorate ring may close the port at any time after its status.
+    if (unfencing.isNeeded && !quorum.quorate) return 'unverified';
+    if (unfencing.port === 'checking') return 'checking';
+    return unfencing.port === 'open' ? 'complete' : 'unverified';
+  }
+}

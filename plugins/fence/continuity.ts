@@ -1,0 +1,30 @@
+import type { QuorumRules } from 'chorale/sdk/engine';
+
+/**
+ * What may have happened without this node between two of its rings.
+ *
+ * - `majority`: a plain majority has come along, so no other ring can have been quorate.
+ * - `orderly`: nodes have only joined, or only stopped, so none had a reason to fence this one.
+ * - `broken`: anything.
+ */
+export type Continuity = 'majority' | 'orderly' | 'broken';
+
+export interface RingChange {
+  readonly before: readonly number[];
+  readonly after: readonly number[];
+  /** The nodes that have come from the earlier ring together with this one. */
+  readonly survivors: readonly number[];
+  /** One of the others was in the fence domain. */
+  readonly hasFailure: boolean;
+}
+
+export function continuityOf(change: RingChange, rules: QuorumRules | undefined): Continuity {
+  const { before, after, survivors, hasFailure } = change;
+  if (rules?.disjoint === false) {
+    const votesOf = (nodes: readonly number[]): number =>
+      nodes.reduce((sum, nodeId) => sum + (rules.votes.get(nodeId) ?? 0), 0);
+    if (2 * votesOf(survivors) > votesOf([...rules.votes.keys()])) return 'majority';
+  }
+  const isOneWay = survivors.length === before.length || survivors.length === after.length;
+  return isOneWay && !hasFailure ? 'orderly' : 'broken';
+}

@@ -1,0 +1,31 @@
+import type { Domain } from './domain.js';
+import type { ListEntry, Report } from './reports.js';
+import type { NodeRecord } from './state.js';
+
+/** The nodes that may have work, as this node knows them. It is apart from the replicated state, which a merge can replace by an older one. */
+export class MemberList {
+  private readonly entries = new Map<number, ListEntry>();
+
+  has(nodeId: number): boolean {
+    return this.entries.get(nodeId)?.state === 'member';
+  }
+
+  absentFrom({ members }: Domain): Report['entries'] {
+    return [...this.entries].filter(([nodeId]) => !members.includes(nodeId));
+  }
+
+  /** Takes what the ring knows for certain. `isComplete`: the list lacks no absent member, so those can only be removed. */
+  update(domain: Domain, isComplete: boolean): void {
+    for (const [nodeId, record] of domain.state.records) {
+      const entry = entryOf(record);
+      const isPresent = domain.members.includes(nodeId);
+      if (isComplete && !isPresent && entry.state === 'member') continue;
+      if (domain.isComplete || domain.hasCleared(nodeId) || (isPresent && entry.state !== 'fenced'))
+        this.entries.set(nodeId, entry);
+    }
+  }
+}
+
+function entryOf({ case: one, ...record }: NodeRecord): ListEntry {
+  return one === undefined ? record : { ...record, state: one.reason === 'requested' ? one.before : 'member' };
+}

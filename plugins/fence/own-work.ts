@@ -1,0 +1,32 @@
+import type { Files, PluginContext } from 'chorale/sdk/engine';
+
+/** An entry in one of these is a lockspace or a mount that outlives the daemon. */
+const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
+
+/** What runs on this node and would outlive its daemon. */
+export class OwnWork {
+  constructor(private readonly context: PluginContext) {}
+
+  get hasKernelState(): boolean {
+    const files = this.context.capability<Files>('files');
+    return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
+  }
+
+  get isIdle(): boolean {
+    return (this.context.localWork?.() ?? []).every(({ work }) => work === 'none') && !this.hasKernelState;
+  }
+
+  /**
+   * What keeps this node in the fence domain. `isUnloaded`: an operator ends fencing here, so the work of the engines that go on does
+   * not count. Their peers demand the fencing of a node that is lost with it.
+   */
+  obstacleToLeaving(isUnloaded = false): string | undefined {
+    if (this.hasKernelState) return 'has DLM lockspaces or GFS2 mounts';
+    const { service, work } =
+      this.context
+        .localWork?.()
+        .find((one) => (one.work === 'active' || one.work === 'unknown') && (one.hasEnded || !isUnloaded)) ?? {};
+    if (service === undefined) return undefined;
+    return work === 'active' ? `still has work of ${service}` : `has not read the start records of ${service}`;
+  }
+}

@@ -1,0 +1,15 @@
+import type { Rules } from 'chorale/sdk/engine';
+
+/** By rule: the first generation that has it. */
+export const SINCE = {
+  /** A fenced node that has done work stays fenced until it restarts, also if the domain has not known its run. */
+  fencesUnknownRuns: 1,
+  /** Startup fencing outlasts a lost merge. */
+  inheritsStartup: 1,
+  /** Unless it was repeated for a missed ring, which only this generation does. */
+  dropsRepeatedStartup: 2,
+  /** The members' lists decide who is fenced, any quorate node fences, and a victim that returns is spared: see README.md. */
+  memberLists: 3,
+} as const;
+
+export type FenceRules = Rules<keyof typeof SINCE>;
