@@ -6,6 +6,8 @@ import { NodeOperations } from './operations.js';
 
 /** A failing device is checked at least this often, so that its warning ends soon after the repair. */
 const MAX_RECHECK_MS = 60_000;
+/** The first checks follow sooner, because fence_scsi fails until this node has unfenced itself. */
+const MIN_RECHECK_MS = 4000;
 /** The nodes ask for the lists one after another, because many devices accept only one login. */
 const STAGGER_MS = 2000;
 /** Missing metadata and lists are asked for again at growing intervals, because some devices never give a list. */
@@ -67,13 +69,13 @@ export class DeviceMonitor {
   private *check(): AgentWork<never> {
     const { inventory, configuration, errorOf, command } = this.dependencies;
     const { devices, nodes, monitorIntervalMs } = configuration();
-    for (;;) {
+    for (let recheckMs = MIN_RECHECK_MS; ; recheckMs = Math.min(2 * recheckMs, MAX_RECHECK_MS)) {
       let waitMs = monitorIntervalMs;
       for (const device of devices) {
         const { ok, text } = yield* monitorDevice(device, nodes, inventory);
         if (ok !== (errorOf(device.name) === ''))
           command(NodeOperations.monitored, { device: device.name, error: text });
-        if (!ok) waitMs = Math.min(waitMs, MAX_RECHECK_MS);
+        if (!ok) waitMs = Math.min(waitMs, recheckMs);
       }
       yield { waitMs };
     }

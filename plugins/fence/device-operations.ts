@@ -17,8 +17,10 @@ export function serveDevices(server: OperationServer, local: LocalNode, { nodeId
     return node;
   };
   server.local(Operations.check, ({ name }, to) => {
-    local.agents.run(checkNode(nodeNamed(name), local.configuration.nodes, local.inventory), (ports) =>
-      server.reply(to, Operations.check, { json: JSON.stringify(ports) }),
+    const node = nodeNamed(name);
+    local.agents.run(
+      local.evidence.observe(node, checkNode(node, local.configuration.nodes, local.inventory)),
+      (ports) => server.reply(to, Operations.check, { json: JSON.stringify(ports) }),
     );
     return LATER;
   });

@@ -33,7 +33,9 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
     if (reporter === nodeId) local.executor.began(node);
   });
   serve(NodeOperations.result, (result, domain, cause) =>
-    domain.finish({ ...result, text: limited(result.text) }, cause),
+    result.evidence === undefined
+      ? domain.finish({ ...result, text: limited(result.text) }, cause)
+      : local.evidence.receive(result.evidence, cause),
   );
   serve(NodeOperations.expired, ({ ring, node, caseId }, domain, cause) => {
     if (ring === domain.ring && domain.state.records.get(node)?.case?.id === caseId)

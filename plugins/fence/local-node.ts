@@ -8,6 +8,7 @@ import type { ConfigurationSource, FenceConfiguration } from './configuration/ty
 import { DeviceMonitor } from './device-monitor.js';
 import type { Domain } from './domain.js';
 import { CURRENT_RING } from './earlier-releases.js';
+import { EvidenceCollector } from './evidence/collector.js';
 import { Executor } from './executor.js';
 import { GracefulStop } from './graceful-stop.js';
 import type { Announcement, Membership } from './messages.proto.js';
@@ -42,6 +43,7 @@ export class LocalNode {
   domain: Domain | undefined;
   readonly agents: Agents;
   readonly inventory: Inventory;
+  readonly evidence: EvidenceCollector;
   readonly executor: Executor;
   readonly admission: Admission;
   readonly unfencing: Unfencing;
@@ -82,6 +84,7 @@ export class LocalNode {
     const common = { nodeId, clock, log, quorum, contact, agents, inventory, configuration, command, changed };
     this.agents = agents;
     this.inventory = inventory;
+    this.evidence = new EvidenceCollector(common, context);
     this.settling = clock.timer(changed);
     this.executor = new Executor({
       ...common,
@@ -139,7 +142,7 @@ export class LocalNode {
   get status(): FenceStatus {
     const { context, domain, configuration, mayStartWork } = this;
     return statusOf({
-      wrongTargets: this.inventory.wrongTargets(this.configuration.nodes),
+      inventory: this.inventory,
       ...{ nodeId: context.nodeId, state: this.replica.state(), domain, configuration, mayStartWork },
       quorate: context.quorum.quorate,
       unfenceError: this.unfencing.error,
@@ -157,8 +160,10 @@ export class LocalNode {
     // A reload that loads this service creates it before the new keys are in place.
     this.readConfiguration();
     this.gracefulStop.load();
+    this.evidence.start(this.source.isLoadedByReload === true);
     const reload = this.context.clock.timer(() => {
       this.readConfiguration();
+      this.evidence.configure();
       if (this.isPrepared) this.monitor.restart();
       this.update();
     });
@@ -222,6 +227,7 @@ export class LocalNode {
     if (this.admission.isMember) this.gracefulStop.record(false);
     this.executor.update();
     this.wait.update();
+    this.evidence.update(this.isSettled && quorate ? this.domain : undefined, this.unfencing.isDone);
     this.monitor.update(this.isPrepared && quorate && this.domain?.executors[0] === nodeId);
     if (!this.isDeclaring) this.watchdog.update(state.records.get(nodeId)?.watchdogMs ?? 0);
     this.hasServed ||= quorate && this.mayStartWork;

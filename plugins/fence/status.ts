@@ -1,6 +1,9 @@
 import type { FenceState } from 'chorale/sdk/engine';
+import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { Domain } from './domain.js';
+import { evidenceProblems, methodStatusOf } from './evidence/verdict.js';
+import type { MethodStatus } from './evidence/verdict.js';
 import type { Case, DomainState, NodeRecord } from './state.js';
 import type { WatchdogStatus } from './watchdog.js';
 
@@ -31,7 +34,7 @@ export interface FenceNodeStatus {
   readonly isOnRing: boolean;
   /** It is on the ring and runs the fence service. */
   readonly hasService: boolean;
-  readonly methods: readonly { readonly name: string; readonly devices: readonly string[] }[];
+  readonly methods: readonly MethodStatus[];
   readonly victim?: VictimStatus;
   /** Its watchdog resets it within this time of its last contact with a quorum; 0 if it does not. */
   readonly watchdogMs: number;
@@ -76,7 +79,7 @@ export interface StatusSources extends Pick<
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;
-  readonly wrongTargets: readonly string[];
+  readonly inventory: Inventory;
   waitMsOf(nodeId: number, one: Case): number | undefined;
   awaitsBoot(one: Case): boolean;
   watchdogLeftMsOf(one: Case): number | undefined;
@@ -86,7 +89,7 @@ export function statusOf({
   state,
   domain,
   configuration,
-  wrongTargets,
+  inventory,
   waitMsOf,
   awaitsBoot,
   watchdogLeftMsOf,
@@ -113,7 +116,8 @@ export function statusOf({
     };
   };
   const nodeOf = (nodeId: number): FenceNodeStatus => {
-    const { name = `${nodeId}`, methods = [] } = nodes.find((one) => one.nodeId === nodeId) ?? {};
+    const node = nodes.find((one) => one.nodeId === nodeId);
+    const { name = `${nodeId}`, methods = [] } = node ?? {};
     const record = state.records.get(nodeId);
     const watchdogMs = record?.watchdogMs ?? 0;
     const { isMember = true, isFenced = false } = (record?.state === 'member' && domain?.reports.of(nodeId)) || {};
@@ -125,7 +129,7 @@ export function statusOf({
       ...(state.isPresumed(nodeId) && { isPresumed: true as const }),
       isOnRing: domain?.members.includes(nodeId) === true,
       hasService: domain?.nodes.has(nodeId) === true,
-      methods: methods.map((method) => ({ name: method.name, devices: method.uses.map(({ device }) => device.name) })),
+      methods: methods.map((method) => methodStatusOf(method, node!, inventory)),
       watchdogMs,
       ...(record?.case && { victim: victimOf(nodeId, record.case, watchdogMs > 0 && methods.length === 0) }),
       ...(record?.lastRejoin && { lastRejoin: record.lastRejoin }),
@@ -143,6 +147,6 @@ export function statusOf({
     ...(master && { master }),
     nodes: nodeIds.map(nodeOf),
     devices: devices.map(({ name, agent }) => ({ name, agent, error: errors?.get(name) ?? '' })),
-    problems: [...problems, ...wrongTargets],
+    problems: [...problems, ...inventory.wrongTargets(nodes), ...evidenceProblems(nodes, inventory)],
   };
 }

@@ -74,6 +74,13 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
     expect(await succeeds(3, ['cmap', 'list'])).not.to.include(PASSWORD);
   });
 
+  it('wants --also or --instead for a second device, and --vouch for an agent without status', async () => {
+    const words = ['fence', 'add', 'spare', '/bin/true', '--plug', 'n1'];
+    expect((await chorale(1, words)).stderr).to.match(/--also.*--instead/s);
+    expect((await chorale(1, [...words, '--instead'])).stderr).to.include('--vouch');
+    expect(textOf(1)).not.to.include('spare');
+  });
+
   it('shows an application that runs nowhere first, and starts it once it can', async () => {
     const notifier = start(CHORALE, ['-i', 'n2', 'notify', '-f', '-o', '-n'], env());
     try {

@@ -1,4 +1,6 @@
-import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
+import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
+import { admitMethod, verifyOff } from '../evidence/checks.js';
+import type { MethodGate } from '../evidence/checks.js';
 import type { AgentWork } from './agents.js';
 import { actionOf, switchesOff } from './arguments.js';
 import { unfenceUsesOf } from './fabric.js';
@@ -11,14 +13,12 @@ export interface Outcome {
   readonly text: string;
 }
 
-/** Waits until a method may begin. It returns an error if the method is to be skipped. */
-export type MethodGate = (method: Method, nodeName: string) => AgentWork<string | undefined>;
-
-/** Tries the node's methods in order until all devices of one succeed. */
+/** Tries the node's methods in order until all devices of one succeed. A method without evidence is skipped. */
 export function* fenceNode(node: ConfiguredNode, inventory: Inventory, gate?: MethodGate): AgentWork<Outcome> {
   const errors: string[] = [];
   for (const method of node.methods) {
-    const error = (gate && (yield* gate(method, node.name))) ?? (yield* switchAll(method.uses, node, inventory));
+    const error =
+      (yield* admitMethod(method, node, inventory, gate)) ?? (yield* switchAll(method.uses, node, inventory));
     if (error === undefined) return { ok: true, text: `method ${method.name}` };
     errors.push(`method ${method.name}: ${error}`);
   }
@@ -43,7 +43,9 @@ function* switchAll(
     }
     const { exitCode, output, text } = yield { use, nodeName, action, isUrgent: true };
     if (exitCode !== 0) return text;
-    const error = switchesOff(use) ? yield* inventory.verifyPlug(use, output) : undefined;
+    if (!switchesOff(use)) continue;
+    let error = yield* inventory.verifyPlug(use, output);
+    if (action !== 'reboot') error ??= yield* verifyOff(use, nodeName, output, metadata);
     if (error !== undefined) return error;
   }
   return undefined;

@@ -4,10 +4,22 @@ import type { ConfiguredNode, DeviceUse, Parameters } from '../configuration/typ
 /** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
 export const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
 
+/** It is written like an agent's parameter, so that earlier releases accept the file. The agent does not get it. */
+export const VOUCHED = 'vouched';
+
 /** The value that the agent uses: that of the last parameter with one of these names. The agents strip quotes. */
 export function valueOf({ parameters, device }: DeviceUse, ...names: readonly string[]): string | undefined {
   const last = [...parameters, ...device.parameters].findLast(([name]) => names.includes(name.replaceAll('-', '_')));
   return last?.[1].trim().replace(/^"(.*)"$/, '$1');
+}
+
+export function isTrue(value: string | undefined): boolean {
+  return /^(1|yes|on|true)$/i.test(value ?? '');
+}
+
+/** The operator has declared that a success of this line cuts the node off. */
+export function isVouched(use: DeviceUse): boolean {
+  return isTrue(valueOf(use, VOUCHED));
 }
 
 /** The configured action in lower case; empty for the agent's default. `option` is its name in old files. */
@@ -48,7 +60,7 @@ export function argumentsOf(use: DeviceUse, nodeName?: string, action = actionOf
     ...(nodeName === undefined || own.some(([name]) => name === 'nodename') ? [] : [['nodename', nodeName] as const]),
     ...(action === '' ? [] : actionNames.map((name) => [name, action] as const)),
     ...device.parameters,
-  ];
+  ].filter(([name]) => name !== VOUCHED);
 }
 
 export function inputOf(parameters: Parameters): string {

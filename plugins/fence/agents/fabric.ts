@@ -2,6 +2,7 @@ import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
 import { fencingUsesOf, withoutAction } from './arguments.js';
 import type { Inventory } from './inventory.js';
+import { hasStatus } from './metadata.js';
 import type { AgentMetadata } from './metadata.js';
 import { portStateOf } from './output.js';
 import { addressOf } from './plugs.js';
@@ -29,7 +30,8 @@ function* fabricUsesOf(node: ConfiguredNode, inventory: Inventory): AgentWork<De
   const found: DeviceUse[] = [];
   for (const use of fencingUsesOf(node)) {
     const { device } = use;
-    if (!(yield* inventory.ensureMetadata(device)))
+    // Written lines must work on a node that lacks the agent of its own power switch.
+    if (!(yield* inventory.ensureMetadata(device)) && node.unfence.length === 0)
       return `${device.agent} (device ${device.name}) does not answer the action "metadata": check that it is installed in the daemon's PATH`;
     if (isFabric(use, node, yield* inventory.metadataOf(device))) found.push(use);
   }
@@ -43,12 +45,6 @@ export function* unfenceUsesOf(node: ConfiguredNode, inventory: Inventory): Agen
   return [...node.unfence, ...fabric.filter((use) => !hasUnfenceLine(use, node)).map(withoutAction)];
 }
 
-/** A string is the error if that is unknown. It calls no agent whose metadata is known. */
-export function* needsUnfencing(node: ConfiguredNode, inventory: Inventory): AgentWork<boolean | string> {
-  const uses = yield* unfenceUsesOf(node, inventory);
-  return typeof uses === 'string' ? uses : uses.length > 0;
-}
-
 /** Asks for the state of this node's fabric ports. `off` outranks `error`, which outranks `unsupported`. */
 export function* ownPortStatus(node: ConfiguredNode, inventory: Inventory): AgentWork<OwnPortStatus> {
   const uses = yield* fabricUsesOf(node, inventory);
@@ -56,7 +52,7 @@ export function* ownPortStatus(node: ConfiguredNode, inventory: Inventory): Agen
   let status: OwnPortStatus = { state: uses.length === 0 ? 'none' : 'on', text: '' };
   for (const use of uses) {
     const { agent, name } = use.device;
-    if ((yield* inventory.metadataOf(use.device))?.actions.includes('status') !== true) {
+    if (!hasStatus(inventory.knownMetadata(use.device))) {
       if (status.state === 'on') status = { state: 'unsupported', text: `${agent} has no action "status"` };
       continue;
     }

@@ -1,6 +1,7 @@
 import type { Clock } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { ConfiguredNode, Device, DeviceUse } from '../configuration/types.js';
+import { EvidenceTable } from '../evidence/table.js';
 import { MAX_OUTPUT_LENGTH } from './agents.js';
 import type { AgentCall, AgentWork } from './agents.js';
 import { parseMetadata } from './metadata.js';
@@ -24,6 +25,8 @@ interface Listing {
 
 /** The agents' metadata and the devices' lists of ports. Each node reads them ahead, so that a fencing need not wait for them. */
 export class Inventory {
+  readonly evidence = new EvidenceTable();
+  metadataRead: () => void = () => undefined;
   /** By agent. `hasAnswered` without `metadata`: the agent has none. */
   private readonly agents = new Map<string, { metadata: AgentMetadata | undefined; hasAnswered: boolean }>();
   /** By `addressOf`. */
@@ -35,15 +38,23 @@ export class Inventory {
 
   /** By what is known so far; it asks no agent. */
   wrongTargets(nodes: readonly ConfiguredNode[]): readonly string[] {
-    const metadataOf = ({ device }: DeviceUse) => this.agents.get(device.agent)?.metadata;
+    const metadataOf = ({ device }: DeviceUse) => this.knownMetadata(device);
     if (this.checked?.nodes !== nodes)
       this.checked = { nodes, wrongTargets: wrongTargets(nodes, metadataOf, (use) => this.portsOf(use)) };
     return this.checked.wrongTargets;
   }
 
+  knownMetadata({ agent }: Device): AgentMetadata | undefined {
+    return this.agents.get(agent)?.metadata;
+  }
+
+  wasAsked({ agent }: Device): boolean {
+    return this.agents.has(agent);
+  }
+
   /** Undefined if the agent gives none. */
   *metadataOf(device: Device): AgentWork<AgentMetadata | undefined> {
-    if (!this.agents.has(device.agent)) yield* this.readMetadata(device);
+    if (!this.wasAsked(device)) yield* this.readMetadata(device);
     return this.agents.get(device.agent)!.metadata;
   }
 
@@ -60,6 +71,7 @@ export class Inventory {
     const metadata = attempt(() => parseMetadata(agent, output)) ?? this.agents.get(agent)?.metadata;
     this.agents.set(agent, { metadata, hasAnswered: metadata !== undefined || exitCode !== undefined });
     this.checked = undefined;
+    this.metadataRead();
   }
 
   /** Undefined if the line's device has never given a list. */

@@ -3,7 +3,7 @@ import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { messageOf } from 'chorale/sdk/library';
 import type { Device } from '../configuration/types.js';
-import { FENCING_ACTIONS } from './arguments.js';
+import { FENCING_ACTIONS, isTrue } from './arguments.js';
 
 /** The action to use if an agent lacks the configured one. Fabric agents cannot reboot. */
 const SUBSTITUTES = new Map(
@@ -34,6 +34,15 @@ export interface AgentMetadata {
   readonly targetActions: readonly string[];
   /** It is a fabric agent, whose nodes must be unfenced at their start. */
   readonly needsUnfencing: boolean;
+  /**
+   * `fabric`: it cuts a running node off from its storage. `heuristic`: it only decides whether its method goes on. `other`: it can
+   * neither reboot nor switch on nor report, as fence_kdump, which waits for a crashed node's message.
+   */
+  readonly kind: 'power' | 'fabric' | 'heuristic' | 'other';
+}
+
+export function hasStatus(metadata: AgentMetadata | undefined): boolean {
+  return metadata?.actions.includes('status') === true;
 }
 
 /** An agent that declares no actions may have any. */
@@ -69,17 +78,25 @@ export function parseMetadata(name: string, xml: string): AgentMetadata {
   const textOf = (element: ClusterElement, child: string): string =>
     (texts.get(inside(element, child)[0]!) ?? '').replace(/\s+/g, ' ').trim();
   const actions = inside(root, 'actions', 'action').map(([, attributes]) => attributes);
-  return {
+  const metadata = {
     name,
     summary: root[1]['shortdesc'] ?? '',
     description: textOf(root, 'longdesc'),
     parameters: inside(root, 'parameters', 'parameter').map((one) => parameterOf(one, textOf(one, 'shortdesc'))),
     actions: actions.map((action) => action['name'] ?? ''),
-    targetActions: actions.flatMap(({ name: action = '', on_target: flag }) =>
-      flag === '1' || flag === 'true' ? action : [],
-    ),
-    needsUnfencing: actions.some((action) => action['name'] === 'on' && action['automatic'] === '1'),
+    targetActions: actions.flatMap(({ name: action = '', on_target: flag }) => (isTrue(flag) ? action : [])),
+    // `required` is the former name of `automatic`.
+    needsUnfencing: actions.some((one) => one['name'] === 'on' && isTrue(one['automatic'] ?? one['required'])),
   };
+  return { ...metadata, kind: kindOf(metadata, root[1]['name'] ?? '') };
+}
+
+function kindOf(metadata: Omit<AgentMetadata, 'kind'>, declaredName: string): AgentMetadata['kind'] {
+  const { summary, actions, targetActions, needsUnfencing } = metadata;
+  // The metadata has no flag for heuristics, whose actions are those of a power switch without `status`.
+  if (/heuristic/i.test(actions.includes('status') ? declaredName : `${declaredName} ${summary}`)) return 'heuristic';
+  if (needsUnfencing || targetActions.includes('on') || actions.includes('enable')) return 'fabric';
+  return ['reboot', 'on', 'status'].some((action) => actions.includes(action)) ? 'power' : 'other';
 }
 
 function parameterOf(element: ClusterElement, description: string): AgentParameter {

@@ -1,6 +1,6 @@
 import { isSecretParameter, maskedValue } from 'chorale/sdk/engine';
 import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
-import { argumentsOf, switchesOff, valueOf } from './arguments.js';
+import { argumentsOf, isTrue, switchesOff, valueOf } from './arguments.js';
 import type { AgentMetadata } from './metadata.js';
 
 /** Parameters that select no device. */
@@ -8,6 +8,8 @@ const UNRELATED =
   /^(plug|port|action|option|delay|method|retry_on|quiet|verbose.*|debug.*|.*_(timeout|wait|sleep|script))$/;
 const NEW_NAMES = new Map(Object.entries({ ipaddr: 'ip', login: 'username' }));
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+/** Every status needs the addresses of all lines. */
+const addresses = new WeakMap<DeviceUse, string>();
 
 export interface Port {
   readonly port: string;
@@ -22,12 +24,16 @@ export function plugsOf(use: DeviceUse): string[] {
 
 /** Equal for lines that reach the same device, whose address may be in either of its elements. A replay has no passwords. */
 export function addressOf(use: DeviceUse): string {
+  const known = addresses.get(use);
+  if (known !== undefined) return known;
   const values = new Map<string, string>();
   for (const [written, value] of argumentsOf(use)) {
     const name = NEW_NAMES.get(written) ?? written.replaceAll('-', '_');
     if (!UNRELATED.test(name) && !isSecretParameter(name)) values.set(name, maskedValue(name, value));
   }
-  return JSON.stringify([...values].sort());
+  const address = JSON.stringify([...values].sort());
+  addresses.set(use, address);
+  return address;
 }
 
 /** Parses the output of the action `list`. */
@@ -43,7 +49,7 @@ export function portsIn(output: string, use: DeviceUse): Port[] {
 }
 
 export function mayBeMissing(use: DeviceUse): boolean {
-  return /^(1|yes|on|true)$/i.test(valueOf(use, 'missing_as_off') ?? '');
+  return isTrue(valueOf(use, 'missing_as_off'));
 }
 
 /** The error if the device's list lacks one of the line's plugs. */

@@ -25,7 +25,7 @@ export function addAgents(fence: Command, { io }: CommandContext): void {
 }
 
 function metadataLines(metadata: AgentMetadata, style: Style): string[] {
-  const { name, summary, description, parameters, actions, needsUnfencing } = metadata;
+  const { name, summary, description, parameters, actions, needsUnfencing, kind } = metadata;
   const replaced = new Set(parameters.map(({ obsoletes }) => obsoletes));
   const rows = parameters
     .filter((one) => !replaced.has(one.name))
@@ -44,6 +44,11 @@ function metadataLines(metadata: AgentMetadata, style: Style): string[] {
     ...tableLines(columns, rows, style),
     '',
     printable(`actions: ${actions.join(', ')}`),
-    ...(needsUnfencing ? ['Each node needs this device among its unfence devices too.'] : []),
+    `kind: ${kind}`,
+    ...(needsUnfencing ? ['Each node unfences itself with this device at its start.'] : []),
+    ...(kind === 'heuristic' ? ['It cuts nothing off: add it to a method with --also.'] : []),
+    ...(kind === 'heuristic' || actions.includes('status')
+      ? []
+      : ['It cannot report a node as on, and needs --vouch.']),
   ];
 }

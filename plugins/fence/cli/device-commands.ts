@@ -1,26 +1,37 @@
 import { readFile } from 'node:fs/promises';
 import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CommandError,
   CommandExit,
   done,
-  editClusterFile,
+  editClusterConfig,
   messageOf,
   printable,
   withControl,
   withJson,
+  withService,
 } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
+import type { Command, CommandContext, ConfigText, JsonOption } from 'chorale/sdk/cli';
+import { isSecretParameter } from 'chorale/sdk/engine';
+import { VOUCHED } from '../agents/arguments.js';
+import { hasStatus } from '../agents/metadata.js';
+import type { AgentMetadata } from '../agents/metadata.js';
+import { openFence } from '../client.js';
 import { FencingText } from './fencing-text.js';
-import type { FencedNode, PlugKey } from './fencing-text.js';
-import { readMetadata } from './metadata.js';
+import type { FencedNode, PlugOptions } from './fencing-text.js';
+import { findAgent, readMetadata } from './metadata.js';
+
+const EVIDENCE_POLLS = 50;
+const POLL_MS = 200;
 
 interface PushOptions extends JsonOption {
   readonly allowDown?: true;
   readonly force?: true;
 }
 
-interface AddOptions extends PushOptions {
+interface AddOptions extends PushOptions, PlugOptions {
+  readonly vouch?: true;
   readonly plug?: readonly string[];
   readonly passwordFile?: string;
   readonly passwordParameter: string;
@@ -45,6 +56,10 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
       'a node that it fences, with its plug, or NODE alone if it has no plugs; repeatable',
       collect,
     )
+    .option('--also', "it must switch together with the node's last device, as a second power supply")
+    .option('--instead', "it is tried when the node's other devices have failed")
+    .option('--vouch', 'you have tested that it cuts the nodes off; needed for an agent without the action "status"')
+    .option('--unfence', 'each node opens its port at its start, although the metadata does not ask for that')
     .option('--password-file <file>', 'read the password from this file, or with - from standard input')
     .option('--password-parameter <key>', 'the parameter that gets this password', 'password')
     .action((name: string, agent: string | undefined, words: string[], options: AddOptions) =>
@@ -53,15 +68,15 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
   withPushOptions(fence.command('remove'))
     .summary('remove a fence device on all nodes')
     .description(
-      'Deletes a device and its methods from corosync.conf, and pushes the file. The last device takes the service with it.',
+      'Deletes a device and its plugs from corosync.conf, and pushes the file. The last device takes the service with it.',
     )
     .argument('<name>', 'the name of the device')
     .option('--node <node>', "remove only this node's plug; repeatable", collect)
     .action(async (name: string, options: PushOptions & { readonly node?: readonly string[] }) => {
       const nodes = options.node?.map(await nodeFinder(context));
       let isLoaded = true;
-      await push(context, options, (file) => {
-        if (file.agentOf(name) === undefined)
+      await push(context, options, await readAgents(context), (file) => {
+        if (file.device(name) === undefined)
           throw new CommandError(CommandExit.FAILED, `there is no fence device ${name}: see "chorale fence status"`);
         isLoaded = file.remove(name, nodes);
       });
@@ -92,47 +107,95 @@ async function add(
   const parameters = words.slice(agent === undefined ? 0 : 1).map(pairOf);
   if (options.passwordFile !== undefined)
     parameters.push([options.passwordParameter, await readPassword(context, options.passwordFile)]);
+  if (options.vouch) parameters.push([VOUCHED, 'yes']);
+  if (options.also && options.instead) throw usage('give either --also or --instead');
+  if ((options.also || options.instead || options.unfence) && options.plug === undefined)
+    throw usage('--also, --instead and --unfence apply to nodes: name each with --plug');
   const reserved = parameters.find(([key]) => ['name', 'agent', 'plug', 'port'].includes(key));
   if (reserved !== undefined)
     throw usage(`${reserved[0]} is no parameter of the device: give plugs with --plug NODE=PLUG`);
   const fields = [...(agent === undefined ? [] : [['agent', agent] as const]), ...parameters].map(
-    ([key, value]) => [key, storedValue(key, value)] as const,
+    ([key, value]) => [key, checkedValue(key, value)] as const,
   );
   const find = await nodeFinder(context);
   const plugs = (options.plug ?? []).map((word) => {
     const [node = '', ...plug] = word.split('=');
-    return [find(node), word.includes('=') ? storedValue('plug', plug.join('=')) : ''] as const;
+    return [find(node), word.includes('=') ? checkedValue('plug', plug.join('=')) : ''] as const;
   });
   if (new Set(plugs.map(([{ nodeId }]) => nodeId)).size < plugs.length)
     throw usage('--plug names a node twice: keep one');
-  const agentsKey = agent === undefined ? undefined : await plugKeyOf(agent);
-  await push(context, options, (file) => {
-    const known = file.agentOf(name);
+  const needsEvidence = plugs.length > 0 || parameters.some(([key]) => !isSecretParameter(key) && key !== VOUCHED);
+  const agents = await readAgents(context, agent);
+  await push(context, options, agents, (file) => {
+    const known = file.device(name)?.agent;
     if (known === undefined && (agent === undefined || plugs.length === 0))
       throw usage(`${name} is a new device: give its agent, and --plug NODE=PLUG for each node that it fences`);
     if (known !== undefined && agent !== undefined && known !== agent)
       throw usage(`${name} has the agent ${known}: remove it first, or choose another name`);
     file.setDevice(name, fields);
-    const plugKey = file.plugKeyOf(name) ?? agentsKey ?? 'plug';
-    for (const [node, plug] of plugs) file.setPlug(name, node, plug, plugKey);
+    const isFirst = file.devices.length === 1;
+    for (const [node, plug] of plugs) file.setPlug(name, node, plug, options);
+    // With --also, the method's other device can give the evidence.
+    if (needsEvidence && (isFirst || !options.also) && !file.isVouched(name)) assertStatus(known ?? agent!, agents);
   });
+  const warnings = await evidenceWarnings(context, name).catch((error: unknown) => [messageOf(error)]);
+  for (const text of warnings) context.io.err(`Warning: ${printable(text)}`);
   done(context.io, options, `${name} is configured on all nodes; test it with "chorale fence check"`);
 }
 
-/** Older agents know only `port`, and would ignore `plug`. The push reports an agent that is missing. */
-async function plugKeyOf(agent: string): Promise<PlugKey | undefined> {
-  const names = (await readMetadata(agent).catch(() => undefined))?.parameters.map(({ name }) => name);
-  return names?.includes('port') && !names.includes('plug') ? 'port' : undefined;
+/** The push reports an agent that is missing. */
+function assertStatus(agent: string, agents: ReadonlyMap<string, AgentMetadata>): void {
+  const metadata = agents.get(agent);
+  if (hasStatus(metadata) || metadata?.kind === 'heuristic' || findAgent(agent) === undefined) return;
+  throw usage(
+    `${agent} ${metadata === undefined ? 'gives no metadata' : 'has no action "status"'}, so the cluster cannot tell ` +
+      'whether it reaches a node: test that its success means that the node is cut off, and then give --vouch',
+  );
 }
 
-async function push(context: CommandContext, options: PushOptions, edit: (file: FencingText) => void): Promise<void> {
-  const change = (text: string): string => {
-    const file = new FencingText(text);
+/** Waits for the device's first answers, so that the operator learns of a wrong plug now. */
+function evidenceWarnings({ daemon }: CommandContext, device: string): Promise<string[]> {
+  return withService(daemon(), openFence, async (client) => {
+    for (let polls = 1; ; polls++) {
+      await sleep(POLL_MS);
+      const { nodes, problems } = await client.status();
+      const pending = nodes.filter(({ methods }) =>
+        methods.some(({ devices, evidence }) => devices.includes(device) && evidence === 'pending'),
+      );
+      if (polls < EVIDENCE_POLLS && pending.some(({ isOnRing }) => isOnRing)) continue;
+      return [...problems, ...pending.map(({ name }) => `${device} counts for ${name} once it has reported it as on`)];
+    }
+  });
+}
+
+/** The metadata of the file's agents and of a new one. It is read ahead, because an edit cannot wait. */
+async function readAgents(context: CommandContext, added?: string): Promise<Map<string, AgentMetadata>> {
+  const agents = new Map<string, AgentMetadata>();
+  const names = new Set(added === undefined ? [] : [added]);
+  await editClusterConfig(context, (file) => {
+    for (const { agent } of new FencingText(file, agents).devices) names.add(agent);
+  });
+  for (const name of names) {
+    const metadata = await readMetadata(name).catch(() => undefined);
+    if (metadata !== undefined) agents.set(name, metadata);
+  }
+  return agents;
+}
+
+async function push(
+  context: CommandContext,
+  options: PushOptions,
+  agents: ReadonlyMap<string, AgentMetadata>,
+  edit: (file: FencingText) => void,
+): Promise<void> {
+  let warnings: string[] = [];
+  const change = (text: ConfigText): void => {
+    const file = new FencingText(text, agents);
     edit(file);
-    return file.text;
+    warnings = file.warnings.map((warning) => `Warning: ${warning}`);
   };
-  const reply = await editClusterFile(context, change, options);
-  for (const note of reply?.notes ?? []) context.io.err(printable(note));
+  const reply = await editClusterConfig(context, change, options);
+  for (const note of [...(reply?.notes ?? []), ...warnings]) context.io.err(printable(note));
 }
 
 async function nodeFinder({ daemon }: CommandContext): Promise<(word: string) => FencedNode> {
@@ -152,15 +215,14 @@ function pairOf(word: string, at: number): [key: string, value: string] {
   return [key, value!];
 }
 
-/** The value as the bytes of the file. */
-function storedValue(key: string, value: string): string {
+function checkedValue(key: string, value: string): string {
   if (!/^[A-Za-z][\w-]*$/.test(key)) throw usage('the name of a parameter has only letters, digits, _ and -');
   if (value === '') throw usage(`${key} is empty: give a value`);
   if (/[{\p{Cc}]|^[\s:]|[\s:]$/u.test(value))
     throw usage(
       `corosync.conf cannot hold this ${key}, which has "{", a control character, or a space or ":" at an end; for a password, use password_script`,
     );
-  return Buffer.from(value).toString('latin1');
+  return value;
 }
 
 async function readPassword({ io }: CommandContext, file: string): Promise<string> {

@@ -1,13 +1,14 @@
 import { messageOf } from 'chorale/sdk/cli';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { withoutSecrets } from 'chorale/sdk/engine';
-import { actionOf, argumentsOf, inputOf, secretsOf, switchesOff } from '../agents/arguments.js';
-import { actionFor, hasAction, missingAction } from '../agents/metadata.js';
+import { actionOf, argumentsOf, inputOf, isVouched, secretsOf, switchesOff } from '../agents/arguments.js';
+import { actionFor, hasAction, hasStatus, missingAction } from '../agents/metadata.js';
 import type { AgentMetadata, AgentParameter } from '../agents/metadata.js';
 import { messagesOf } from '../agents/output.js';
 import { wrongTargets } from '../agents/plugs.js';
 import { readConfiguration } from '../configuration/source.js';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
+import { ONLY_HEURISTICS, vouchAdvice } from '../evidence/verdict.js';
 import { findAgent, readMetadata, runAgent } from './metadata.js';
 import { checkQuorum } from './quorum-check.js';
 
@@ -60,6 +61,7 @@ export default hostCheck;
 
 function checkNode(node: ConfiguredNode, found: Findings): void {
   const { name, methods, unfence } = node;
+  for (const method of methods) checkEvidence(method, node, found);
   for (const method of methods.filter((one) => restoresPowerEarly(one, found.agents)))
     found.warnings.add(
       `method "${method.name}" of node ${name} switches one port on before the next is off, so a node with dual power supplies ` +
@@ -70,9 +72,18 @@ function checkNode(node: ConfiguredNode, found: Findings): void {
     if (metadata === undefined) continue;
     checkUse(use, name, metadata, found);
     checkAction(use, node, metadata, found);
-    if (metadata.needsUnfencing && !unfence.some(({ device }) => device === use.device))
-      found.warnings.add(`node ${name} needs device ${use.device.name} among its unfence devices`);
   }
+}
+
+function checkEvidence({ name, uses }: Method, node: ConfiguredNode, { agents, warnings }: Findings): void {
+  const lines = uses.filter((use) => switchesOff(use) && agents.get(use.device.agent)?.kind !== 'heuristic');
+  if (lines.length === 0)
+    warnings.add(`method "${name}" of node ${node.name} never counts, because ${ONLY_HEURISTICS}`);
+  if (lines.some((use) => isVouched(use) || hasStatus(agents.get(use.device.agent)))) return;
+  for (const { device } of lines.filter((use) => findAgent(use.device.agent) !== undefined))
+    warnings.add(
+      `${device.agent} declares no action "status", so a new or changed method with device ${device.name} does not count: ${vouchAdvice(device)}`,
+    );
 }
 
 function checkAction(
@@ -115,9 +126,10 @@ async function validateNode(node: ConfiguredNode, agents: Findings['agents']): P
   return found;
 }
 
-/** Only power agents can reboot, which is their default action. */
+/** The default action of a power agent is `reboot`. */
 function restoresPowerEarly({ uses }: Method, agents: ReadonlyMap<string, AgentMetadata>): boolean {
-  const actions = uses.filter(({ device }) => agents.get(device.agent)?.actions.includes('reboot')).map(actionOf);
+  const reboots = (metadata?: AgentMetadata) => metadata?.kind === 'power' && metadata.actions.includes('reboot');
+  const actions = uses.filter(({ device }) => reboots(agents.get(device.agent))).map(actionOf);
   const restored = actions.findIndex((action) => action !== 'off');
   return restored >= 0 && actions.slice(restored + 1).some((action) => action !== 'on');
 }

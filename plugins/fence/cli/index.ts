@@ -182,7 +182,9 @@ function portProblems(ports: readonly PortStatus[], fencing: FenceStatus): strin
         if (status === 'error') return [`${name}: ${error!}`];
         // An agent reports success for a port that is off already.
         const isWrong = status === 'off' && isOnRing && state === 'member';
-        return isWrong ? [`${name} runs, but its port on ${device} is off: check the port's name`] : [];
+        return isWrong
+          ? [`${name} runs, but its port on ${device} is off: check the port's name, and that it is switched on`]
+          : [];
       });
   });
 }

@@ -9,7 +9,9 @@ export function statusLines(status: FenceStatus, warnings: readonly string[], st
   const nodes = status.nodes.map((node) => {
     const { name, nodeId, state, methods, watchdogMs, lastFence } = node;
     const ways = [
-      ...methods.map(({ devices }) => [...new Set(devices)].join(' + ')),
+      ...methods.map(
+        ({ devices, evidence }) => [...new Set(devices)].join(' + ') + (evidence === 'none' ? ' (does not count)' : ''),
+      ),
       ...(watchdogMs > 0 ? [`watchdog (${Math.ceil(watchdogMs / 1000)} s)`] : []),
     ];
     const paint = { member: style.green, outside: style.dim, victim: style.red, fenced: style.yellow }[state];

@@ -12,6 +12,7 @@ type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 export function sourceOf(keys: ConfigurationView): ConfigurationSource {
   return {
     read: () => readConfiguration(keys),
+    isLoadedByReload: keys.get(RELOADING) === 1,
     follow: (changed) => keys.follow(RELOADING, () => keys.get(RELOADING) === 0 && changed()),
   };
 }

@@ -65,5 +65,7 @@ export interface FenceConfiguration extends FenceSettings {
 /** Gives the engine its configuration, and reports a reload. */
 export interface ConfigurationSource {
   read(): FenceConfiguration;
+  /** A reload is loading the service into a running daemon. */
+  readonly isLoadedByReload?: boolean;
   follow(changed: () => void): void;
 }

@@ -33,6 +33,7 @@ export interface Mutation {
     | 'fence'
     | 'rgmanager'
     | 'race'
+    | 'evidence'
     | 'lone-start'
     | 'watchdog'
     | 'watchdog-quorum'

@@ -40,6 +40,7 @@ const SCENARIOS: Record<
   agents: async (seed) => (await import('./agent-run.js')).runAgents(seed),
   cman: async (seed) => (await import('./cman-run.js')).runCman(seed),
   rgmanager: async (seed) => (await import('./rgmanager-run.js')).runManager(seed),
+  evidence: async (seed) => (await import('../../fence/evidence-run.js')).runEvidence(seed),
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   'lone-start': async (seed) => (await import('../../fence/lone-start-run.js')).runLoneStart(seed),
   race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
