@@ -75,6 +75,13 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
+/** An error, its cause, and so on. */
+export function causesOf(thrown: unknown): (Error & { readonly code?: unknown })[] {
+  const causes: Error[] = [];
+  for (let cause = thrown; cause instanceof Error && !causes.includes(cause); cause = cause.cause) causes.push(cause);
+  return causes;
+}
+
 /** The result of an action whose failure is expected and needs no report; undefined if it throws. */
 export function attempt<T>(action: () => T): T | undefined {
   try {

@@ -2,6 +2,7 @@ import { CommanderError } from 'commander';
 import type { CommandIo } from '../command/command-io.js';
 import { CommandError } from '../command/context.js';
 import { CommandExit } from '../command/exit-codes.js';
+import { refusalOf } from '../protocol/refusals.js';
 import { checkPlatform, loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
 import { styleFor } from '../command/style.js';
@@ -52,7 +53,10 @@ function endWith(error: unknown, args: readonly string[]): number {
   const message = messageOf(error);
   const exitCode = error instanceof CommandError ? error.exitCode : CommandExit.FAILED;
   const code = error instanceof CommandError ? error.code : undefined;
+  const refusal = refusalOf(error);
   const json = (args.includes('--') ? args.slice(0, args.indexOf('--')) : args).includes('--json');
-  process.stderr.write(json ? `${JSON.stringify({ error: { exitCode, code, message } })}\n` : `chorale: ${message}\n`);
+  process.stderr.write(
+    json ? `${JSON.stringify({ error: { exitCode, code, message, refusal } })}\n` : `chorale: ${message}\n`,
+  );
   return exitCode;
 }

@@ -1,6 +1,8 @@
 import { RESPONSE_HEADER_BYTES, requestMessage, responseBody } from '../protocol/client-message.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
+import { RefusedRequest } from '../protocol/refusals.js';
+import { releasedRefusal } from '../protocol/released-texts.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { NodeState, NodeStatus, ServiceState } from '../protocol/node-status.js';
 import { connect } from './connect.js';
@@ -159,8 +161,10 @@ export class ControlClient {
     const response = await this.connection.request(requestMessage(id, body));
     const rest = response.subarray(RESPONSE_HEADER_BYTES);
     const error = rest.length === 0 ? undefined : MessageView.over(response).i32(16);
-    if (error === CsErrorCode.ERR_FAILED_OPERATION)
-      throw new CsError('ERR_FAILED_OPERATION', TextReply.decode(rest).text);
+    if (error === CsErrorCode.ERR_FAILED_OPERATION) {
+      const { text, refusal = releasedRefusal(text) } = TextReply.decode(rest);
+      throw new RefusedRequest(refusal, text);
+    }
     if (error === CsErrorCode.ERR_TOO_BIG) return this.fetch(LongResponse.decode(rest));
     return responseBody(response, 'the daemon refuses');
   }

@@ -9,6 +9,7 @@ import { isOtherNamespace } from '../client/libqb/daemon-user.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { SaError } from '../protocol/ais/error.js';
 import { hasHostNames, socketName } from '../protocol/libqb/names.js';
+import { refusalOf } from '../protocol/refusals.js';
 import { CommandExit } from './exit-codes.js';
 
 /** Selects the daemon that a command connects to. */
@@ -36,6 +37,8 @@ export class CommandError extends Error {
     message: string,
     /** The daemon's error code, such as CS_ERR_NOT_EXIST, for scripts. */
     readonly code?: string,
+    /** The cause of the daemon's refusal, such as `config-outdated`. */
+    readonly refusal?: string,
   ) {
     super(message);
   }
@@ -125,7 +128,8 @@ export function explained(error: unknown, choice: DaemonChoice, connected: boole
   if (!(error instanceof CsError)) return error;
   // Only scripts need the error code.
   const text = error.message.replace(/^CS_\w+: /, '');
-  if (connected || !UNREACHABLE.includes(error.code)) return failed(text, error.spec);
+  if (connected || !UNREACHABLE.includes(error.code))
+    return new CommandError(CommandExit.FAILED, text, error.spec, refusalOf(error));
   if (error.code !== CsErrorCode.ERR_LIBRARY || isOtherNamespace(error))
     return new CommandError(CommandExit.NO_DAEMON, text, error.spec);
   const user = userOfHostDaemon(socketOf(choice));

@@ -80,6 +80,8 @@ export interface Place {
   readonly key: string;
   /** The value as written, if there is one. */
   readonly value?: string;
+  /** For `chorale doctor`: the message is about a node's address whatever its key, or about one that cuts the node off. */
+  readonly code?: 'address' | 'isolating-address';
 }
 
 interface Warning {
@@ -108,6 +110,11 @@ export class Report {
     return this.entries
       .filter(({ isPromoted }) => isPromoted !== true)
       .map(({ at, text }) => formatProblem({ ...at, text }));
+  }
+
+  /** The place of each of `warnings`. */
+  get warningPlaces(): Map<string, Place> {
+    return new Map(this.entries.map(({ at, text }) => [formatProblem({ ...at, text }), at]));
   }
 
   /** The warnings, truncated to a readable number. */

@@ -5,6 +5,7 @@ import { collect, collectUidGid } from './collect.js';
 import { encryptionOf } from './encryption.js';
 import type { Encryption } from './encryption.js';
 import { Report } from './errors.js';
+import type { Place } from './errors.js';
 import { thisHost } from './host.js';
 import { parseCorosyncConf } from './parser.js';
 import { sourceOf } from './sources/choose.js';
@@ -19,6 +20,7 @@ import type { ConfigSource } from './sources/source.js';
 export interface LoadedConfig {
   readonly config: ClusterConfig;
   readonly warnings: readonly string[];
+  readonly warningPlaces?: ReadonlyMap<string, Place>;
 }
 
 /**
@@ -37,7 +39,7 @@ export async function loadConfig(
   const further = directory === undefined ? [] : await readUidGidDirectory(join(directory, 'uidgid.d'), report);
   const namedIds = [...collected.namedIds, ...further];
   const config = await buildConfig({ ...collected, namedIds }, source.name, environment, report);
-  return { config, warnings: report.firstWarnings };
+  return { config, warnings: report.firstWarnings, warningPlaces: report.warningPlaces };
 }
 
 /**

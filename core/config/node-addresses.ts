@@ -17,6 +17,8 @@ export interface PlacedAddress {
   readonly isOwn: boolean;
 }
 
+const isolating = (at: Place): Place => ({ ...at, code: 'isolating-address' });
+
 /** The subject for messages: "it", or the resolved address. */
 const subjectOf = ({ address, written }: PlacedAddress): string => (address === written ? 'it' : address);
 
@@ -84,7 +86,7 @@ function checkUsable(node: PlacedAddress, environment: Environment, report: Repo
   if (!broadcast && scopeOf(address) !== 'unassignable') return;
   const text = `${subjectOf(node)} is a multicast, broadcast or wildcard address; write the node's own address`;
   if (isOwn) report.problem('totem', at, text);
-  else report.warn(at, `node ${nodeId} cannot be reached: ${text}`);
+  else report.warn(isolating(at), `node ${nodeId} cannot be reached: ${text}`);
 }
 
 /** Loopback addresses are valid only if all nodes are on one host. */
@@ -96,7 +98,7 @@ function checkScopes(nodes: readonly PlacedAddress[], own: PlacedAddress, isStri
   if (ownScope === 'loopback') {
     const text = `this node will be isolated: ${subjectOf(own)} is a loopback address, and ${further}; ${advice(own)}`;
     if (isStrict) report.problem('totem', own.at, text);
-    else report.warn(own.at, text);
+    else report.warn(isolating(own.at), text);
     return;
   }
   for (const node of nodes) {
@@ -104,7 +106,7 @@ function checkScopes(nodes: readonly PlacedAddress[], own: PlacedAddress, isStri
     const scope = scopeOf(address);
     if (scope === 'loopback') {
       const text = `node ${nodeId} cannot be reached: ${subjectOf(node)} is a loopback address, and ${further}; ${advice(node)}`;
-      report.warn(at, text);
+      report.warn(isolating(at), text);
     } else if (scope === 'link-local' && familyOf(address) === 4) {
       const text = `${subjectOf(node)} is link-local, which usually means an unconfigured interface, and ${further}; ${advice(node)}`;
       report.warn(at, text);

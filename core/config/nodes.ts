@@ -65,7 +65,7 @@ export async function nodeListOf(reading: RingReading, origins: readonly Origin[
   // A node whose address cannot be read may be this one.
   if (position === undefined && !report.problems.some(({ key }) => /^nodelist\.node\.ring\d_addr$/.test(key))) {
     const text = `no node of the nodelist is this host: none has the name "${environment.instance ?? environment.hostname}" or an address of its interfaces (${addressList(environment)}); add it, or correct ring0_addr`;
-    report.problem('totem', { origin: file, key: 'nodelist' }, text, true);
+    report.problem('totem', { origin: file, key: 'nodelist', code: 'address' }, text, true);
   }
   const localNode = nodes.find((node) => node.position === position);
   if (nodes.length < named.length || localNode === undefined) return undefined;
@@ -127,7 +127,7 @@ function namedNodes(
   if (origins.length === 0) {
     const text =
       'there are no nodes; add "nodelist { node { ring0_addr: ADDRESS } }" with a node section for each node';
-    report.missing('totem', 'nodelist.node', { origin: file, key: 'nodelist' }, text);
+    report.missing('totem', 'nodelist.node', { origin: file, key: 'nodelist', code: 'address' }, text);
     return undefined;
   }
   if (origins.length > MAX_NODES) {
@@ -147,7 +147,12 @@ function namedNodes(
     const name = store.string(`nodelist.node.${position}.name`);
     if (ring0Address === undefined) {
       const path = `nodelist.node.${position}.ring0_addr`;
-      report.missing('totem', path, { origin, key: 'nodelist.node' }, 'the node needs "ring0_addr: ADDRESS"');
+      report.missing(
+        'totem',
+        path,
+        { origin, key: 'nodelist.node', code: 'address' },
+        'the node needs "ring0_addr: ADDRESS"',
+      );
     } else nodes.push({ position, origin, ring0Address, written, name });
   }
   return nodes.length === origins.length ? nodes : undefined;

@@ -39,6 +39,8 @@ import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
+import { refusalOf } from '../protocol/refusals.js';
+import type { RefusalCode } from '../protocol/refusals.js';
 import { LongResponses } from './long-responses.js';
 
 export interface ControlCaller extends Pick<Client, 'uid' | 'pid'> {
@@ -230,9 +232,28 @@ export class ControlService extends LocalService {
   }
 }
 
+/** By request: the code of an error that has none of its own. */
+const GENERAL_REFUSALS: Readonly<Record<number, RefusalCode>> = {
+  [ControlRequest.RELOAD]: 'reload-refused',
+  [ControlRequest.LOAD]: 'plugin-refused',
+  [ControlRequest.UNLOAD]: 'plugin-refused',
+  [ControlRequest.RESTART]: 'plugin-refused',
+  [ControlRequest.ACCEPT_LOSS]: 'repair-refused',
+  [ControlRequest.SKIP]: 'repair-refused',
+  [ControlRequest.REPAIR]: 'repair-refused',
+  [ControlRequest.LEAVE]: 'maintenance-refused',
+  [ControlRequest.MAINTAIN]: 'maintenance-refused',
+  [ControlRequest.MANAGE]: 'change-refused',
+  [ControlRequest.ROTATE_KEY]: 'rotation-refused',
+  [ControlRequest.DEPLOY]: 'deployment-refused',
+};
+
 function fail(client: Client, id: number, error: unknown): void {
   rethrowViolation(error);
-  const body = TextReply.encode({ text: messageOf(error) });
+  const body = TextReply.encode({
+    text: messageOf(error),
+    refusal: refusalOf(error) ?? GENERAL_REFUSALS[id] ?? 'request-failed',
+  });
   client.respond([responseMessage(id, body, CsErrorCode.ERR_FAILED_OPERATION)]);
 }
 

@@ -2,16 +2,18 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import type { Condition } from '../base/conditions.js';
-import { CsError, CsErrorCode, attempt, messageOf } from '../base/errors.js';
+import { CsError, CsErrorCode, attempt, causesOf, messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { ControlClient } from '../client/control-client.js';
 import { ConfigError, formatProblem } from '../config/errors.js';
+import type { Place } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { defaultSource } from '../config/sources/default.js';
 import { isWarning } from '../config/validation/faults.js';
+import type { Fault } from '../config/validation/faults.js';
 import { EMBEDDED_SOURCE } from '../protocol/embedded-settings.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport, diskSpace } from '../daemon/node-report.js';
@@ -137,13 +139,13 @@ async function load(file: string, instance: string | undefined): Promise<LoadedC
     return await loadConfig(file, thisHost(instance));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return error.problems.map((one) => configurationFinding(problem, formatProblem(one)));
+    return error.problems.map((one) => configurationFinding(problem, formatProblem(one), one));
   }
 }
 
 /** These are the checks of `choraled -t`, which include a dry run of the start. */
 async function hostFindings(
-  { config, warnings }: LoadedConfig,
+  { config, warnings, warningPlaces }: LoadedConfig,
   { isStopped }: Surveyor,
   { instance }: DoctorOptions,
 ): Promise<Finding[]> {
@@ -151,13 +153,11 @@ async function hostFindings(
   // The key file has a finding of its own. A daemon that runs may do so as another user, with other access to the host.
   const hasAccess =
     isStopped || process.getuid!() === 0 || attempt(() => statSync(pidFilePath(config)).uid) === process.getuid!();
-  const shown = faults.filter(
-    ({ severity, text }) => !text.startsWith('the key file ') && (hasAccess || severity !== 'fatal'),
-  );
+  const shown = faults.filter(({ severity, code }) => code !== 'key-file' && (hasAccess || severity !== 'fatal'));
   const findings = [
-    ...warnings.map((text) => configurationFinding(warning, text)),
+    ...warnings.map((text) => configurationFinding(warning, text, warningPlaces?.get(text))),
     ...shown.flatMap((fault) =>
-      fault.text.split('\n').map((line) => configurationFinding(isWarning(fault) ? warning : problem, line)),
+      fault.text.split('\n').map((line) => configurationFinding(isWarning(fault) ? warning : problem, line, fault)),
     ),
   ];
   for (const { link, localAddress } of config.satellite === undefined ? ownLinks(config) : []) {
@@ -172,9 +172,13 @@ async function hostFindings(
 }
 
 /** The daemon only warns of an address that isolates a node, because the others still form a cluster. */
-function configurationFinding(kind: typeof problem, message: string): Finding {
-  const isAddress = /\bring\d_addr\b/.test(message);
-  const isolates = isAddress && /cannot be reached|will be isolated/.test(message);
+function configurationFinding(
+  kind: typeof problem,
+  message: string,
+  { key = '', code }: { key?: string; code?: Place['code'] | Fault['code'] } = {},
+): Finding {
+  const isolates = code === 'isolating-address';
+  const isAddress = isolates || code === 'address' || /\bring\d_addr$/.test(key);
   return fromMessage(
     isolates ? problem : kind,
     isAddress ? 'address' : 'configuration',
@@ -201,7 +205,7 @@ function ownKeys(config: ClusterConfig): { keys: KeyRing | undefined; findings: 
   try {
     return { keys: readKeys(config, silentLogger), findings: [] };
   } catch (error) {
-    const isDenied = messageOf(error).includes('EACCES');
+    const isDenied = causesOf(error).some(({ code }) => code === 'EACCES');
     const finding = isDenied
       ? unchecked('key', 'this user may not read the key file', 'run this command as root')
       : problem('key', messageOf(error), "copy another node's key file here");

@@ -55,3 +55,6 @@ export class StartError extends Error {
     this.name = 'StartError';
   }
 }
+
+/** Begins the log line for an exception in an engine. The simulator fails a run that has one. */
+export const PLUGIN_BUG = 'bug in plugin';

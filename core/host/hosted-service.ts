@@ -14,6 +14,7 @@ import { RequestFailure } from './client-hub.js';
 import type { ClientService, RequestTurns } from './client-hub.js';
 import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
+import { PLUGIN_BUG } from './errors.js';
 import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { Plugin } from './plugin.js';
 import { refuseUnknownRequest } from './refusals.js';
@@ -475,7 +476,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
     // A log record is one line.
     const line = trace.split(/\n\s*/, TRACE_LINES).join(' | ');
-    this.log.log('error', `bug in plugin ${this.plugin.name} ${this.plugin.version}, ${what}: ${line}`);
+    this.log.log('error', `${PLUGIN_BUG} ${this.plugin.name} ${this.plugin.version}, ${what}: ${line}`);
   }
 }
 

@@ -19,6 +19,9 @@ export async function bindWithRetry(
   }
 }
 
+/** Its cause is the system's error. */
+export class UdpBindError extends Error {}
+
 function cannotBind(options: NativeSocketOptions, attempts: number, error: NodeJS.ErrnoException): Error {
   const advice =
     error.code === 'EADDRINUSE'
@@ -26,7 +29,7 @@ function cannotBind(options: NativeSocketOptions, attempts: number, error: NodeJ
       : error.code === 'EADDRNOTAVAIL'
         ? 'No interface of this machine has this address: bring it up, or correct ring0_addr in the nodelist.'
         : 'Check that this process may bind this address and port.';
-  return new Error(
+  return new UdpBindError(
     `Cannot bind UDP ${options.address} port ${options.port} after ${attempts} attempts: ${error.message}. ${advice}`,
     { cause: error },
   );

@@ -166,7 +166,8 @@ export class DirectoryDisk implements ServiceDisk {
     };
     writeParts(file.handle, parts, length, offset, (error, written) => {
       if (error !== undefined) finish(error);
-      else if (written < length) finish(`only ${written} of ${length} bytes were written; the disk may be full`);
+      else if (written < length)
+        finish(`only ${written} of ${length} bytes were written; the disk may be full (ENOSPC)`);
       else if (!file.needsSync) finish(undefined);
       else
         void file.handle

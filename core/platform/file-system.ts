@@ -32,7 +32,7 @@ export class OpenFile {
     const rest = parts.filter(({ length }) => length > 0);
     for (let next = 0; next < rest.length;) {
       let { result } = await blockingCall('write', this.fd, rest.slice(next, next + IOV_MAX), offset);
-      if (result === 0) throw new Error('nothing was written; the disk may be full');
+      if (result === 0) throw new Error('nothing was written; the disk may be full (ENOSPC)');
       offset += result;
       while (next < rest.length && result >= rest[next]!.length) result -= rest[next++]!.length;
       if (result > 0) rest[next] = rest[next]!.subarray(result);

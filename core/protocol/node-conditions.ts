@@ -252,7 +252,7 @@ export const NETWORK = defineConditions({
   },
 });
 
-type Code = keyof (typeof WORKLOADS.rows & typeof MEMBERSHIP.rows & typeof NETWORK.rows);
+type Code = keyof (typeof WORKLOADS.rows & typeof MEMBERSHIP.rows & typeof NODE.rows & typeof NETWORK.rows);
 
 /** `chorale notify` reports these as events of workloads, quorum, nodes and links, and so not again as warnings. */
 export const WITH_OWN_EVENT: ReadonlySet<string> = new Set<Code>([
@@ -260,6 +260,7 @@ export const WITH_OWN_EVENT: ReadonlySet<string> = new Set<Code>([
   'quorum-lost',
   'quorum-awaits-all-nodes',
   'quorum-lost-in-plugin',
+  'node-not-serving',
   'node-absent',
   'node-left',
   'link-down',

@@ -4,6 +4,7 @@
  */
 import { SEVERITIES } from '../base/conditions.js';
 import type { Condition, ConditionSeverity } from '../base/conditions.js';
+import type { RefusalCode } from './refusals.js';
 
 type Patterns = Readonly<Record<string, RegExp>>;
 
@@ -110,4 +111,37 @@ export function releasedCondition(text: string): Condition {
 /** The code of a durable service that is unavailable for this cause. */
 export function releasedUnavailability(cause: string): string {
   return releasedCondition(`service any is unavailable: ${cause}`).code;
+}
+
+const RELEASED_REFUSALS: Readonly<Partial<Record<RefusalCode, RegExp>>> = {
+  'change-reverted': /^the push was rolled back, /,
+  'change-unconfirmed': /^the result of the push is not known yet:/,
+  'config-outdated': /the cluster has moved on to /,
+  // An early daemon takes a request that it does not know for a removal.
+  'request-unknown': /no node undefined/,
+};
+
+/** The code of a refusal that has come without one. */
+export function releasedRefusal(text: string): RefusalCode {
+  return codeIn(RELEASED_REFUSALS, text) ?? 'request-failed';
+}
+
+/** Whether NOT_SUPPORTED is due to a node of 0.4.0, which lacks a numbered operation of the protocol, and not to a service's code. */
+export function lacksProtocolOperation(message: string): boolean {
+  return /^(the node does not know |a node lacked )?operation \d/.test(message);
+}
+
+/** The operation that a logged NOT_SUPPORTED names, or 0. All releases must record the same bytes, so it has no other field. */
+export function recordedOperation(message: string): number {
+  return Number(/not know operation (\d+)/.exec(message)?.[1] ?? 0);
+}
+
+/** Whether a job's attempt ended without a word from its worker. All releases must decide alike, and keep only this text. */
+export function isWorkerFailure(error: string): boolean {
+  return /^the worker (\(|did not finish)/.test(error);
+}
+
+/** @internal Whether a released resource manager has given a failure as the reason for a service's state. */
+export function isReleasedFailure(reason: string): boolean {
+  return reason.includes('has failed');
 }

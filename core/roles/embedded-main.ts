@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { MessagePort } from 'node:worker_threads';
-import { messageOf } from '../base/errors.js';
+import { causesOf, messageOf } from '../base/errors.js';
 import { ConfigError } from '../config/errors.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 import { thisHost } from '../config/host.js';
@@ -14,6 +14,7 @@ import { createLogging } from '../log/logging.js';
 import type { Logging } from '../log/logging.js';
 import { RecentLines } from '../log/recent-lines.js';
 import type { Sink } from '../log/sink.js';
+import { UdpBindError } from '../net/bind.js';
 import { loadNative } from '../platform/native.js';
 import type { EmbeddedSettings, FromNode, StartFailure, ToNode } from '../protocol/embedded.js';
 import { claimStateDirectory } from '../state/claim.js';
@@ -99,9 +100,8 @@ function failureOf(error: unknown): { code: StartFailure; text: string } {
   if (error instanceof StateDirectoryInUse)
     return { code: 'STATE_DIR_IN_USE', text: `${error.message}: stop it, or give each node its own "stateDir"` };
   if (error instanceof ConfigError) return { code: 'INVALID_ARGUMENT', text: error.message };
-  for (let cause = error; cause instanceof Error; cause = cause.cause) {
-    const { code, syscall } = cause as NodeJS.ErrnoException;
-    if (code !== 'EADDRINUSE' || syscall !== 'bind' || !messageOf(error).includes('UDP')) continue;
+  const [, cause] = causesOf(causesOf(error).find((one) => one instanceof UdpBindError));
+  if (cause?.code === 'EADDRINUSE') {
     const remedy = 'stop the node or program that has it, or give all nodes another "port"';
     return {
       code: 'ADDRESS_IN_USE',

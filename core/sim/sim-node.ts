@@ -2,6 +2,7 @@ import type { Logger, Severity } from '../base/logger.js';
 import { SEVERITIES } from '../base/logger.js';
 import { runTask } from '../base/workers.js';
 import type { Workers } from '../base/workers.js';
+import { PLUGIN_BUG } from '../host/errors.js';
 import { ChoraleNode } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
@@ -213,7 +214,7 @@ export class SimNode {
       enabled: (severity) => log !== undefined || SEVERITIES.indexOf(severity) <= LOUD,
       log: (severity, text) => {
         log?.(this.nodeId, severity, subsystem, text);
-        if (text.startsWith('bug in plugin')) recorder.problem('no exception', `node ${this.nodeId}: ${text}`);
+        if (text.startsWith(PLUGIN_BUG)) recorder.problem('no exception', `node ${this.nodeId}: ${text}`);
       },
     };
   }

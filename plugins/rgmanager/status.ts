@@ -6,6 +6,7 @@ import type { RmConfiguration } from './configuration/types.js';
 import type { Cluster } from './model/cluster.js';
 import { lostNodes } from './model/membership.js';
 import { Placement } from './model/placement.js';
+import { lastErrorOf } from './model/reasons.js';
 import { nodesIn } from './model/state.js';
 import type { ServiceRecord } from './model/state.js';
 import type {
@@ -140,7 +141,8 @@ function outageOf(
   if (!view.quorate) return { cause: 'this node is not quorate, and knows nothing of the other partitions', remedy };
   if (state === 'started' || state === 'migrating') return undefined;
   const isBusy = state === 'starting' || state === 'stopping';
-  const error = record.reason.includes('has failed') ? { lastError: record.reason } : {};
+  const lastError = lastErrorOf(record);
+  const error = lastError === undefined ? {} : { lastError };
   if (isBusy) return { cause: `it is ${state} on ${cluster.nameOf(owner!)}`, ...error, remedy };
   if (state === 'failed') {
     const cause = `it waits for a stop by hand, or for chorale fence node ${cluster.nameOf(record.lastOwner)}`;

@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { CommandExit, EXIT_MEANINGS } from '../../core/command/exit-codes.js';
 import { DaemonExit } from '../../core/daemon/process/exit-codes.js';
+import { REFUSALS } from '../../core/protocol/refusals.js';
 import { PLOAD_DONE } from '../../core/roles/ring-node.js';
 import { KILLED } from '../../core/services/cfg/engine.js';
 import { commandFiles } from './command-files.js';
@@ -34,6 +35,10 @@ describe('docs/reference/errors.md', () => {
     const [, meaning] = tableOf('Exit codes of chorale').find(([code]) => Number(code) === CommandExit.UNHEALTHY)!;
     const named = new Set(quotedIn(meaning!).map((command) => command.replace(/ -.*/, '')));
     expect([...named]).to.have.members(reporting);
+  });
+
+  it('has the table of refusals', () => {
+    expect(tableOf('Refusals')).to.deep.equal(Object.entries(REFUSALS).map(([code, cause]) => [`\`${code}\``, cause]));
   });
 
   it('gives each client error its number', () => {

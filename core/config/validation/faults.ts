@@ -9,6 +9,8 @@ export interface Fault {
   readonly severity: 'fatal' | 'error' | 'hazard' | 'warning';
   /** The directive, the service, or one of `Source`. */
   readonly source: string;
+  /** For the faults that some commands treat specially. */
+  readonly code?: 'key-file' | 'address';
   /** The cause and the remedy. */
   readonly text: string;
   /** That of `choraled -t`, for the first two severities. */

@@ -38,13 +38,16 @@ export function withSecret<Result>(source: KeySource, cipher: string, use: (secr
   }
 }
 
+/** A key file is missing, unreadable or too short. */
+export class KeyFileError extends Error {}
+
 function readSecret(source: KeySource, key: Buffer): Buffer {
   if ('bytes' in source) return key.subarray(0, Buffer.from(source.bytes).copy(key));
   const isFile = 'file' in source;
   const bytes = isFile ? readFile(source.file, key) : Math.min(key.write(source.text) + 1, MAX_KEY_BYTES);
   const what = isFile ? `the key file ${source.file}` : 'totem.key';
   if (bytes < MIN_BYTES) {
-    throw new Error(
+    throw new (isFile ? KeyFileError : Error)(
       `${what} has ${bytes} bytes, but a key needs at least ${MIN_BYTES}: create one with "chorale keygen" and copy it to every node`,
     );
   }
@@ -75,7 +78,7 @@ function readFile(file: string, into: Buffer): number {
       closeSync(fd);
     }
   } catch (error) {
-    throw new Error(
+    throw new KeyFileError(
       `the key file ${file} cannot be read: ${messageOf(error)}. Create it with "chorale keygen" and copy it to every node, or set totem.keyfile to another file`,
       { cause: error },
     );

@@ -12,6 +12,7 @@ import { identityOf } from '../../platform/directory-disk.js';
 import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import type { Overview } from '../../protocol/overview.js';
+import { Refusal } from '../../protocol/refusals.js';
 import { acceptLoss } from '../accept-loss.js';
 import { ControlService } from '../control-service.js';
 import type { ControlActions } from '../control-service.js';
@@ -72,7 +73,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
               .get(recorderPart)
               .command('acceptLoss', { service, keep }, () => settle(acceptLoss(node.host, service, keep))),
           ),
-        manage: () => Promise.reject(new Error(NOT_MANAGED)),
+        manage: () => Promise.reject(new Refusal('not-managed', NOT_MANAGED)),
         stateDirIdentity: () => identityOf(daemon.config.system.stateDir),
         durableState: async (waitMs) => {
           const indices = await new Promise<CurrentIndices>((settle) =>

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
+import { Refusal } from '../../protocol/refusals.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';
@@ -43,7 +44,7 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
     const engine = services.length > 0 && (maintenanceOf(node.host) as MaintenanceEngine | undefined);
     if (!engine) throw new Error('the maintenance service does not run on this node: see its log');
     if (![node.nodeId, ...node.members].includes(nodeId) && !config.nodes.some((one) => one.nodeId === nodeId))
-      throw new Error(`there is no node ${nodeId}: see "chorale node list"`);
+      throw new Refusal('node-unknown', `there is no node ${nodeId}: see "chorale node list"`);
     if (kind === 'resume') {
       const refusal = await new Promise<string | undefined>((done) =>
         command('resume', { nodeId }, () => engine.resume(nodeId, done)),

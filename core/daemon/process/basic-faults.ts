@@ -1,14 +1,28 @@
+import { causesOf } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { Source } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import type { StartError } from '../../host/errors.js';
+import { KeyFileError } from '../encryption/secret.js';
 import { DaemonExit } from './exit-codes.js';
 import { hostWarnings, missingOnHost } from './requirements.js';
 import type { Call } from './requirements.js';
 
 export function fatal(source: string, errors: readonly StartError[]): Fault[] {
-  return errors.map(({ exitCode, message }) => ({ severity: 'fatal', source, text: message, exitCode }));
+  return errors.map((error) => ({
+    severity: 'fatal',
+    source,
+    ...codeOf(error),
+    text: error.message,
+    exitCode: error.exitCode,
+  }));
+}
+
+function codeOf(error: StartError): Pick<Fault, 'code'> {
+  const causes = causesOf(error);
+  if (causes.some((cause) => cause instanceof KeyFileError)) return { code: 'key-file' };
+  return causes.some(({ code }) => code === 'EADDRNOTAVAIL') ? { code: 'address' } : {};
 }
 
 export const lacksAddon = (faults: readonly Fault[]): boolean =>

@@ -1,14 +1,16 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/errors.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { failed, withControl } from '../../command/context.js';
+import { CommandError, failed, withControl } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { EMBEDDED_SOURCE } from '../../protocol/embedded-settings.js';
 import type { PushReply } from '../../protocol/management.js';
+import { refusalOf } from '../../protocol/refusals.js';
+import { releasedRefusal } from '../../protocol/released-texts.js';
 import { ask } from './manage.js';
 
 /** Each lost round means that another push has succeeded. */
 const MAX_ROUNDS = 16;
-const OUTDATED = 'the cluster has moved on to';
 
 export interface EditOptions {
   readonly allowDown?: boolean | undefined;
@@ -34,13 +36,23 @@ export async function editFile(
     const after = edit(before);
     if (after === before) return undefined;
     try {
-      const { differences = [], refusal } = await send('check', before, false);
-      if (refusal?.includes(OUTDATED) || before !== (await read())) throw failed(`${OUTDATED} a later ${name}`);
+      const {
+        differences = [],
+        refusal = '',
+        refusalCode = releasedRefusal(refusal),
+      } = await send('check', before, false);
+      if (refusalCode === 'config-outdated' || before !== (await read()))
+        throw new CommandError(
+          CommandExit.FAILED,
+          `the cluster has moved on to a later ${name}`,
+          undefined,
+          'config-outdated',
+        );
       if (differences.length > 0)
         throw failed(`${name} has edits that are not in use: run "chorale config push", or undo them`);
       return await send(dryRun ? 'check' : 'push', after, force);
     } catch (error) {
-      if (round === MAX_ROUNDS || !messageOf(error).includes(OUTDATED)) throw error;
+      if (round === MAX_ROUNDS || refusalOf(error) !== 'config-outdated') throw error;
     }
   }
 }

@@ -4,8 +4,8 @@ import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { namedFile, readStream } from '../../platform/named-file.js';
+import { refusalOf } from '../../protocol/refusals.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
-import { PUSH_FAILURES } from '../../protocol/management.js';
 import type { ManageReplies, ManageRequest, PushDifference, PushReply } from '../../protocol/management.js';
 import { disableAndStopNode } from '../../command/systemd/node-unit.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
@@ -161,11 +161,13 @@ export async function ask<Request extends ManageRequest>(request: Request, { io,
 /** Gives a failed change the exit code of its result. */
 function withResult(error: CommandError, { kind }: ManageRequest): CommandError {
   const { exitCode, code, message } = error;
-  // An earlier daemon takes a request that it does not know for a removal.
-  if (message.includes('no node undefined')) return failed('the daemon runs an earlier release: restart it first');
-  if (message.includes(PUSH_FAILURES.reverted)) return new CommandError(CommandExit.REVERTED, message, code);
-  if (message.includes(PUSH_FAILURES.unconfirmed)) return new CommandError(CommandExit.UNKNOWN, message, code);
-  if (kind !== 'push' && kind !== 'rollback' && kind !== 'remove') return error;
+  const refusal = refusalOf(error);
+  const isPush = kind === 'push' || kind === 'rollback';
+  if (refusal === 'request-unknown')
+    return new CommandError(exitCode, 'the daemon runs an earlier release: restart it first', undefined, refusal);
+  if (isPush && refusal === 'change-reverted') return new CommandError(CommandExit.REVERTED, message, code, refusal);
+  if (isPush && refusal === 'change-unconfirmed') return new CommandError(CommandExit.UNKNOWN, message, code, refusal);
+  if (!isPush && kind !== 'remove') return error;
   // The other nodes can complete a change that the daemon has not answered.
   if (exitCode !== CommandExit.FAILED || (code !== 'CS_ERR_LIBRARY' && code !== 'CS_ERR_TIMEOUT')) return error;
   const cause = code === 'CS_ERR_LIBRARY' ? 'the connection to the daemon was lost' : message;

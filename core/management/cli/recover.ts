@@ -6,8 +6,9 @@ import { openCmap } from '../../client/cmap/index.js';
 import { openVotequorum } from '../../client/votequorum/index.js';
 import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { failed, withControl, withService } from '../../command/context.js';
+import { CommandError, failed, withControl, withService } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { connectTo, probePeer } from '../../platform/peer-probe.js';
@@ -17,6 +18,7 @@ import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
 import { quorumPluginOf } from '../../protocol/overview.js';
 import type { NodeView, Overview, QuorumView } from '../../protocol/overview.js';
 import { confirm } from '../../command/input.js';
+import { refusalOf } from '../../protocol/refusals.js';
 import { releasedUnavailability } from '../../protocol/released-texts.js';
 import { POLL_MS } from './local-daemon.js';
 
@@ -60,7 +62,8 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     if (isManaged) await survivors.removeOthers();
     await survivors.acceptLosses();
   } catch (error) {
-    throw failed(`${messageOf(error)}\nThe recovery is incomplete: correct that, and repeat the command`);
+    const text = `${messageOf(error)}\nThe recovery is incomplete: correct that, and repeat the command`;
+    throw new CommandError(CommandExit.FAILED, text, undefined, refusalOf(error));
   }
   const next = isManaged
     ? 'Add hosts with "chorale node token". The old hosts have the key until you run "chorale key rotate".'

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { connect, isIPv6 } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../base/errors.js';
+import { CommandExit } from '../../command/exit-codes.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { DEFAULT_JOIN_PORT, connectWithToken, readLines, sendLine } from '../protocol/join-channel.js';
 import type { JoinToken, JoinerMessage, SponsorMessage } from '../protocol/join-channel.js';
-import { failed, usage } from '../../command/context.js';
+import { CommandError, failed, usage } from '../../command/context.js';
 
 const NEW_TOKEN = 'run "chorale node token" on a node of the cluster, and use the command that it prints';
 
@@ -63,7 +64,13 @@ export class SponsorLink {
     until.removeEventListener('abort', wake);
     const message = this.received.shift();
     if (message?.kind === kind) return message as SponsorMessage & { kind: Kind };
-    if (message?.kind === 'refused') throw failed(`the cluster refuses: ${message.reason}`);
+    if (message?.kind === 'refused')
+      throw new CommandError(
+        CommandExit.FAILED,
+        `the cluster refuses: ${message.reason}`,
+        undefined,
+        message.code ?? 'change-refused',
+      );
     if (message !== undefined) throw failed('the node speaks another protocol: install the same version of Chorale');
     if (until.aborted) throw failed(messageOf(until.reason));
     throw failed(`the node has closed the connection: see its log. When all nodes are up, ${NEW_TOKEN}`);

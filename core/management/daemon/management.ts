@@ -1,6 +1,7 @@
 import { loadConfig } from '../../config/load.js';
 import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
-import { MANAGED_CONFIG } from '../engine/contract.js';
+import { Refusal } from '../../protocol/refusals.js';
+import { MANAGED_CONFIG, codeOf, refused } from '../engine/contract.js';
 import type { Outcome, Request } from '../engine/contract.js';
 import { managementPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
@@ -102,7 +103,7 @@ class Management {
   private async remove({ nodeId, gone }: ManageRequest & { kind: 'remove' }, caller: Caller) {
     const { nodes, localNode } = this.daemon.config;
     if (!nodes.some((node) => node.nodeId === nodeId))
-      throw new Error(`there is no node ${nodeId}: see "chorale node list"`);
+      throw new Refusal('node-unknown', `there is no node ${nodeId}: see "chorale node list"`);
     const { version, notes } = await this.change({ kind: 'remove', nodeId, ...(gone && { gone }) }, caller);
     return { version, isLocal: nodeId === localNode.nodeId, notes };
   }
@@ -110,12 +111,12 @@ class Management {
   private async change(request: Request, caller: Caller): Promise<Outcome & { kind: 'applied' }> {
     const outcome = await this.request(request, caller);
     if (outcome.kind === 'applied') return outcome;
-    throw new Error(outcome.reason);
+    throw new Refusal(codeOf(outcome), outcome.reason);
   }
 
   private async request(request: Request, caller?: Caller): Promise<Outcome> {
     if (this.daemon.node.host.service('management')?.running === true) return this.config.request(request, caller);
-    return { kind: 'refused', reason: 'the management service does not run: see the log, and restart the daemon' };
+    return refused('services-not-ready', 'the management service does not run: see the log, and restart the daemon');
   }
 
   private key(): string | undefined {

@@ -4,7 +4,9 @@ import { MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js'
 import { parseInteger } from '../../config/values.js';
 import { PUSH_FAILURES } from '../../protocol/management.js';
 import type { PushReply, PushRequest } from '../../protocol/management.js';
+import { Refusal } from '../../protocol/refusals.js';
 import type { Outcome, Request } from '../engine/contract.js';
+import { codeOf } from '../engine/contract.js';
 import { tooLarge } from './config-file.js';
 import type { NodeConfig } from './node-config.js';
 
@@ -14,7 +16,8 @@ export async function push(
   config: NodeConfig,
   request: (request: Request) => Promise<Outcome>,
 ): Promise<PushReply> {
-  if (!['push', 'rollback', 'check'].includes(kind)) throw new Error(`this daemon does not know "${kind}": upgrade it`);
+  if (!['push', 'rollback', 'check'].includes(kind))
+    throw new Refusal('request-unknown', `this daemon does not know "${kind}": upgrade it`);
   const { file, totem } = config.stored;
   const dryRun = kind === 'check';
   const old = previous || name?.endsWith('.previous') ? await config.file.previous() : undefined;
@@ -38,15 +41,17 @@ export async function push(
   });
   if (outcome.kind === 'applied')
     return { version: outcome.version, differences, notes: [...warnings, ...outcome.notes] };
-  const undoesNodes = isRollback && /the file (lacks|changes the "state")/.test(outcome.reason);
+  const code = codeOf(outcome);
+  const undoesNodes = isRollback && code === 'config-changes-nodes';
   const reason = undoesNodes
     ? 'the last change added or removed a node: use "chorale node" to undo it'
     : outcome.reason;
-  if (dryRun) return { version: Number(totem.configVersion), differences, notes: [], refusal: reason };
+  if (dryRun)
+    return { version: Number(totem.configVersion), differences, notes: [], refusal: reason, refusalCode: code };
   const lines = [PUSH_FAILURES[outcome.kind], reason];
   if (outcome.kind === 'refused' && (await config.isEdited()))
     lines.push(`${file} still has your edits, and the next start would use them: correct or undo them.`);
-  throw new Error(lines.join('\n'));
+  throw new Refusal(code, lines.join('\n'));
 }
 
 /** The `config_version` of a file that may be sent to all nodes. */

@@ -1,3 +1,4 @@
+import type { RefusalCode } from '../../protocol/refusals.js';
 import type { Change, Summary } from './messages.proto.js';
 
 /** The name of the capability `ManagedConfig`. */
@@ -27,15 +28,28 @@ export type ChangeRequest =
 /** `ready` is applied when this node has joined, and all members count for every service. */
 export type Request = ChangeRequest | { readonly kind: 'ready' };
 
+/** The change was not committed, and never will be. */
+export interface Refused {
+  readonly kind: 'refused';
+  readonly code: RefusalCode;
+  readonly reason: string;
+  readonly changesVotes?: true;
+}
+
+export const refused = (code: RefusalCode, reason: string): Refused => ({ kind: 'refused', code, reason });
+
 export type Outcome =
   /** Every member runs `version`. */
   | { readonly kind: 'applied'; readonly version: number; readonly nodeId: number; readonly notes: readonly string[] }
-  /** The change was not committed, and never will be. */
-  | { readonly kind: 'refused'; readonly reason: string; readonly changesVotes?: true }
+  | Refused
   /** The trial has failed, and no node installs the file. */
   | { readonly kind: 'reverted'; readonly reason: string; readonly nodeId: number }
   /** The commit was sent, but not every member has confirmed it. All nodes take the change over, or none. */
   | { readonly kind: 'unconfirmed'; readonly reason: string; readonly nodeId: number };
+
+export function codeOf(outcome: Exclude<Outcome, { kind: 'applied' }>): RefusalCode {
+  return outcome.kind === 'refused' ? outcome.code : `change-${outcome.kind}`;
+}
 
 export type Prepared = { readonly summary: Summary; readonly notes: readonly string[] } | { readonly problem: string };
 

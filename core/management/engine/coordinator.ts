@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
-import type { Outcome, ChangeRequest } from './contract.js';
+import type { ChangeRequest, Outcome, Refused } from './contract.js';
+import { refused } from './contract.js';
 import { ChangeKind, Phase, Step } from './messages.proto.js';
 import type { Change, Message } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
@@ -79,11 +80,11 @@ export class Coordinator {
       const plan = situation && planOf(job.request, situation);
       const mayPropose = !isBusy && this.proposal === undefined;
       if (plan?.kind === 'done') this.finish(job, applied(situation!.view, 0, []));
-      else if (plan?.kind === 'refuse') this.finish(job, { kind: 'refused', reason: plan.reason });
+      else if (plan?.kind === 'refused') this.finish(job, plan);
       else if (plan?.kind === 'propose' && mayPropose) this.propose(job, plan.change, situation!.view);
       else if (this.clock.now() >= job.deadline) {
         const other = plan === undefined ? 'the ring is still forming' : 'another change is still running';
-        this.finish(job, { kind: 'refused', reason: (plan?.kind === 'wait' && plan.reason) || `${other}: try again` });
+        this.finish(job, refused('cluster-busy', (plan?.kind === 'wait' && plan.reason) || `${other}: try again`));
       }
     }
   }
@@ -122,7 +123,7 @@ export class Coordinator {
 
   close(): void {
     if (this.proposal?.isCommitted === true) this.unconfirmed(this.proposal, interrupted(this.proposal));
-    for (const job of this.jobs) this.finish(job, { kind: 'refused', reason: 'the service has stopped' });
+    for (const job of this.jobs) this.finish(job, refused('services-not-ready', 'the service has stopped'));
   }
 
   private propose(job: Job, change: Change, view: RingView): void {
@@ -160,10 +161,11 @@ export class Coordinator {
         `${view.names(silent)}: no answer; unless another node has just failed, check the disk, the load and the log there`,
       );
     if (!proposal.isCommitted) {
-      const reason =
-        problems.join('\n') || objectionOf(proposal, situation) || (quorate ? '' : 'this node has lost quorum');
-      if (reason === '') this.decide(proposal, view);
-      else this.abort(proposal, { kind: 'refused', reason });
+      const objection =
+        problems.length > 0 ? refused('config-rejected', problems.join('\n')) : objectionOf(proposal, situation);
+      if (objection !== undefined) this.abort(proposal, objection);
+      else if (quorate) this.decide(proposal, view);
+      else this.abort(proposal, refused('not-quorate', 'this node has lost quorum'));
     } else if (problems.length > 0) this.unconfirmed(proposal, notApplied(proposal, problems));
     else this.installed(proposal, situation);
   }
@@ -181,7 +183,7 @@ export class Coordinator {
     if (limit === 'check' || (request.kind === 'push' && request.dryRun))
       this.abort(proposal, applied(view, 0, notesOf(proposal, view)));
     else if (limit === 'same votes' && !sameVotes(view.latest, preparedBy(proposal)[0]![1].summary!))
-      this.abort(proposal, { kind: 'refused', reason: 'the file changes votes', changesVotes: true });
+      this.abort(proposal, { ...refused('config-changes-votes', 'the file changes votes'), changesVotes: true });
     else this.commit(proposal, view);
   }
 
@@ -275,16 +277,22 @@ function notesOf(proposal: Proposal, view: RingView): string[] {
   return byNode(lines, view);
 }
 
-function objectionOf(proposal: Proposal, situation: Situation): string | undefined {
+function objectionOf(proposal: Proposal, situation: Situation): Refused | undefined {
   const { view } = situation;
   const votes = preparedBy(proposal);
   const [first, { summary }] = votes[0]!;
   const keys = votes.flatMap(([node, { summary }]) => (summary!.keyId ? [[node, summary!.keyId] as const] : []));
   if (byNode(keys, view).length > 1 && proposal.change.force === false)
-    return `the key files differ (${byNode(keys, view).join('; ')}), so a restart would separate nodes: give all the same key`;
+    return refused(
+      'config-differs',
+      `the key files differ (${byNode(keys, view).join('; ')}), so a restart would separate nodes: give all the same key`,
+    );
   const others = votes.filter(([, vote]) => !sameNodes(vote.summary!, summary!)).map(([node]) => node);
   if (others.length === 0) return objectionTo(proposal.change, summary!, situation);
-  return `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`;
+  return refused(
+    'config-differs',
+    `the nodelist of ${view.names(others)} differs from that of ${view.names([first])}: push the right file with "chorale config push"`,
+  );
 }
 
 /** One line for each text, with the nodes that reported it. */

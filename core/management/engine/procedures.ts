@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Maintenance } from '../../services/maintenance/contract.js';
 import type { ChangeRequest, ManagedConfig, Outcome, Request } from './contract.js';
+import { refused } from './contract.js';
 import type { Coordinator, Limit } from './coordinator.js';
 import { NodeState } from './messages.proto.js';
 import { Readiness } from './readiness.js';
@@ -30,8 +31,6 @@ export interface ProcedureDependencies {
 
 /** Each `yield` waits for the next call of `advance`, and says what for. */
 type Steps<Result> = Generator<string, Result, void>;
-
-const refused = (reason: string): Outcome => ({ kind: 'refused', reason });
 
 /** Carries out the operator's requests: their changes of the file, and the waits for the services before and after those. */
 export class Procedures {
@@ -92,7 +91,7 @@ export class Procedures {
     };
     // The second answer is from after the change of the voters.
     const obstacle = (yield* this.untilAllCount(isCancelled, unlessJoined)) ?? (yield* this.untilAllCount(isCancelled));
-    if (obstacle !== undefined) return refused(obstacle);
+    if (obstacle !== undefined) return refused('services-not-ready', obstacle);
     return { kind: 'applied', version: view()!.latest.version, nodeId, notes: [] };
   }
 
@@ -106,7 +105,10 @@ export class Procedures {
     if (first.kind !== 'refused' || !first.changesVotes) return first;
     const obstacle = request.force ? undefined : yield* this.untilAllCount(isCancelled);
     if (obstacle !== undefined)
-      return refused(`the file changes votes, and ${obstacle}\nCorrect that first, or push with --force`);
+      return refused(
+        'services-not-ready',
+        `the file changes votes, and ${obstacle}\nCorrect that first, or push with --force`,
+      );
     return yield* this.withVoters(yield* this.change(request));
   }
 
@@ -115,12 +117,12 @@ export class Procedures {
     if (this.isLeaving(nodeId)) return yield* this.departure(nodeId, []);
     // A joining node may be the successor. The cluster undoes a join that stalls.
     while (!isCancelled() && this.joiningBeside(nodeId)) yield `${this.joiningBeside(nodeId)} is still joining`;
-    if (isCancelled()) return refused(INTERRUPTED);
+    if (isCancelled()) return refused('change-interrupted', INTERRUPTED);
     // No workload moves for a removal that the file or the quorum rule forbids.
     const check = yield* this.change(request, 'check');
     if (check.kind !== 'applied') return check;
     const refusal = yield* this.drain(nodeId, isCancelled);
-    if (refusal !== undefined) return refused(refusal);
+    if (refusal !== undefined) return refused('maintenance-refused', refusal);
     const outcome = yield* this.change(request, 'one change');
     // After an interrupted commit, the next ring shows whether it took effect.
     yield* this.until(() => (this.dependencies.view() === undefined ? NO_RING : undefined));

@@ -1,5 +1,6 @@
 import { sum } from '../../base/sum.js';
-import type { ChangeRequest } from './contract.js';
+import type { ChangeRequest, Refused } from './contract.js';
+import { refused } from './contract.js';
 import { ChangeKind, NodeState } from './messages.proto.js';
 import type { Change, ListedNode, Summary } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
@@ -8,7 +9,8 @@ import type { RingView } from './ring-view.js';
 export type Plan =
   | { readonly kind: 'propose'; readonly change: Change }
   | { readonly kind: 'done' }
-  | { readonly kind: 'wait' | 'refuse'; readonly reason: string };
+  | { readonly kind: 'wait'; readonly reason: string }
+  | Refused;
 
 export interface Situation {
   readonly view: RingView;
@@ -22,7 +24,6 @@ const NO_CHANGE: Change = { kind: ChangeKind.REPLACE, text: '', nodeId: 0, name:
 
 export const changeOf = (fields: Partial<Change>): Change => ({ ...NO_CHANGE, ...fields });
 const propose = (fields: Partial<Change>): Plan => ({ kind: 'propose', change: changeOf(fields) });
-const refuse = (reason: string): Plan => ({ kind: 'refuse', reason });
 const wait = (reason: string): Plan => ({ kind: 'wait', reason });
 const idsOf = (nodes: readonly ListedNode[]): number[] => nodes.map(({ nodeId }) => nodeId);
 
@@ -31,13 +32,14 @@ export function planOf(request: ChangeRequest, situation: Situation): Plan {
   const plan = stepOf(request, view);
   if (plan.kind === 'done') return plan;
   const obstacle = obstacleOf(situation);
-  if (obstacle !== undefined) return refuse(obstacle);
+  if (obstacle !== undefined) return obstacle;
   if (view.installing.size > 0) return wait(`${view.names([...view.installing])} is still applying the last change`);
   if (plan.kind !== 'propose') return plan;
   // A pushed file replaces any version. An edit of the nodelist needs the latest.
   const { change } = plan;
   const participants = participantsOf(change, view);
-  if (participants.length === 0) return refuse('no node that stays in the cluster is running: start one first');
+  if (participants.length === 0)
+    return refused('node-down', 'no node that stays in the cluster is running: start one first');
   const needed = change.kind === ChangeKind.REPLACE ? [nodeId] : [nodeId, ...participants];
   const behind = view.behind.filter((node) => needed.includes(node));
   if (behind.length === 0) return view.isUpgraded ? propose({ ...change, wholeFile: true }) : plan;
@@ -49,16 +51,20 @@ export function participantsOf({ kind, nodeId }: Change, view: RingView): number
   return view.staying.filter((node) => kind !== ChangeKind.DEMOTE || node !== nodeId);
 }
 
-function obstacleOf({ view, quorate, isChorale }: Situation): string | undefined {
+function obstacleOf({ view, quorate, isChorale }: Situation): Refused | undefined {
   const other = view.members.find((node) => !view.managed.includes(node));
   if (other !== undefined) {
     const name = view.names([other]);
-    return isChorale(other)
+    const reason = isChorale(other)
       ? `${name} runs an earlier release of Chorale, or was started without "system.manage_config: yes": upgrade or restart it, or edit the files by hand`
       : `${name} runs Corosync, which cannot take part: move it to Chorale, or edit the files by hand`;
+    return refused('not-managed', reason);
   }
   if (quorate) return undefined;
-  return `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see "Recovering from lost quorum" in docs/operating/troubleshooting.md`;
+  return refused(
+    'not-quorate',
+    `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see "Recovering from lost quorum" in docs/operating/troubleshooting.md`,
+  );
 }
 
 function stepOf(request: ChangeRequest, view: RingView): Plan {
@@ -72,15 +78,18 @@ function stepOf(request: ChangeRequest, view: RingView): Plan {
   }
   if (node === undefined) return view.installing.size > 0 ? wait('') : { kind: 'done' };
   if (request.kind === 'abandon' && node.state === NodeState.ACTIVE)
-    return refuse(`${view.names([nodeId])} has joined`);
+    return refused('node-exists', `${view.names([nodeId])} has joined`);
   const gone = (request.kind === 'remove' && request.gone?.filter((id) => view.listed(id) !== undefined)) || [];
   const returned = gone.filter((id) => view.members.includes(id));
-  if (returned.length > 0) return refuse(`${view.names(returned)} is on the ring again`);
+  if (returned.length > 0) return refused('node-exists', `${view.names(returned)} is on the ring again`);
   if (gone.length > 0) return propose({ kind: ChangeKind.DELETE, nodeId, gone });
   if (!view.members.includes(nodeId)) return stepForAbsent(node, view);
   if (node.state === NodeState.LEAVING) return wait(`${view.names([nodeId])} has not left the ring: stop its daemon`);
   if (!view.latest.nodes.some((other) => other !== node && other.votes > 0 && other.state === NodeState.ACTIVE)) {
-    return refuse(`${view.names([nodeId])} is the last node: stop its daemon and delete its configuration instead`);
+    return refused(
+      'node-is-last',
+      `${view.names([nodeId])} is the last node: stop its daemon and delete its configuration instead`,
+    );
   }
   return propose({ kind: ChangeKind.DEMOTE, nodeId });
 }
@@ -95,7 +104,8 @@ function stepForAbsent({ nodeId, votes, state }: ListedNode, view: RingView): Pl
   const present = sum(nodes.filter((node) => view.members.includes(node.nodeId)).map((node) => node.votes));
   if (rule?.hasDevice || 2 * present > expectedVotes - votes) return propose({ kind: ChangeKind.DEMOTE, nodeId });
   if (!rule?.lowersVotes) return propose({ kind: ChangeKind.DELETE, nodeId });
-  return refuse(
+  return refused(
+    'quorum-needed',
     `the cluster would lose quorum, with ${present} of ${expectedVotes - votes} votes: ${startOrRecover(view)}`,
   );
 }
@@ -106,13 +116,15 @@ function pushOf(
 ): Plan {
   const latest = view.latest.version;
   if (version !== 0 && version < latest) {
-    return refuse(
+    return refused(
+      'config-outdated',
       `the file has config_version ${version}, and the cluster has moved on to ${latest}: make your edit in a copy of the current file, or undo the last push with "chorale config rollback"`,
     );
   }
   const down = idsOf(view.absent.filter(({ state }) => state === NodeState.ACTIVE));
   if (down.length > 0 && !allowDown) {
-    return refuse(
+    return refused(
+      'node-down',
       `${view.names(down)} is down and cannot check the file: start it, or push with --allow-down to update it when it returns`,
     );
   }
@@ -125,33 +137,47 @@ function additionOf({ name, addresses }: ChangeRequest & { kind: 'add' }, view: 
   const changing = idsOf(nodes.filter(({ state }) => state !== NodeState.ACTIVE));
   if (changing.length > 0) return wait(`${view.names(changing)} is still joining or leaving: try again afterwards`);
   if (nodes.some((node) => node.name === name)) {
-    return refuse(`the cluster has a node ${name}: choose another with --name, or run "chorale node remove ${name}"`);
+    return refused(
+      'node-exists',
+      `the cluster has a node ${name}: choose another with --name, or run "chorale node remove ${name}"`,
+    );
   }
-  if (view.absent.length > 0) return refuse(downDuringAddition(view));
+  if (view.absent.length > 0) return downDuringAddition(view);
   return propose({ kind: ChangeKind.ADD, nodeId: Math.max(...idsOf(nodes)) + 1, name, addresses: [...addresses] });
 }
 
 /** A node that returns with the old nodelist would drop the new node's packets, and could not share a ring with it. */
-function downDuringAddition(view: RingView): string {
-  return `${view.names(idsOf(view.absent))} is down, and every node must learn of a new one: start it, or remove it with "chorale node remove"`;
+function downDuringAddition(view: RingView): Refused {
+  return refused(
+    'node-down',
+    `${view.names(idsOf(view.absent))} is down, and every node must learn of a new one: start it, or remove it with "chorale node remove"`,
+  );
 }
 
 /** The reason not to commit a change with this result, if there is one. */
-export function objectionTo(change: Change, next: Summary, situation: Situation): string | undefined {
+export function objectionTo(change: Change, next: Summary, situation: Situation): Refused | undefined {
   const { view } = situation;
   const { latest, members } = view;
   const after = new Map(next.nodes.map((node) => [node.nodeId, node]));
   if (change.kind === ChangeKind.REPLACE) {
     const missing = idsOf(latest.nodes).filter((nodeId) => !after.has(nodeId));
-    if (missing.length > 0) return `the file lacks ${view.names(missing)}: remove nodes with "chorale node remove"`;
+    if (missing.length > 0)
+      return refused(
+        'config-changes-nodes',
+        `the file lacks ${view.names(missing)}: remove nodes with "chorale node remove"`,
+      );
     const added = next.nodes.filter(({ nodeId }) => view.listed(nodeId) === undefined);
     if (added.length > 0 && view.absent.length > 0) return downDuringAddition(view);
     if (next.nodes.some(({ nodeId, state }) => state !== (view.listed(nodeId)?.state ?? NodeState.ACTIVE))) {
-      return 'the file changes the "state" of a node, which only the cluster sets: restore that line';
+      return refused(
+        'config-changes-nodes',
+        'the file changes the "state" of a node, which only the cluster sets: restore that line',
+      );
     }
     // Majorities of two versions overlap only if they differ by one vote.
     const moved = sum(next.nodes.map(({ nodeId, votes }) => Math.abs(votes - (view.listed(nodeId)?.votes ?? 0))));
-    if (moved > 1) return `the file adds or removes ${moved} votes: change one vote with each push`;
+    if (moved > 1)
+      return refused('config-changes-votes', `the file adds or removes ${moved} votes: change one vote with each push`);
   }
   if (change.kind === ChangeKind.DELETE) return undefined;
   if (change.kind !== ChangeKind.REPLACE && next.rule?.hasDevice) return deviceObjection(change, next, situation);
@@ -159,17 +185,23 @@ export function objectionTo(change: Change, next: Summary, situation: Situation)
   if (2 * present > next.expectedVotes) return undefined;
   if (sameVotes(latest, next)) {
     if (change.kind !== ChangeKind.REPLACE || !next.rule?.needsMajority) return undefined;
-    return `the reload would end quorum, with ${present} of ${next.expectedVotes} votes: ${startOrRecover(view)}`;
+    return refused(
+      'quorum-needed',
+      `the reload would end quorum, with ${present} of ${next.expectedVotes} votes: ${startOrRecover(view)}`,
+    );
   }
   const remedy =
     view.absent.length > 0
       ? `start or remove ${view.names(idsOf(view.absent))} first`
       : 'correct the votes, or add nodes with "chorale join"';
-  return `the cluster would lose quorum, with ${present} of ${next.expectedVotes} votes: ${remedy}`;
+  return refused(
+    'quorum-needed',
+    `the cluster would lose quorum, with ${present} of ${next.expectedVotes} votes: ${remedy}`,
+  );
 }
 
 /** A node has its vote for as long as it is listed, so the others need quorum without it: before it starts, and after it has left. */
-function deviceObjection({ kind, nodeId }: Change, next: Summary, situation: Situation): string | undefined {
+function deviceObjection({ kind, nodeId }: Change, next: Summary, situation: Situation): Refused | undefined {
   const { view, hasDeviceVote } = situation;
   if (kind === ChangeKind.PROMOTE || (kind === ChangeKind.DEMOTE && !view.members.includes(nodeId))) return undefined;
   const { deviceVotes } = next.rule!;
@@ -180,9 +212,16 @@ function deviceObjection({ kind, nodeId }: Change, next: Summary, situation: Sit
   if (2 * present > expected) return undefined;
   const loss = `the cluster would lose quorum, with ${present} of ${expected} votes`;
   if (unsupported.length > 0)
-    return `${loss}, because the quorum device does not vote on ${view.names(unsupported)}: start corosync-qdevice there, and check its server`;
-  if (view.absent.length > 0) return `${loss}: start or remove ${view.names(idsOf(view.absent))} first`;
-  return `${loss}: let joins and removals finish, or push a file in which the other nodes or the device have more votes`;
+    return refused(
+      'quorum-needed',
+      `${loss}, because the quorum device does not vote on ${view.names(unsupported)}: start corosync-qdevice there, and check its server`,
+    );
+  if (view.absent.length > 0)
+    return refused('quorum-needed', `${loss}: start or remove ${view.names(idsOf(view.absent))} first`);
+  return refused(
+    'quorum-needed',
+    `${loss}: let joins and removals finish, or push a file in which the other nodes or the device have more votes`,
+  );
 }
 
 function startOrRecover(view: RingView): string {

@@ -87,7 +87,7 @@ export type SponsorMessage =
       readonly files?: readonly SharedFile[];
     }
   | { readonly kind: 'cancelled'; readonly hasJoined: boolean }
-  | { readonly kind: 'refused'; readonly reason: string };
+  | { readonly kind: 'refused'; readonly reason: string; readonly code?: string | undefined };
 
 export function sendLine(socket: Socket, message: object): void {
   socket.write(`${JSON.stringify(message)}\n`);

@@ -1,4 +1,5 @@
 import { rethrowViolation } from '../../base/invariant.js';
+import { recordedOperation } from '../../protocol/released-texts.js';
 import { ClusterError, FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { CallFailure } from '../durable/failed-entries.js';
@@ -43,7 +44,7 @@ export class LoggedCalls {
   /** The result of a change as its client gets it. */
   explained(result: Result): Result {
     if (result.error !== 'NOT_SUPPORTED') return result;
-    const operation = Number(/not know operation (\d+)/.exec(decoder.decode(result.body))?.[1] ?? 0) - UNSUPPORTED;
+    const operation = recordedOperation(decoder.decode(result.body)) - UNSUPPORTED;
     if (operation < 0) return result;
     const text = this.refusal(operation) ?? `a node lacked operation ${operation} during an upgrade: try again`;
     return failureOf(new ClusterError('NOT_SUPPORTED', text));

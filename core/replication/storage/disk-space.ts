@@ -75,5 +75,5 @@ export class DiskSpace {
 }
 
 export function isLackOfSpace(error: string): boolean {
-  return /ENOSPC|EDQUOT|may be full/.test(error);
+  return /ENOSPC|EDQUOT/.test(error);
 }

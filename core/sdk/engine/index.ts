@@ -46,6 +46,7 @@ export type {
 } from '../../host/plugin-monitoring.js';
 export { defineConditions, withWarnings } from '../../base/conditions.js';
 export type { Condition, ConditionDefinition, ConditionSeverity, ConditionTable } from '../../base/conditions.js';
+export { isReleasedFailure } from '../../protocol/released-texts.js';
 export type { Workload, WorkloadOutage } from '../../host/workload.js';
 export type { ListedProcess } from '../../protocol/lists.js';
 

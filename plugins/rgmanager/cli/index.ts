@@ -56,8 +56,8 @@ function addStatus(family: Command, context: CommandContext): void {
       const all = await query(context, (client) => client.status());
       const services = name === undefined ? all.services : [serviceOf(all, name)];
       const outages = services.flatMap((one) => (one.outage ? outageCondition(one.name, one.outage) : []));
-      const conditions = all.conditions ?? all.warnings.map(releasedCondition);
-      const status = { ...all, services, ...printedConditions([...outages, ...conditions]) };
+      const { conditions = all.warnings.map(releasedCondition), ...rest } = all;
+      const status = { ...rest, services, ...printedConditions([...outages, ...conditions]) };
       show(io, json, status, () => statusText(status, io.style));
       const isWell =
         name === undefined

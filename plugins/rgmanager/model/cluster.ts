@@ -1,4 +1,5 @@
 import type { ManagerEvent, RequestResult, ServiceState } from '../types.js';
+import { setReason } from './reasons.js';
 import { nodesIn } from './state.js';
 import type { Caller, Flag, ManagerState, ServiceRecord, TaskKind } from './state.js';
 
@@ -94,7 +95,8 @@ export class Cluster {
   }
 
   enter(record: ServiceRecord, state: ServiceState, reason: string, severity?: ManagerEvent['severity']): void {
-    Object.assign(record, { state, reason, timeMs: this.timeMs });
+    if (reason !== record.reason) setReason(record, reason, severity === 'error' || severity === 'warning');
+    Object.assign(record, { state, timeMs: this.timeMs });
     this.changes++;
     this.effects.changed(record, severity ?? (state === 'starting' || state === 'stopping' ? 'info' : 'notice'));
   }

@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster.js';
 import type { Policy } from './policy.js';
+import { setReason } from './reasons.js';
 import { mergeFlags, nodesIn, remove } from './state.js';
 import type { Flags, ManagerState, Presence, ServiceRecord } from './state.js';
 import { abandonMigration, disown } from './transitions.js';
@@ -135,7 +136,7 @@ function dropTask(cluster: Cluster, record: ServiceRecord, nodeId: number): void
 function reconsider(record: ServiceRecord): void {
   if (record.owner !== 0 || record.held === undefined) return;
   delete record.held;
-  record.reason = 'it was stopped until the membership changed';
+  setReason(record, 'it was stopped until the membership changed');
 }
 
 function takeFlags(cluster: Cluster, flags: Flags): void {

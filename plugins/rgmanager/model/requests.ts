@@ -3,6 +3,7 @@ import type { ManagerRequest, RequestResult, ResultCode } from '../types.js';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';
 import type { Obstacle } from './placement.js';
+import { setReason } from './reasons.js';
 import { nodesIn } from './state.js';
 import type { Caller, ServiceRecord } from './state.js';
 import { beginMigration, beginStop, idleStateOf } from './transitions.js';
@@ -56,7 +57,8 @@ class ServiceRequest {
     cluster.clearFlag(record, 'disabled');
     const plan = { target, excluded: [] };
     delete record.held;
-    Object.assign(record, { isNew: false, plan, reason: `it was enabled by ${this.by}` });
+    Object.assign(record, { isNew: false, plan });
+    setReason(record, `it was enabled by ${this.by}`);
     return this.wait();
   }
 

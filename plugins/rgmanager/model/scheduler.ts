@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster.js';
 import { Placement, isUp } from './placement.js';
+import { setReason } from './reasons.js';
 import { nodesIn, remove } from './state.js';
 import type { ServiceRecord } from './state.js';
 import { beginMigration, beginStop, clearArrivals, idleStateOf } from './transitions.js';
@@ -113,13 +114,12 @@ class Pass {
   /** The state follows from flags that a node has brought along, or from `autostart`. */
   private restore(record: ServiceRecord, state: ServiceRecord['state']): void {
     const { cluster } = this;
-    let { reason } = record;
-    if (state === 'disabled' && cluster.has(record, 'disabled')) reason = 'it was disabled earlier';
+    if (state === 'disabled' && cluster.has(record, 'disabled')) setReason(record, 'it was disabled earlier');
     if (state === 'failed') {
       record.lastOwner = cluster.flag(record, 'failed');
-      reason = `it has failed to stop on ${cluster.nameOf(record.lastOwner)} earlier`;
+      setReason(record, `it has failed to stop on ${cluster.nameOf(record.lastOwner)} earlier`, true);
     }
-    cluster.enter(record, state, reason);
+    cluster.enter(record, state, record.reason);
   }
 
   private decideStop(record: ServiceRecord): void {

@@ -80,6 +80,8 @@ export interface ServiceRecord {
   restartTimes: number[];
   timeMs: number;
   reason: string;
+  /** Only for the status. Releases up to 0.5.0 pass it on without updating it, so it names the reason that it is valid for. */
+  cause?: { readonly reason: string; readonly isFailure: boolean };
   /** By node. */
   readonly tasks: Record<number, Task>;
   /** By node. The service starts nowhere while there is any. */

@@ -36,9 +36,7 @@ async function faultsOf(text: string, original: string, host: Environment): Prom
   try {
     const { config } = await loadConfig({ name, read }, host);
     const faults = await runValidator({ config, text });
-    return textsOf(
-      faults.filter((one) => !isWarning(one) && one.source !== Source.HOST && !one.text.startsWith('the key file ')),
-    );
+    return textsOf(faults.filter((one) => !isWarning(one) && one.source !== Source.HOST && one.code !== 'key-file'));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     return error.problems.map(formatProblem);

@@ -2,6 +2,7 @@ import { first } from '../../../base/first.js';
 import { invariant } from '../../../base/invariant.js';
 import { sortInSteps } from '../../../base/sort-in-steps.js';
 import type { Steps } from '../../../base/turns.js';
+import { isWorkerFailure } from '../../../protocol/released-texts.js';
 import {
   MAX_BACKOFF_MS,
   MAX_ERROR_LENGTH,
@@ -53,8 +54,6 @@ const LIST_PART_QUEUES = 256;
 const MAX_INLINE_BYTES = 4096;
 const BLANK = JobRecord.decode(new Uint8Array(0));
 const REMEDY = 'add workers, or remove jobs with "chorale queue drop" or "chorale queue clear"';
-/** The errors of attempts that ended without a word from the worker. The text is the only record of that which all releases keep. */
-const WORKER_FAILED = /^the worker (\(|did not finish)/;
 
 /** Work queues. A job that a worker has taken belongs to one attachment of its session, and stays in the state until it is done. */
 export class QueuePart implements Part<JobTable> {
@@ -299,7 +298,7 @@ export class QueuePart implements Part<JobTable> {
 
 /** Whether the job may be what kills or hangs its workers. One ordinary crash must not serialize all jobs, unless few attempts are left. */
 function isSuspect({ attempts, maxAttempts, error }: Job): boolean {
-  return attempts >= Math.min(2, maxAttempts - 2) && WORKER_FAILED.test(error);
+  return attempts >= Math.min(2, maxAttempts - 2) && isWorkerFailure(error);
 }
 
 /** Whether the job has a deadline. */

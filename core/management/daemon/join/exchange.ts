@@ -3,6 +3,8 @@ import { messageOf } from '../../../base/errors.js';
 import type { Logger } from '../../../base/logger.js';
 import { isPlainName } from '../../../config/managed.js';
 import type { ClusterConfig } from '../../../config/model.js';
+import { Refusal, refusalOf } from '../../../protocol/refusals.js';
+import { codeOf } from '../../engine/contract.js';
 import type { JoinerMessage, SponsorMessage } from '../../protocol/join-channel.js';
 import type { Outcome, Request } from '../../engine/contract.js';
 import { NodeState } from '../../engine/messages.proto.js';
@@ -63,7 +65,7 @@ export class JoinExchange {
       sponsor.key();
       const outcome = await sponsor.request({ kind: 'add', name, addresses: checked });
       if (outcome.kind !== 'refused') nodeId = outcome.nodeId;
-      if (outcome.kind === 'refused') throw new Error(outcome.reason);
+      if (outcome.kind === 'refused') throw new Refusal(outcome.code, outcome.reason);
       if (outcome.kind === 'unconfirmed') throw new Error('a node failed while the nodelist was changed: try again');
       const files = await sharedFiles(sponsor.running());
       const [text, key] = [(await sponsor.text()).toString('base64'), sponsor.key()];
@@ -76,7 +78,7 @@ export class JoinExchange {
     } catch (error) {
       this.log.log('warning', `the join of ${this.peer} is refused: ${messageOf(error)}`);
       if (nodeId !== undefined) await sponsor.request({ kind: 'abandon', nodeId });
-      this.send({ kind: 'refused', reason: messageOf(error) });
+      this.send({ kind: 'refused', reason: messageOf(error), code: refusalOf(error) });
       return undefined;
     }
   }
@@ -102,6 +104,6 @@ export class JoinExchange {
     const outcome = nodeId === undefined ? undefined : await this.sponsor.request({ kind: 'abandon', nodeId });
     if (outcome === undefined || outcome.kind === 'applied' || hasJoined()) {
       this.send({ kind: 'cancelled', hasJoined: hasJoined() });
-    } else this.send({ kind: 'refused', reason: outcome.reason });
+    } else this.send({ kind: 'refused', reason: outcome.reason, code: codeOf(outcome) });
   }
 }

@@ -53,7 +53,7 @@ export const managementMutations: readonly Mutation[] = [
     id: 'config-adds-while-a-node-is-down',
     breaks: 'every node lists a host before that starts',
     file: 'core/management/engine/rules.ts',
-    find: '  if (view.absent.length > 0) return refuse(downDuringAddition(view));\n',
+    find: '  if (view.absent.length > 0) return downDuringAddition(view);\n',
     replace: '',
     properties: ['config: all nodes list a host before it starts'],
     ...common,

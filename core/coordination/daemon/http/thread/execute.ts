@@ -1,3 +1,4 @@
+import { lacksProtocolOperation } from '../../../../protocol/released-texts.js';
 import { ClusterError, MAX_REQUEST_BYTES } from '../../../../protocol/sessions.js';
 import type { SessionOperation } from '../../../../protocol/sessions.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, decodeOptional } from '../../../protocol/defined.js';
@@ -70,17 +71,19 @@ async function invoke(service: string, invocation: Invocation, caller: Caller): 
     .catch((error: ClusterError) => (error.code === NOT_HERE ? change() : Promise.reject(error)));
 }
 
-const NEWER_RELEASE = 'an Idempotency-Key needs a release after 0.4.0 on all nodes';
+/** A node is too old for idempotency keys, which says nothing about the service's operations. */
+class KeysNotSupported extends ClusterError {
+  constructor(cause: ClusterError) {
+    super('NOT_SUPPORTED', `an Idempotency-Key needs a release after 0.4.0 on all nodes: ${cause.message}`);
+  }
+}
 
-/** Nodes refuse an operation of the protocol by its number, and one of a service by its name. */
 function explainRelease(error: ClusterError): never {
-  if (error.code !== 'NOT_SUPPORTED' || !/^(the node does not know |a node lacked )?operation \d/.test(error.message))
-    throw error;
-  throw new ClusterError(error.code, `${NEWER_RELEASE}: ${error.message}`);
+  throw error.code === 'NOT_SUPPORTED' && lacksProtocolOperation(error.message) ? new KeysNotSupported(error) : error;
 }
 
 function unknownOperation(error: ClusterError): never {
-  if (error.code !== 'NOT_SUPPORTED' || error.message.startsWith(NEWER_RELEASE)) throw error;
+  if (error.code !== 'NOT_SUPPORTED' || error instanceof KeysNotSupported) throw error;
   throw new ClusterError('NO_SUCH_OPERATION', error.message);
 }
 

@@ -1,0 +1,47 @@
+import { rejects } from 'node:assert/strict';
+import { expect } from 'chai';
+import { execute } from '../../core/coordination/daemon/http/thread/execute.js';
+import { ClusterError } from '../../core/protocol/cluster-error.js';
+import { PUSH_FAILURES } from '../../core/protocol/management.js';
+import { recordedOperation, releasedRefusal, releasedUnavailability } from '../../core/protocol/released-texts.js';
+import { unknownOperation } from '../../core/replication/sessions/client-end.js';
+import { lastErrorOf } from '../../plugins/rgmanager/model/reasons.js';
+
+describe('decisions beside released daemons', () => {
+  it('know the result of a push, whatever its cause says', () => {
+    const codes = Object.values(PUSH_FAILURES).map((line) => releasedRefusal(`${line}\nn1: ${PUSH_FAILURES.reverted}`));
+    expect(codes).to.deep.equal(['request-failed', 'change-reverted', 'change-unconfirmed']);
+  });
+
+  it('let no recovery begin with an empty state', () => {
+    const cause =
+      'the members are empty, and are waiting for node 3; to begin with an empty state, run on any member: chorale accept-loss a';
+    expect(releasedUnavailability(cause)).to.equal('durable-unavailable');
+  });
+
+  it('tell a node without idempotency keys from a service without the operation', async () => {
+    const command = {
+      kind: 'call',
+      service: 'a',
+      invocation: { name: 'b', args: [], validated: [], delayMs: 0, known: 0 },
+    };
+    const call = (error: Error) =>
+      execute(command as never, {
+        key: { key: 'k', file: 'f', token: 't', retentionMs: 1 },
+        call: () => Promise.reject(error),
+      });
+    await rejects(call(unknownOperation(40)), { code: 'NOT_SUPPORTED', message: /release after 0.4.0/ });
+    await rejects(call(new ClusterError('NOT_SUPPORTED', 'service a has no operation "b"')), {
+      code: 'NO_SUCH_OPERATION',
+    });
+    expect(recordedOperation(unknownOperation(40).message)).to.equal(40);
+  });
+
+  it("read the words of a service's reason only if a released node has written it", () => {
+    const [failed, other] = ['it has failed on n1', 'it broke'];
+    expect(lastErrorOf({ reason: other, cause: { reason: other, isFailure: true } })).to.equal(other);
+    expect(lastErrorOf({ reason: failed, cause: { reason: failed, isFailure: false } })).to.equal(undefined);
+    expect(lastErrorOf({ reason: failed, cause: { reason: other, isFailure: false } })).to.equal(failed);
+    expect(lastErrorOf({ reason: other, cause: { reason: failed, isFailure: true } })).to.equal(undefined);
+  });
+});
