@@ -18,7 +18,7 @@ const CLUSTER_CONF = `<cluster name="san" config_version="1">
   <totem token="20000" host_timeout="0"/>
   <clusternodes>${BOTH.map(node).join('\n')}</clusternodes>
   <fence_daemon post_join_delay="600"/>
-  <fencedevices><fencedevice name="switch" agent="fence_lab"/></fencedevices>
+  <fencedevices><fencedevice name="switch" agent="fence_lab" vouched="yes"/></fencedevices>
   <logging to_stderr="yes" to_syslog="no" timestamp="on"/>
   <service name="chorale/fence" ver="0"/>
   <system sched_rr="no" rehearsal="no"/>

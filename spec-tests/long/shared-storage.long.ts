@@ -9,7 +9,7 @@ import { Machines, corosyncConf, terminate } from './storage/machines.js';
 const BOTH = [1, 2];
 /** n1 alone is quorate, so the nodes do not race to fence each other. */
 const VOTES = [2, 1];
-const FENCING = `device {\nname: switch\nagent: fence_lab\n}
+const FENCING = `device {\nname: switch\nagent: fence_lab\nvouched: yes\n}
 ${BOTH.map((id) => `node {\nname: n${id}\nmethod {\ndevice {\nname: switch\nplug: ${id}\n}\n}\n}`).join('\n')}`;
 const MOUNT = 'vgchange --lockstart vg; lvchange -asy vg/fs; mkdir /mnt/fs; mount -t gfs2 /dev/vg/fs /mnt/fs';
 /** Takes an LVM lock and a file lock, and keeps them. */

@@ -23,7 +23,7 @@ const clusterConf = (inside: string, beside: string, options = ''): string => `<
   <totem token="20000" host_timeout="0"/>
   <clusternodes>${SERVERS.map(node).join('\n')}</clusternodes>
   <fence_daemon post_join_delay="600"/>
-  <fencedevices><fencedevice name="switch" agent="fence_lab"/></fencedevices>
+  <fencedevices><fencedevice name="switch" agent="fence_lab" vouched="yes"/></fencedevices>
   <logging to_stderr="yes" to_syslog="no" timestamp="on"/>
   <service name="chorale/fence"/>
   <service name="chorale/rgmanager"/>

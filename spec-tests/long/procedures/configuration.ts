@@ -27,7 +27,11 @@ export function configurationOf(hosts: readonly number[], quorum: readonly strin
     // All hosts share this machine's CPUs. Two busy real-time daemons would keep a third from renewing its lease.
     section('system', 'manage_config: yes', 'busy_poll: 0', 'rehearsal: no', 'sched_rr: no', 'priority: -10'),
     ...services.map((name) => section('service', `name: ${name}`)),
-    section('fencing', section('device', 'name: pdu', 'agent: /etc/corosync/fence'), ...hosts.map(fencingOf)),
+    section(
+      'fencing',
+      section('device', 'name: pdu', 'agent: /etc/corosync/fence', 'vouched: yes'),
+      ...hosts.map(fencingOf),
+    ),
     '',
   ].join('\n');
 }
