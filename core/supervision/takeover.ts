@@ -14,25 +14,32 @@ export function clearanceOf(fencing: Fencing | undefined, nodeId: number): 'fenc
  * @internal
  */
 export class TakeoverGate {
-  private readonly seen = new Set<string>();
+  private seen: Set<string> | 'all' = new Set();
+  /** The value of `Fencing.failures` at the manager's last synchronization. With any other, its state still has the failed nodes. */
   private failures: number | undefined;
 
   constructor(private readonly fencing: () => Fencing | undefined) {}
 
+  /** Call it after each synchronization, before `observe`, with the workloads that nodes of this ring are stopping. */
+  synchronized(stopping: () => Iterable<string>): void {
+    const fencing = this.fencing();
+    if (fencing === undefined || (fencing.failures === this.failures && this.seen !== 'all')) return;
+    const { seen } = this;
+    // A start that was held is stopped too, and proves nothing.
+    this.seen = new Set([...stopping()].filter((name) => seen === 'all' || seen.has(name)));
+    this.failures = fencing.failures;
+  }
+
   /** Call it after each change of the manager's state. `running` lists workloads that run on nodes of this ring. */
   observe(running: () => Iterable<string>): void {
-    if (this.update()) for (const name of running()) this.seen.add(name);
+    const { failures, mayTakeOver = true } = this.fencing() ?? {};
+    if (mayTakeOver) this.seen = 'all';
+    else if (failures === this.failures && this.seen !== 'all') for (const name of running()) this.seen.add(name);
   }
 
   allows(name: string): boolean {
-    return this.fencing()?.holdsStarts !== true && (!this.update() || this.seen.has(name));
-  }
-
-  /** Returns whether takeovers wait. */
-  private update(): boolean {
-    const { failures, mayTakeOver = true } = this.fencing() ?? {};
-    if (mayTakeOver || failures !== this.failures) this.seen.clear();
-    this.failures = failures;
-    return !mayTakeOver;
+    const { failures, holdsStarts, mayTakeOver = true } = this.fencing() ?? {};
+    if (holdsStarts) return false;
+    return mayTakeOver || (failures === this.failures && (this.seen === 'all' || this.seen.has(name)));
   }
 }

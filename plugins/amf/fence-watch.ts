@@ -44,7 +44,7 @@ export class FenceWatch {
     const fence = quorum.quorate ? fencing() : undefined;
     for (const nodeId of waiting) {
       const status = statusOf(nodeId);
-      if (status === 'lost') fence?.demand(nodeId);
+      if (status === 'lost' && fence?.hasStopped?.(nodeId) !== true) fence?.demand(nodeId);
       const hasLeft = status === 'unknown' && fence?.mayTakeOver !== false && fence?.stateOf(nodeId) === 'outside';
       const clearance = hasLeft ? 'stopped' : clearanceOf(fence, nodeId);
       if (clearance === undefined) continue;

@@ -8,6 +8,8 @@ import type { Unfencing } from './unfencing.js';
 
 export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'quorum'> {
   readonly unfencing: Unfencing;
+  /** Startup fencing takes the node for reset, and its memory for erased, so it must have any configured watchdog. */
+  isFenceable(): boolean;
   rules(): QuorumRules | undefined;
   send(domain: Domain, report: Report): void;
 }
@@ -35,14 +37,16 @@ export class Admission {
 
   configurationChanged({ members }: Configuration): void {
     this.survivors = this.survivors.filter((nodeId) => members.includes(nodeId));
+    // A manager may be synchronized before this service.
+    if (this.hasLostMember) this.failures++;
   }
 
   /** Call it when a ring is synchronized, before `update`. */
   beginRing({ members: after }: Domain, hasLostMerge: boolean): void {
     const { before, survivors, dependencies } = this;
-    const hasFailure = hasLostMerge || before.some((nodeId) => !survivors.includes(nodeId) && this.list.has(nodeId));
+    const hasFailure = hasLostMerge || this.hasLostMember;
     const continuity = continuityOf({ before, after, survivors, hasFailure }, dependencies.rules());
-    if (hasFailure) this.failures++;
+    if (hasLostMerge) this.failures++;
     this.isUpToDate &&= continuity === 'majority';
     dependencies.unfencing.doubt(continuity);
     this.before = this.survivors = after;
@@ -80,14 +84,18 @@ export class Admission {
     if (!isCurrent) return;
     // A member's list has not grown with the ring's, so it depends on the port.
     this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
-    if (wantsToJoin && state === 'member' && unfencing.isDone && this.mayTakeOver(domain))
-      this.isMember = this.allowsWork = true;
+    const isReady = wantsToJoin && state === 'member' && unfencing.isDone && this.dependencies.isFenceable();
+    if (isReady && this.mayTakeOver(domain)) this.isMember = this.allowsWork = true;
     if (hasLists) this.report(domain);
   }
 
   /** This node's report has been delivered on its ring. */
   reported({ quorate }: Report): void {
     if (!quorate) this.unreportedLosses--;
+  }
+
+  private get hasLostMember(): boolean {
+    return this.before.some((nodeId) => !this.survivors.includes(nodeId) && this.list.has(nodeId));
   }
 
   private hasCompleteList(domain: Domain): boolean {

@@ -21,7 +21,7 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
   serve(NodeOperations.confirm, ({ ring, startup, watchdogMs, report: json }, domain, cause) => {
     if (ring !== domain.ring) return;
     const report = json === '' ? undefined : (JSON.parse(json) as Report);
-    if (report !== undefined) domain.report(cause.reporter, report, cause);
+    if (report !== undefined) domain.report(cause.reporter, report);
     domain.confirm(startup, watchdogMs, cause);
     if (cause.reporter !== nodeId) return;
     if (report === undefined) local.executor.isConfirming = false;

@@ -1,7 +1,7 @@
 import { formatRingId } from 'chorale/sdk/engine';
 import type { ReplyTo, RingId } from 'chorale/sdk/engine';
 import type { Membership, Result } from './messages.proto.js';
-import { Reports } from './reports.js';
+import { Reports, outdates } from './reports.js';
 import type { ListEntry, Report } from './reports.js';
 import type { FenceRules } from './rules.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
@@ -29,8 +29,8 @@ export class Domain {
   readonly ring: string;
   readonly reports: Reports;
   private hasAppliedLists = false;
-  /** The nodes that this ring has fenced, or that a complete list lacks. Reports that were sent earlier may still list them. */
-  private readonly cleared = new Set<number>();
+  /** The nodes that this ring has fenced. Reports that were sent earlier still list them. */
+  readonly fencedHere = new Set<number>();
 
   constructor(
     readonly state: DomainState,
@@ -58,10 +58,6 @@ export class Domain {
     const isAwaited = (nodeId: number, { reason }: Case): boolean =>
       reason === 'startup' || (reason === 'failed' && !this.members.includes(nodeId));
     return this.state.cases.flatMap(([nodeId, one]) => (isAwaited(nodeId, one) ? nodeId : []));
-  }
-
-  hasCleared(nodeId: number): boolean {
-    return this.cleared.has(nodeId);
   }
 
   /** The nodes that run agents, by ascending node id. */
@@ -103,6 +99,7 @@ export class Domain {
       // Earlier releases would not clear these, and a daemon without the service may take work.
       if (!this.rules.has('memberLists')) delete record.wasRequested;
       if (!this.rules.has('memberLists') || this.members.includes(nodeId)) delete record.hasStopped;
+      if (!this.rules.has('memberLists') || this.members.includes(nodeId)) delete record.isFromMixedRing;
       // Quorum comes only now, if at all. The node gets the same time to return as at a start.
       if (record.case?.isConfirmed === false) Object.assign(record.case, { delay: 'join', isFromOutage: true });
       if (record.state === 'member' && !this.members.includes(nodeId))
@@ -117,22 +114,17 @@ export class Domain {
     this.reconcile(cause);
   }
 
-  report(nodeId: number, report: Report, cause: Cause): void {
+  report(nodeId: number, report: Report): void {
     this.reports.set(nodeId, report);
     this.hasAppliedLists &&= this.reports.hasQuorum;
-    if (report.list !== 'complete') return;
-    const list = new Map(report.entries);
-    for (const other of new Set([...this.state.records.keys(), ...list.keys()])) {
-      const entry = list.get(other) ?? { state: 'outside', run: 0 };
-      if (entry.state !== 'member' && !this.members.includes(other)) this.clear(other, entry, cause);
-    }
   }
 
   /** `startup`: the nodes that may have work if no member knows better. `watchdogMs`: their configured time. */
   confirm(startup: readonly number[], watchdogMs: number, cause: Cause): void {
     const { state } = this;
     if (!this.allowsFencing) return;
-    if (!this.isComplete && this.mayComplete) this.complete(startup, watchdogMs);
+    if (this.reports.hasList) this.applyLists(cause);
+    else if (!this.isComplete && this.mayComplete) this.beginStartup(startup, watchdogMs);
     for (const [nodeId, one] of state.cases) {
       if (one.isConfirmed) continue;
       one.isConfirmed = true;
@@ -193,7 +185,7 @@ export class Domain {
     if (wasRequested && this.rules.has('memberLists')) record.wasRequested = true;
     delete record.case;
     record.state = 'fenced';
-    this.cleared.add(nodeId);
+    this.fencedHere.add(nodeId);
     // The agent has hit this run, so only a later one is a restart.
     if (this.hasServed(nodeId)) record.run = this.nodes.get(nodeId)!.run;
     record.lastFence = { ...cause, how };
@@ -217,34 +209,35 @@ export class Domain {
   }
 
   private get mayComplete(): boolean {
-    return !this.rules.has('memberLists') || this.reports.lists.length > 0 || this.reports.allowStartup;
+    return !this.rules.has('memberLists') || this.reports.hasList || this.reports.allowStartup;
   }
 
-  /** Makes victims of the absent nodes that all complete lists have. A ring without such a list begins with all of `startup`. */
-  private complete(startup: readonly number[], watchdogMs: number): void {
-    const { state, cleared } = this;
-    const { lists } = this.reports;
-    if (lists.length === 0) {
-      cleared.clear();
-      for (const nodeId of startup) {
-        if (this.rules.has('memberLists') || !state.records.has(nodeId))
-          this.suspect(nodeId, { state: 'member', run: 0, watchdogMs });
-      }
+  /** An absent node is a victim if all complete lists have it. A list that comes late can only spare nodes. */
+  private applyLists(cause: Cause): void {
+    for (const [nodeId, entry] of this.reports.intersection([...this.state.records.keys()])) {
+      if (this.members.includes(nodeId) || this.fencedHere.has(nodeId)) continue;
+      if (entry.state !== 'member') this.clear(nodeId, entry, cause);
+      else if (!this.hasAppliedLists) this.suspect(nodeId, entry);
     }
-    for (const [nodeId, entry] of lists[0] ?? []) {
-      const entries = lists.map((list) => list.get(nodeId));
-      if (cleared.has(nodeId) || entries.some((one) => one?.state !== 'member')) continue;
-      const times = entries.map((one) => one!.watchdogMs ?? 0);
-      this.suspect(nodeId, { ...entry, watchdogMs: times.includes(0) ? 0 : Math.max(...times) });
+    this.state.isStarted = this.hasAppliedLists = true;
+  }
+
+  /** Without a member, an earlier fencing proves nothing: the node may have entered elsewhere since. */
+  private beginStartup(startup: readonly number[], watchdogMs: number): void {
+    this.fencedHere.clear();
+    for (const nodeId of startup) {
+      if (this.rules.has('memberLists') || !this.state.records.has(nodeId))
+        this.suspect(nodeId, { state: 'member', run: 0, watchdogMs });
     }
-    state.isStarted = this.hasAppliedLists = true;
+    this.state.isStarted = this.hasAppliedLists = true;
   }
 
   /** An absent node may have work, whatever its record says. */
-  private suspect(nodeId: number, { run, bootId = '', watchdogMs = 0 }: ListEntry): void {
+  private suspect(nodeId: number, { run, bootId = '', watchdogMs = 0, isFromMixedRing }: ListEntry): void {
     if (this.members.includes(nodeId)) return;
     const record = this.recordOf(nodeId);
     const known = record.case;
+    if (isFromMixedRing) record.isFromMixedRing = true;
     if (known !== undefined && isListed(known) && (run === 0 || record.run !== 0)) return;
     // An attempt that began under another record may have hit an earlier run.
     Object.assign(record, { state: run === 0 ? 'outside' : 'member', run, bootId, watchdogMs });
@@ -257,10 +250,7 @@ export class Domain {
   private clear(nodeId: number, entry: ListEntry, cause: Cause): void {
     const record = this.recordOf(nodeId);
     const one = record.case;
-    if (one !== undefined && (!isListed(one) || one.waiters.length > 0)) return;
-    // Of two members, the one with the evidence counts.
-    if (this.cleared.has(nodeId) && (record.state === 'fenced' || record.hasStopped)) return;
-    this.cleared.add(nodeId);
+    if (one !== undefined && (!isListed(one) || one.waiters.length > 0 || !outdates(entry, record))) return;
     this.state.records.set(nodeId, { ...entry });
     if (one?.isConfirmed) this.publish({ ...cause, nodeId, kind: 'averted', text: 'a member knows that it is down' });
   }

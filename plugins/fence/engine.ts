@@ -143,7 +143,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   demand(nodeId: number): void {
     const { domain } = this.local;
     if (domain === undefined || this.stateOf(nodeId) !== 'outside' || this.demanded.has(nodeId)) return;
-    if (!domain.isComplete || this.hasStopped(nodeId)) return;
+    if (!domain.isComplete) return;
     this.demanded.add(nodeId);
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
   }
@@ -278,7 +278,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
     // A restart ends that state, but has not opened the node's fabric port.
-    if (this.state.stateOf(this.nodeId) === 'fenced') this.local.unfencing.fenced();
+    if (this.state.stateOf(this.nodeId) === 'fenced') this.local.wasFenced();
     domain.install(hasJoins, this.localCause);
     this.local.admission.beginRing(domain, this.hasLostMerge);
     this.hasLostMerge = false;
@@ -338,7 +338,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   private publish(happened: FenceEvent): void {
     const json = JSON.stringify(happened);
-    if (happened.kind === 'fenced' && happened.nodeId === this.nodeId) this.local.unfencing.fenced();
+    if (happened.kind === 'fenced' && happened.nodeId === this.nodeId) this.local.wasFenced();
     for (const follower of this.followers) this.notify(follower, event, { json });
     const line = logLineOf(happened, this.nameOf(happened.nodeId));
     if (line !== undefined) this.log.log(...line);

@@ -21,6 +21,7 @@ import type { DomainState } from './state.js';
 import { statusOf } from './status.js';
 import type { FenceStatus } from './status.js';
 import { Unfencing } from './unfencing.js';
+import type { Situation } from './unfencing.js';
 import { WatchdogPeers } from './watchdog-peers.js';
 import { WatchdogQuorum } from './watchdog-quorum.js';
 import { WatchdogWait } from './watchdog-wait.js';
@@ -95,6 +96,8 @@ export class LocalNode {
     this.unfencing = new Unfencing({
       ...common,
       isIdle: () => this.work.isIdle,
+      hasLeftovers: () => this.work.hasLeftovers,
+      isLoadedByReload: source.isLoadedByReload === true,
       isMember: () => this.admission.isMember,
       resign: () => this.admission.resign(),
     });
@@ -102,6 +105,7 @@ export class LocalNode {
       ...common,
       unfencing: this.unfencing,
       rules: () => context.cluster?.rules(),
+      isFenceable: () => this.watchdog.allowsWork,
       send: (domain, report) => this.executor.confirm(domain, report),
     });
     this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
@@ -119,6 +123,8 @@ export class LocalNode {
 
   get mayStartWork(): boolean {
     if (!this.unfencing.allowsWork || !this.watchdog.allowsWork) return false;
+    // While nobody takes work over, a port without a status need not prevent restarts in place.
+    if (this.unfencing.port === 'unknown' && this.mayTakeOver) return false;
     return this.isListed && this.admission.allowsWork;
   }
 
@@ -128,7 +134,8 @@ export class LocalNode {
 
   get holdsStarts(): boolean {
     const { port, isNeeded } = this.unfencing;
-    return !this.isCurrent || !this.wantsToJoin || port !== 'open' || (isNeeded && !this.isListed);
+    const isOpen = port === 'open' || (port === 'unknown' && this.mayStartWork);
+    return !this.isCurrent || !this.wantsToJoin || !isOpen || (isNeeded && !this.isListed);
   }
 
   announce(): Announcement {
@@ -186,6 +193,12 @@ export class LocalNode {
     this.update();
   }
 
+  /** The domain has recorded this node as fenced, perhaps under an earlier daemon. */
+  wasFenced(): void {
+    this.admission.resign();
+    this.unfencing.fenced();
+  }
+
   join(): void {
     this.wantsToJoin ||= !this.isStopping;
     this.update();
@@ -222,6 +235,7 @@ export class LocalNode {
     const { quorate } = quorum;
     const state = this.replica.state();
     this.admission.followQuorum();
+    if (this.watchdog.status.state === 'failed') this.admission.resign();
     this.updateUnfencing(state);
     if (this.domain !== undefined) this.admission.update(this.domain, this.isCurrent, this.wantsToJoin);
     if (this.admission.isMember) this.gracefulStop.record(false);
@@ -241,7 +255,8 @@ export class LocalNode {
     const { nodeId, quorum } = this.context;
     const { state = 'outside', wasRequested } = records.get(nodeId) ?? {};
     const mayUnfence = this.isSettled && quorum.quorate && this.wantsToJoin;
-    if (this.isPrepared) this.unfencing.update({ state, mayUnfence, mayTakeOver: this.mayTakeOver });
+    const { mayTakeOver, absentFencedBy } = this;
+    if (this.isPrepared) this.unfencing.update({ state, mayUnfence, mayTakeOver, absentFencedBy });
     const mayReenter = state === 'fenced' && !wasRequested && mayUnfence && this.domain!.rules.has('memberLists');
     if (!mayReenter || this.isReentering || !this.unfencing.isClosed || !this.work.isIdle) return;
     this.isReentering = true;
@@ -268,6 +283,14 @@ export class LocalNode {
   private readConfiguration(): void {
     this.configuration = this.source.read();
     for (const problem of this.configuration.problems) this.context.log.log('error', problem);
+  }
+
+  private get absentFencedBy(): Situation['absentFencedBy'] {
+    if (!this.isCurrent) return undefined;
+    const { members, fencedHere, state } = this.domain!;
+    const absent = this.configuration.nodes.filter(({ nodeId }) => !members.includes(nodeId));
+    if (absent.some(({ nodeId }) => !fencedHere.has(nodeId))) return undefined;
+    return absent.map(({ nodeId }) => state.records.get(nodeId)!.lastFence!.how);
   }
 
   private get membership(): Membership {

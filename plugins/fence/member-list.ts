@@ -18,9 +18,12 @@ export class MemberList {
   update(domain: Domain, isComplete: boolean): void {
     for (const [nodeId, record] of domain.state.records) {
       const entry = entryOf(record);
+      if (!domain.rules.has('memberLists')) entry.isFromMixedRing = true;
+      // The record forgets the run that has left.
+      if (entry.state === 'outside') entry.run ||= this.entries.get(nodeId)?.run ?? 0;
       const isPresent = domain.members.includes(nodeId);
-      if (isComplete && !isPresent && entry.state === 'member') continue;
-      if (domain.isComplete || domain.hasCleared(nodeId) || (isPresent && entry.state !== 'fenced'))
+      if (isComplete && !isPresent && entry.state === 'member' && !entry.isFromMixedRing) continue;
+      if (domain.isComplete || domain.fencedHere.has(nodeId) || (isPresent && entry.state !== 'fenced'))
         this.entries.set(nodeId, entry);
     }
   }

@@ -16,6 +16,10 @@ export class OwnWork {
     return (this.context.localWork?.() ?? []).every(({ work }) => work === 'none') && !this.hasKernelState;
   }
 
+  get hasLeftovers(): boolean {
+    return this.context.localWork?.().some(({ work }) => work === 'leftover') === true;
+  }
+
   /**
    * What keeps this node in the fence domain. `isUnloaded`: an operator ends fencing here, so the work of the engines that go on does
    * not count. Their peers demand the fencing of a node that is lost with it.
@@ -25,8 +29,8 @@ export class OwnWork {
     const { service, work } =
       this.context
         .localWork?.()
-        .find((one) => (one.work === 'active' || one.work === 'unknown') && (one.hasEnded || !isUnloaded)) ?? {};
+        .find((one) => one.work !== 'none' && one.work !== 'frozen' && (one.hasEnded || !isUnloaded)) ?? {};
     if (service === undefined) return undefined;
-    return work === 'active' ? `still has work of ${service}` : `has not read the start records of ${service}`;
+    return work !== 'unknown' ? `still has work of ${service}` : `has not read the start records of ${service}`;
   }
 }

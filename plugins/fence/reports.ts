@@ -19,6 +19,8 @@ export interface Report {
   readonly entries: readonly (readonly [nodeId: number, ListEntry])[];
 }
 
+const UNSEEN: ListEntry = { state: 'outside', run: 0 };
+
 /** The latest report of each node of a ring. */
 export class Reports {
   private readonly byNode = new Map<number, Report>();
@@ -44,9 +46,15 @@ export class Reports {
     return this.hasQuorum && all.length === this.nodes.size && all.every(({ list }) => list !== 'checking');
   }
 
-  /** The complete lists. */
-  get lists(): Map<number, ListEntry>[] {
-    return this.all.filter(({ list }) => list === 'complete').map(({ entries }) => new Map(entries));
+  get hasList(): boolean {
+    return this.all.some(({ list }) => list === 'complete');
+  }
+
+  /** The intersection of the complete lists, with an entry for each of their nodes and of `others`. */
+  intersection(others: readonly number[]): Map<number, ListEntry> {
+    const lists = this.all.filter(({ list }) => list === 'complete').map(({ entries }) => new Map(entries));
+    const nodeIds = [...new Set(lists.flatMap((list) => [...others, ...list.keys()]))];
+    return new Map(nodeIds.map((nodeId) => [nodeId, latestOf(lists.map((list) => list.get(nodeId) ?? UNSEEN))]));
   }
 
   /** If all quorate nodes await their ports, startup fencing would hit stopped nodes and allow no work. */
@@ -57,4 +65,18 @@ export class Reports {
   private get all(): Report[] {
     return [...this.nodes.keys()].flatMap((nodeId) => this.byNode.get(nodeId) ?? []);
   }
+}
+
+/** Whether `down` proves that a listed node has no work. In a mixed ring, the node may have entered again since. */
+export function outdates(down: ListEntry, listed: ListEntry): boolean {
+  if (listed.run === 0 || listed.run === down.run) return true;
+  return down.run === 0 ? !down.isFromMixedRing && !listed.isFromMixedRing : !down.isFromMixedRing;
+}
+
+function latestOf(entries: readonly ListEntry[]): ListEntry {
+  const down = entries.filter(({ state }) => state !== 'member');
+  const listed = entries.filter((one) => one.state === 'member' && !down.some((other) => outdates(other, one)));
+  if (listed.length === 0) return down.find(({ state, hasStopped }) => state === 'fenced' || hasStopped) ?? down[0]!;
+  const times = listed.map(({ watchdogMs = 0 }) => watchdogMs);
+  return { ...listed[0]!, watchdogMs: times.includes(0) ? 0 : Math.max(...times) };
 }

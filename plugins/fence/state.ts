@@ -67,6 +67,8 @@ export interface NodeRecord {
   hasStopped?: true;
   /** For `fenced`: a caller has asked for that, so the node does not enter again by itself. */
   wasRequested?: true;
+  /** It was last seen on a ring without `memberLists`, where nodes enter without the knowledge of all members. */
+  isFromMixedRing?: true;
 }
 
 /** A ring member that runs the service. */

@@ -7,15 +7,19 @@ import type { OwnPortStatus } from './agents/fabric.js';
 import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
 import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
+import type { FencedBy } from './state.js';
 
 /** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */
 const STATUS_WAIT_MS = 10_000;
 const POLL_MS = 100;
-const REREAD_MS = 30_000;
+const REPEAT_MS = 30_000;
 
 export interface UnfencingDependencies extends Dependencies {
   /** This node has no start record, lockspace or mount. */
   isIdle(): boolean;
+  /** It has work that its manager does not want here. */
+  hasLeftovers(): boolean;
+  readonly isLoadedByReload: boolean;
   isMember(): boolean;
   /** The port is closed, or may have been. */
   resign(): void;
@@ -27,6 +31,8 @@ export interface Situation {
   /** The ring is synchronized and quorate. Otherwise this node could undo its own fencing. */
   readonly mayUnfence: boolean;
   readonly mayTakeOver: boolean;
+  /** Undefined unless this ring has fenced every absent node of the configuration. */
+  readonly absentFencedBy: readonly FencedBy[] | undefined;
 }
 
 /**
@@ -59,7 +65,7 @@ export class Unfencing {
 
   constructor(private readonly dependencies: UnfencingDependencies) {
     const { clock, quorum, changed } = dependencies;
-    this.hasNewLines = quorum.quorate;
+    this.hasNewLines = quorum.quorate && dependencies.isLoadedByReload;
     this.pause = clock.timer(changed);
     this.poll = clock.timer(changed);
     this.patience = clock.timer(() => {
@@ -76,9 +82,8 @@ export class Unfencing {
     return this.port === 'open' && !this.needsOn;
   }
 
-  /** A status that is still awaited only delays the starts. */
   get allowsWork(): boolean {
-    return !this.needsOn && (this.port === 'open' || this.port === 'checking');
+    return !this.needsOn && !this.isClosed;
   }
 
   get isClosed(): boolean {
@@ -97,15 +102,14 @@ export class Unfencing {
     this.pause.stop();
   }
 
-  /** The domain has recorded this node as fenced, perhaps under an earlier daemon. */
   fenced(): void {
     this.wasFenced = this.isNeeded || this.lines === undefined;
     this.hasNewLines = false;
     this.doubt('broken');
   }
 
-  update({ state, mayUnfence, mayTakeOver }: Situation): void {
-    const { configuration, inventory, nodeId, isIdle, isMember } = this.dependencies;
+  update({ state, mayUnfence, mayTakeOver, absentFencedBy }: Situation): void {
+    const { configuration, inventory, nodeId, isIdle, isMember, hasLeftovers } = this.dependencies;
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
     // Even an attempt that has failed may have closed a port.
     if (state !== this.state && this.state === 'victim') this.doubt('broken');
@@ -114,6 +118,11 @@ export class Unfencing {
     if (!mayOpen && this.running?.action === 'on') this.cancel();
     if (node === undefined) return this.useLines([], '');
     if (node !== this.node) this.readLines(node);
+    if (this.isNeeded && this.needsOn && this.hasNewLines && hasLeftovers()) this.doubt('broken');
+    if (this.port === 'unknown' && mayOpen && !this.needsOn && absentFencedBy?.length) {
+      // No other copy can exist now, so a device that is down must not defeat a second method, or the operator.
+      if (!this.hasLostQuorum || absentFencedBy.includes('operator')) this.presumeOpen();
+    }
     if (!this.isNeeded || this.running !== undefined || this.pause.running) return;
     const isHarmless = (): boolean => this.port === 'open' || this.hasNewLines || (!isMember() && isIdle());
     if (this.needsOn && mayOpen && isHarmless())
@@ -134,7 +143,7 @@ export class Unfencing {
     this.run('metadata', unfenceUsesOf(node, this.dependencies.inventory), (uses) => {
       if (typeof uses !== 'string') return this.useLines(uses, '');
       // Only the other nodes need the agent of this node's power switch.
-      if (node.unfenceProblem === undefined) this.reread.start(REREAD_MS);
+      if (node.unfenceProblem === undefined) this.reread.start(REPEAT_MS);
       this.useLines(node.unfence, node.unfenceProblem ?? '');
     });
   }
@@ -158,6 +167,11 @@ export class Unfencing {
     const isUnanswered = state === 'error' || state === 'unsupported';
     const wasOpen = this.unchecked !== 'broken' && (this.port === 'open' || this.port === 'checking');
     if (!this.needsOn) this.error = '';
+    // The port counts as open, and is asked for until the device answers.
+    if (state === 'error' && wasOpen && !this.needsOn) {
+      this.presumeOpen();
+      return this.pause.start(REPEAT_MS);
+    }
     if (isUnanswered ? wasOpen : state !== 'off') return this.opened();
     if (state === 'error' && !this.wasFenced && !this.isClosed) {
       if (this.port !== 'unknown' && isMember())
@@ -188,6 +202,12 @@ export class Unfencing {
     this.needsOn = this.hasNewLines = false;
     this.error = '';
     this.opened();
+  }
+
+  private presumeOpen(): void {
+    this.opened();
+    this.error = '';
+    this.unchecked = 'majority';
   }
 
   private opened(): void {

@@ -142,6 +142,50 @@ describe('fence: membership of the domain', () => {
     expect([[...world.cutOff], starts, world.active.length]).to.deep.equal([[], [], 1]);
   });
 
+  it('keeps a port closed beside leftovers when the service or its lines are loaded again', async () => {
+    await begin({ fence: fabric });
+    work.set(3, 'leftover');
+    world.killDaemon(3);
+    await world.until(() => world.engine(1).stateOf(3) === 'fenced', 'its fencing');
+    for (const step of [
+      () => world.start(3),
+      () => world.cluster.node(3).host.restart('fence'),
+      () => world.reload({ fence: () => [] }),
+      () => world.reload({ fence: fabric }),
+    ]) {
+      step();
+      await world.cluster.run(3000);
+      expect([...world.cutOff]).to.deep.equal([3]);
+    }
+  });
+
+  it('takes work over after an acknowledgement while the fabric device is down', async () => {
+    await begin({ nodes: 2, hasQuorum: false, fence: fabric, amf: true });
+    const [owner] = world.active as [number];
+    world.behaviour = () => 'fails';
+    world.powerOff(owner);
+    await world.cluster.run(10_000);
+    expect(world.active).to.deep.equal([]);
+    await world.cluster.settled((await world.client(3 - owner)).acknowledge(owner));
+    await world.until(() => world.active.length === 1, 'the takeover', 1000);
+  });
+
+  it('admits no node without its watchdog, because startup fencing would not erase its list', async () => {
+    world = new FenceCluster({ parameters: QUICK_RING, daemon: { watchdog_timeout: '5' }, fence: () => [] });
+    world.watchdogOf(3).error = 'ENOENT';
+    world.start(1, 2, 3);
+    await world.cluster.run(3000);
+    expect(world.engine(1).status.nodes.map(({ isJoining = false }) => isJoining)).to.deep.equal([false, false, true]);
+  });
+
+  it('fences a stopped node if a plugin demands that', async () => {
+    await begin();
+    await world.shutDown(3);
+    await world.cluster.run(1000);
+    world.engine(1).demand(3);
+    await world.until(() => world.engine(1).stateOf(3) === 'fenced', 'its fencing', 5000);
+  });
+
   describe('after a graceful stop of all nodes', () => {
     beforeEach(async () => {
       await begin();

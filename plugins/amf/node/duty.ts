@@ -174,7 +174,9 @@ export class NodeDuty {
     if (this.dependencies.leftovers() || (this.reported && !isEmptyReport(this.reported))) this.reported = undefined;
     this.reportLeftovers();
     this.gate.synchronized();
-    this.observe(this.cluster?.applications ?? []);
+    const { applications = [] } = this.cluster ?? {};
+    this.takeovers.synchronized(() => instancesOn(applications, this.dependencies.isServingMember, true));
+    this.observe(applications);
   }
 
   /** Carries out the model's orders and calls, if this node may run components. */

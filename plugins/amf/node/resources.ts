@@ -2,6 +2,7 @@ import { AgentAdvice, AgentRunner, StartRecords } from 'chorale/sdk/agents';
 import type { AdvisedTimeouts, RecordDisk } from 'chorale/sdk/agents';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
+import { outlastsProcesses } from '../configuration/agents.js';
 import type { Component } from '../model/entities.js';
 import type { Order } from '../model/records.js';
 import { isSameJson, needsRestart } from '../reconfiguration.js';
@@ -50,6 +51,7 @@ export class Resources {
   /** By SU: the resources that are being drained. The last one stops first. */
   private readonly queues = new Map<string, Resource[]>();
   private whenDrained: (() => void) | undefined;
+  private isAbandoned = false;
   private isGraceful = false;
   private hasInherited = false;
 
@@ -85,8 +87,14 @@ export class Resources {
 
   get localWork(): LocalWork {
     if (!this.records.isLoaded) return 'unknown';
-    const mayRun = [...this.resources.values()].some(({ evidence }) => evidence !== 'none');
-    return mayRun || this.records.names.length > 0 ? 'active' : 'none';
+    // The end of the engine kills its programs.
+    const mayRun = (name: string): boolean => {
+      const definition = this.resources.get(name)?.definition;
+      return !this.isAbandoned || definition === undefined || outlastsProcesses(definition.configuration);
+    };
+    const found = [...this.resources].filter(([name, { evidence }]) => evidence !== 'none' && mayRun(name));
+    if (found.some(([, { isDraining }]) => isDraining)) return 'leftover';
+    return found.length > 0 || this.records.names.some(mayRun) ? 'active' : 'none';
   }
 
   /** `isServing`: the model knows what this engine has started. */
@@ -182,6 +190,7 @@ export class Resources {
 
   /** The engine stops, so the guards stop the agents' resources. The records stay for the next engine. */
   abandon(): void {
+    this.isAbandoned = true;
     for (const resource of this.resources.values()) resource.interrupt();
     this.programs.killAll(() => undefined);
   }

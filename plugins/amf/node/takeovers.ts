@@ -1,11 +1,12 @@
 import type { TakeoverGate } from 'chorale/sdk/agents';
 import type { Application, Component } from '../model/entities.js';
-import { HaState } from '../states.js';
+import { HaState, Presence } from '../states.js';
 
-/** The SIs that are active, at least in part, on these nodes. */
+/** The SIs that are active, at least in part, on these nodes. `isStopping`: those that they are giving up instead. */
 export function* instancesOn(
   applications: readonly Application[],
   isPresent: (nodeId: number) => boolean,
+  isStopping = false,
 ): Iterable<string> {
   for (const unit of applications.flatMap(({ groups }) => groups.flatMap(({ units }) => units))) {
     const { member } = unit.node.state;
@@ -13,6 +14,8 @@ export function* instancesOn(
     for (const [instance, { ha, components }] of unit.assignments) {
       const isActive = ([work, name]: [string, string]): boolean => {
         const { isAware, isRunning, state } = unit.component(name);
+        if (isStopping)
+          return isAware ? state.held[work] === HaState.QUIESCED : state.presence === Presence.TERMINATING;
         return isRunning && (state.held[work] === HaState.ACTIVE || (!isAware && ha === HaState.ACTIVE));
       };
       if (Object.entries(components).some(isActive)) yield instance;

@@ -147,6 +147,13 @@ export class Executor {
     this.stopOrphans(() => true);
   }
 
+  synchronized(cluster: Cluster): void {
+    const isStopping = ({ state, owner, tasks }: ServiceRecord): boolean =>
+      state === 'stopping' && cluster.isPresent(owner) && tasks[owner]?.kind !== 'probe';
+    this.takeovers.synchronized(() => cluster.records.filter(isStopping).map(({ policy }) => policy.name));
+    this.observe(cluster);
+  }
+
   /** Begins the new tasks. `mayStart`: this node is quorate, and fencing allows work. */
   update(cluster: Cluster, mayStart: boolean): void {
     const { nodeId } = this.dependencies;
@@ -155,7 +162,7 @@ export class Executor {
     const isNew = ({ tasks, policy }: ServiceRecord): boolean =>
       nodeId in tasks && !this.jobs.isLast(policy.name, tasks[nodeId]!);
     this.leftovers.update();
-    this.takeovers.observe(() => records.filter((one) => runsOnRing(cluster, one)).map(({ policy }) => policy.name));
+    this.observe(cluster);
     // In the order of their ids, which is that of the services' priorities.
     for (const record of records.filter(isNew).sort((a, b) => a.tasks[nodeId]!.id - b.tasks[nodeId]!.id))
       this.begin(cluster, record, record.tasks[nodeId]!, mayStart);
@@ -169,6 +176,12 @@ export class Executor {
     this.abandon((name) => !(name in services));
     // A typing error must not stop a service.
     if (!this.dependencies.configurations.hasErrors) this.stopOrphans(() => true);
+  }
+
+  private observe(cluster: Cluster): void {
+    this.takeovers.observe(() =>
+      cluster.records.filter((one) => runsOnRing(cluster, one)).map(({ policy }) => policy.name),
+    );
   }
 
   private get isCutOff(): boolean {

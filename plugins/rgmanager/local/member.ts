@@ -83,10 +83,16 @@ export class Member {
   }
 
   get localWork(): LocalWork {
-    const { active } = this.dependencies.executor.holdings;
+    const { executor, cluster, context } = this.dependencies;
+    const { active } = executor.holdings;
     if (active === undefined) return 'unknown';
     if (active.length === 0) return 'none';
-    return active.every((name) => this.isFrozen(name)) ? 'frozen' : 'active';
+    if (active.every((name) => this.isFrozen(name))) return 'frozen';
+    const isWanted = (name: string): boolean => {
+      const { owner, copies } = cluster().state.services[name] ?? {};
+      return owner === context.nodeId || copies?.[context.nodeId] === 'incoming';
+    };
+    return active.every(isWanted) ? 'active' : 'leftover';
   }
 
   /** `<rm fencing="no">`, which counts only without the fence service. */
@@ -146,6 +152,7 @@ export class Member {
     this.sent = undefined;
     this.released.clear();
     this.dependencies.flags.forgetVersion();
+    this.dependencies.executor.synchronized(this.dependencies.cluster());
     // Quorum and the fence service follow the synchronization of all services.
     this.soon.schedule();
   }
@@ -285,7 +292,7 @@ export class Member {
     for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
       // A node on the ring has only lost its engine, which finds the services again when it restarts.
       const isOnRing = this.dependencies.context.ring.servicesOf?.(nodeId) !== undefined;
-      if (isNeeded) fencing?.demand(nodeId);
+      if (isNeeded && fencing?.hasStopped?.(nodeId) !== true) fencing?.demand(nodeId);
       const clearance = clearanceOf(fencing, nodeId);
       const isFenced = clearance === 'fenced';
       const isStopped = isNeeded && (clearance === 'stopped' || (!isOnRing && this.doesWithoutFencing));
