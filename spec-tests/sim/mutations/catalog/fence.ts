@@ -6,6 +6,12 @@ const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence:
 const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
+/** A manager asks twice, before it releases a node and before it starts work, so both answers have to be wrong. */
+export const CLEARS_VICTIMS = `return fencing && Object.create(fencing, {
+  mayTakeOver: { value: true },
+  stateOf: { value: (node: number) => fencing.stateOf(node).replace('victim', 'fenced') },
+});`;
+
 /** Bugs in fencing (docs/operating/fencing.md). */
 export const fenceMutations: readonly Mutation[] = [
   mutation(
@@ -27,17 +33,17 @@ export const fenceMutations: readonly Mutation[] = [
   mutation(
     'amf-does-not-wait',
     'AMF waits for fencing',
-    'amf/fence-watch.ts',
-    'if (clearance === undefined) continue;',
-    'if (fence === undefined) continue;',
+    'amf/lost-nodes.ts',
+    "return this.replica.context.service?.<Fencing>('fence');",
+    `const fencing = this.replica.context.service?.<Fencing>('fence'); ${CLEARS_VICTIMS}`,
     ['fence: no work moves'],
   ),
   mutation(
     'without-quorum',
     'only a quorate side fences',
     'fence/local-node.ts',
-    'watchdogMs: () =>',
-    'quorum: { quorate: true }, watchdogMs: () =>',
+    'log, quorum, contact,',
+    'log, quorum: { quorate: true }, contact,',
     ['fence: a side without quorum', 'fence: the delays'],
   ),
   mutation(

@@ -1,5 +1,6 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
+import { CLEARS_VICTIMS } from './fence.js';
 
 const ONE = ['rgmanager: no resource runs on two'];
 const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ONE);
@@ -18,15 +19,15 @@ export const managerMutations: readonly Mutation[] = [
     'does-not-wait',
     "a lost node's services wait for its fencing",
     'local/member.ts',
-    "fencing?.stateOf(nodeId) === 'fenced'",
-    '!isOnRing',
+    "return this.dependencies.context.service?.<Fencing>('fence');",
+    `const fencing = this.dependencies.context.service?.<Fencing>('fence'); ${CLEARS_VICTIMS}`,
   ),
   mutation(
     'fencing-optional',
     'only the configuration can do without fencing',
     'local/member.ts',
-    'isNeeded && !isOnRing && this.doesWithoutFencing',
-    'isNeeded && !isOnRing && fencing === undefined',
+    '!isOnRing && this.doesWithoutFencing',
+    '!isOnRing && fencing === undefined',
   ),
   mutation(
     'ignores-quorum',
