@@ -4,11 +4,12 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 import type { Application } from './application.js';
 import { CALL_COUNT, callsOn, having } from './calls.js';
 import { Host, PROJECT } from './host.js';
 
-const RELEASE = '2106772f';
+const RELEASE = commitOf('0.4.0');
 const SHOP = { uid: 61001 };
 const ACCESS = `access {\nuid: ${SHOP.uid}\nservices: coordination cpg\nwrite: shop/\n}\n`;
 

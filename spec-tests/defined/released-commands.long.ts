@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { TestCluster } from '../cli/processes.js';
 import { releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 
 const SERVICE = `import { defineService } from 'chorale/sdk';
 export default defineService({
@@ -23,7 +24,7 @@ describe('chorale service beside release 0.4.0', function () {
     const file = join(cluster.directory, 'users.mjs');
     writeFileSync(file, SERVICE);
     for (const node of [1, 2]) appendFileSync(cluster.configFile(node), `service {\nname: ${file}\n}\n`);
-    const daemons = [cluster.start(1), cluster.start(2, [], {}, releasedDaemon('2106772f'))];
+    const daemons = [cluster.start(1), cluster.start(2, [], {}, releasedDaemon(commitOf('0.4.0')))];
     await Promise.all(daemons.map((daemon) => daemon.isWith(cluster, [1, 2])));
     const service = (node: number, ...args: string[]) => cluster.command(node, '--timeout', '60', 'service', ...args);
     expect(await service(2, 'call', 'users', 'note', '"a"')).to.include({ stdout: '"unknown"\n', stderr: '' });

@@ -6,10 +6,11 @@ import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
 import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { writeAgent } from './daemons.js';
 
-const RELEASE = '2106772f';
+const RELEASE = commitOf('0.4.0');
 const IDS = [1, 2];
 
 function configure(lab: Lab): void {

@@ -5,6 +5,7 @@ import { connect } from 'chorale';
 import { expect } from 'chai';
 import { socketIn } from '../coordination/satellite-daemon.js';
 import { releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { ApiCluster, TICKETS } from './api-cluster.js';
 
@@ -26,7 +27,7 @@ describe('idempotency keys beside release 0.4.0', function () {
       writeFileSync(file, readFileSync(file, 'utf8').replace(TICKETS, service));
       appendFileSync(file, `system {\nhttp_idempotency_timeout: ${RETENTION_MS}\n}\n`);
     }
-    const old = cluster.start(1, [], {}, releasedDaemon('2106772f'));
+    const old = cluster.start(1, [], {}, releasedDaemon(commitOf('0.4.0')));
     await Promise.all([cluster.start(2), cluster.start(3)].map((daemon) => daemon.isWith(cluster, [1, 2, 3])));
     const keyedSet = () => api.persist('PUT /v1/map/shop/a', 1, { key: 'set' }, [2]);
     const take = (key: string, node = 2) => api.persist(TAKE, ['Ada'], { key }, [node]);

@@ -5,12 +5,13 @@ import { connect } from 'chorale';
 import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 import { add, warningsAt, writeService } from './services.js';
 
 describe('two services with one id beside release 0.4.0, which announces no names', () => {
   it('stop the newcomer, and stay apart after the upgrade', async function () {
     this.timeout(1_200_000);
-    const released = releasedDaemon('2106772f');
+    const released = releasedDaemon(commitOf('0.4.0'));
     const cluster = await TestCluster.make({ nodes: 3, quorum: ['provider: corosync_votequorum'] });
     const load = (node: number, name: string) =>
       cluster.command(node, 'plugin', 'load', writeService(cluster.directory, name));

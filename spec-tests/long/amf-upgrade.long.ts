@@ -5,10 +5,11 @@ import { expect } from 'chai';
 import { CHORALE, run } from '../cli/processes.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
-const RELEASE = '2106772f';
+const RELEASE = commitOf('0.4.0');
 const DUMMY = 'ocf:heartbeat:Dummy';
 const NOT_STORED = 'the change is not stored';
 

@@ -11,6 +11,7 @@ import careless from '../defined/careless.js';
 import type { Mistake } from '../defined/careless.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { spawnSync } from '../support/commands.js';
 import { range } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
@@ -240,7 +241,7 @@ describe('a defined service beside release 0.4.0 @alone', function () {
 
   it('keeps the old node from repeating a loop, and has it store a failed timer', async () => {
     await start('handler_timeout: 3000', (daemons) => {
-      daemons[1]!.program = releasedDaemon('2106772f');
+      daemons[1]!.program = releasedDaemon(commitOf('0.4.0'));
       writeFileSync(lab.file('careless.mjs'), SOURCE.replace(/limits: .*/, ''));
     });
     const ring = await lab.oneRing();

@@ -10,6 +10,7 @@ import { warningsOf } from '../../core/protocol/node-warnings.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
 import type { Daemon, Kind } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
@@ -25,7 +26,7 @@ const isVerbose = process.env['DOCTOR_VERBOSE'] !== undefined;
 describe('chorale doctor on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases('4eb924b');
+  needsReleases(commitOf('0.2'));
   let lab: Lab;
   afterEach(() => lab.close());
 
@@ -143,7 +144,7 @@ describe('chorale doctor on laboratory hosts', function () {
 
   it('leaves the ring and the failure detector of a released peer alone', async () => {
     const [first] = create(KNET).start('chorale');
-    const released = Object.assign(lab.daemon(2, 'chorale'), { program: releasedDaemon('4eb924b') }).start();
+    const released = Object.assign(lab.daemon(2, 'chorale'), { program: releasedDaemon(commitOf('0.2')) }).start();
     const ring = await lab.oneRing();
     const isWatched = async () => (await overviewOf(first!)).failover!.members.some(({ process }) => process);
     await eventually('the liveness connection', isWatched);

@@ -1,7 +1,10 @@
-// @minutes 10
+// @minutes 20
+// @parts 2
 // @needs corosync-qdevice corosync-qnetd
 import { join } from 'node:path';
 import { needsLab } from '../interop/lab.js';
+import { upgradeSources } from '../released/releases.js';
+import type { Release } from '../released/releases.js';
 import { LoadedCluster } from './durable/loaded-cluster.js';
 import type { LoadedSettings } from './durable/loaded-cluster.js';
 import { now } from './faults/writing.js';
@@ -14,14 +17,19 @@ const RULES: Record<string, LoadedSettings> = {
   'two nodes and corosync-qdevice': { nodes: 2, device: 'ffsplit' },
 };
 
-describe('a rolling upgrade from release 9951e65b under writes, with a lock and a queue', function () {
-  this.timeout(1_200_000);
-  needsLab(this);
-  needsReleases('9951e65b');
+for (const release of upgradeSources('0.3'))
+  describe(`a rolling upgrade from release ${release.version} under writes, with a lock and a queue`, function () {
+    testUpgrade(this, release);
+  });
+
+function testUpgrade(suite: Mocha.Suite, { commit, version }: Release): void {
+  suite.timeout(1_200_000);
+  needsLab(suite);
+  needsReleases(commit);
 
   let released: string;
   let cluster: LoadedCluster;
-  before(() => void (released = releasedDaemon('9951e65b')));
+  before(() => void (released = releasedDaemon(commit)));
   afterEach(function () {
     return cluster.close(this.currentTest!);
   });
@@ -39,7 +47,11 @@ describe('a rolling upgrade from release 9951e65b under writes, with a lock and 
         const today = cluster.daemon(1).program;
         for (const node of nodes) cluster.daemon(node).program = released;
         await cluster.start(...nodes);
-        const library = join(released, '../../client/cluster/index.js');
+        const library = join(
+          released,
+          version === '0.3' ? '../../client/cluster' : '../../coordination/client',
+          'index.js',
+        );
         for (const node of nodes) cluster.startProgram(node, node % 2 === 1 ? { library } : {});
         await works(nodes);
 
@@ -59,4 +71,4 @@ describe('a rolling upgrade from release 9951e65b under writes, with a lock and 
       });
     }
   }
-});
+}

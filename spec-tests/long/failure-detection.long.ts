@@ -41,7 +41,7 @@ import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
 import { eventually } from '../support/wait.js';
 import { ManagedResource } from './managed-resource.js';
 import type { Policy } from './managed-resource.js';
-import { RELEASES } from '../released/releases.js';
+import { RELEASES, commitOf } from '../released/releases.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
@@ -413,8 +413,8 @@ describe('failure detection on laboratory hosts', function () {
             const cluster = await start(['chorale', count === 1 ? 'chorale' : other, other], leases ? LEASES : {});
             await unnoticed(cluster, 'an idle ring', () => sleep(2000));
             // Among themselves, nodes of 4eb924b exclude a silent host after 0.35 s.
-            const hasFastFailover = name === '4eb924b';
-            const hasLeases = leases && !['Corosync', '93b2798', '4eb924b'].includes(name);
+            const hasFastFailover = name === commitOf('0.2');
+            const hasLeases = leases && !['Corosync', commitOf('0.1'), commitOf('0.2')].includes(name);
             const outages = [
               [1, leases ? WITHIN_LEASE_MS : 1500],
               ...(hasFastFailover && count === 2 ? [] : [[3, hasLeases ? WITHIN_LEASE_MS : 1500]]),

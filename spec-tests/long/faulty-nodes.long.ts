@@ -11,6 +11,7 @@ import { report } from '../interop/failure-scenarios.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
@@ -22,7 +23,7 @@ const WRITE_PAUSE_MS = 20;
 describe('one faulty node among laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases('9951e65b');
+  needsReleases(commitOf('0.3'));
   let lab: Lab;
   /** The last node. */
   let sick: Daemon;
@@ -51,7 +52,7 @@ describe('one faulty node among laboratory hosts', function () {
   };
 
   async function start(settings: ClusterSettings, released?: number): Promise<void> {
-    const program = released && releasedDaemon('9951e65b');
+    const program = released && releasedDaemon(commitOf('0.3'));
     lab = new Lab({ token: 'default', clientsOutside: true, system: ['busy_poll: 0'], ...settings });
     for (let host = 1; host <= settings.nodes; host++) {
       sick = Object.assign(lab.daemon(host, 'chorale'), host === released && { program }).start();

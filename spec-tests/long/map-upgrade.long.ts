@@ -6,6 +6,7 @@ import type { CmapClient } from '../../core/client/cmap/index.js';
 import type { CsError } from '../../core/base/errors.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
@@ -100,7 +101,7 @@ class Writers {
 describe('the cluster map, from release 4eb924b to today', function () {
   this.timeout(600_000);
   needsLab(this);
-  needsReleases('4eb924b');
+  needsReleases(commitOf('0.2'));
 
   let lab: Lab;
   let nodes: [Daemon, Daemon, Daemon];
@@ -115,7 +116,7 @@ describe('the cluster map, from release 4eb924b to today', function () {
   };
 
   beforeEach(async () => {
-    const released = releasedDaemon('4eb924b');
+    const released = releasedDaemon(commitOf('0.2'));
     lab = new Lab({ nodes: 3, transport: 'knet', token: 'default', clientsOutside: true });
     nodes = [lab.daemon(1, 'chorale'), lab.daemon(2, 'chorale'), lab.daemon(3, 'chorale')];
     today = nodes[0].program;

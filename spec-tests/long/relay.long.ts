@@ -7,6 +7,7 @@ import { connect } from '../../core/coordination/client/index.js';
 import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/failure-scenarios.js';
 import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
@@ -52,7 +53,7 @@ const logged = (lab: Lab, host: number, pattern: RegExp): Promise<string> =>
 describe('the relay on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases('9951e65b');
+  needsReleases(commitOf('0.3'));
   const start = useClusters();
   let current: Lab | undefined;
   afterEach(async () => {
@@ -136,7 +137,7 @@ describe('the relay on laboratory hosts', function () {
 
   for (const [name, engine] of [
     ['Corosync', () => 'corosync' as const],
-    ['an earlier release', () => ({ program: releasedDaemon('9951e65b') })],
+    ['an earlier release', () => ({ program: releasedDaemon(commitOf('0.3')) })],
   ] as const) {
     it(`is not in force beside ${name}`, async () => {
       const cluster = await start([...all('chorale'), engine()], RELAY);

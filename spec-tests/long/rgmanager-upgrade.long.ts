@@ -5,14 +5,21 @@ import type { ManagerStatus } from '../../plugins/rgmanager/types.js';
 import { TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { writeClusterConf } from '../fence/daemons.js';
+import { upgradeSources } from '../released/releases.js';
+import type { Release } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { releasedDaemon } from './releases.js';
 
 const PASSWORD = 'not-for-recordings';
 const WAIT_MS = 120_000;
 
-describe('the resource manager in a rolling upgrade from release 9951e65b', function () {
-  this.timeout(1_800_000);
+for (const release of upgradeSources('0.3'))
+  describe(`the resource manager in a rolling upgrade from release ${release.version}`, function () {
+    testUpgrade(this, release);
+  });
+
+function testUpgrade(suite: Mocha.Suite, { commit }: Release): void {
+  suite.timeout(1_800_000);
   let cluster: TestCluster;
   const daemons = new Map<number, TestDaemon>();
   const fileOf = (name: string): string => join(cluster.directory, name);
@@ -94,7 +101,7 @@ esac
 
   it('adopts a frozen service and that of a killed daemon, and then stops by its records', async () => {
     configure(1, 'old');
-    await start([1, 2, 3], releasedDaemon('9951e65b'));
+    await start([1, 2, 3], releasedDaemon(commit));
     await request(1, 'enable', 'web', 'n1');
     await request(1, 'freeze', 'web');
     await stop(1);
@@ -135,4 +142,4 @@ esac
     );
     expect(files.map(fileOf).filter(hasPassword)).to.deep.equal([]);
   });
-});
+}

@@ -1,10 +1,12 @@
-// @minutes 4
+// @minutes 8
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { configurationText } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Client, Daemon } from '../interop/lab.js';
+import { upgradeSources } from '../released/releases.js';
+import type { Release } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 import { PATIENCE_MS, connected, viewOf } from './ring-views.js';
@@ -14,10 +16,15 @@ const SHARED = { transport: 'udpu', token: 5000 } as const;
 const HOSTS = [1, 2, 3, 4, 5, 6];
 const ORDERS = { 'gateways first, ring by ring': HOSTS, 'members first, the rings in turns': [6, 3, 5, 2, 4, 1] };
 
-describe('a rolling upgrade of two rings from release 9951e65b, under traffic', function () {
-  needsLab(this);
-  needsReleases('9951e65b');
-  this.timeout(1_200_000);
+for (const release of upgradeSources('0.3'))
+  describe(`a rolling upgrade of two rings from release ${release.version}, under traffic`, function () {
+    testUpgrade(this, release);
+  });
+
+function testUpgrade(suite: Mocha.Suite, { commit, version }: Release): void {
+  needsLab(suite);
+  needsReleases(commit);
+  suite.timeout(1_200_000);
   let lab: Lab;
   let sending: NodeJS.Timeout;
   /** Each step has its own message length, because a new program numbers its messages from 0 again. */
@@ -106,7 +113,7 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
 
   for (const [title, order] of Object.entries(ORDERS)) {
     it(`loses nothing, and changes the list of wide groups after the last node: ${title}`, async () => {
-      const released = releasedDaemon('9951e65b');
+      const released = releasedDaemon(commit);
       lab = new Lab({ ...SHARED, nodes: HOSTS.length, networks: 2 });
       programs = new Map();
       const today = HOSTS.map((host) => lab.daemon(host, 'chorale'))[0]!.program;
@@ -124,10 +131,13 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
         await restart(host);
         reload(host, 'news orders');
       }
-      await listIs('news');
-      for (const host of order.slice(0, -1)) {
-        const isWarned = async () => (await viewOf(daemonOf(host)))?.warnings.join().includes('release 0.3');
-        await eventually(`the warning at node ${host}`, isWarned);
+      // Only that release needs one list in all rings.
+      if (version === '0.3') {
+        await listIs('news');
+        for (const host of order.slice(0, -1)) {
+          const isWarned = async () => (await viewOf(daemonOf(host)))?.warnings.join().includes('release 0.3');
+          await eventually(`the warning at node ${host}`, isWarned);
+        }
       }
       daemonOf(last).program = today;
       await restart(last);
@@ -145,4 +155,4 @@ describe('a rolling upgrade of two rings from release 9951e65b, under traffic', 
       await listIs('news');
     });
   }
-});
+}

@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
+import { commitOf } from '../released/releases.js';
 import { execFileSync } from '../support/commands.js';
 import { DebianHosts, blocksOf } from './debian-hosts.js';
 import { releasedPackage } from './releases.js';
@@ -84,7 +85,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
     hosts = new DebianHosts([...HOSTS, ...NEW_HOSTS]);
     await hosts.start(HOSTS);
     mkdirSync(join(hosts.files, 'released'));
-    copyFileSync(releasedPackage('9951e65b'), join(hosts.files, 'released/chorale_0.1.0.deb'));
+    copyFileSync(releasedPackage(commitOf('0.3')), join(hosts.files, 'released/chorale_0.1.0.deb'));
     workloads = new Workloads(hosts);
     await Promise.all(HOSTS.map((host) => prepare(host, '/mnt/released')));
     await joinAll([2, 3], await hosts.exec(1, `chorale init shop --link 10.77.0.1 ${TIMEOUTS}`));

@@ -12,6 +12,7 @@ import { memorySize } from '../../core/platform/memory-size.js';
 import { needsLab } from '../interop/lab.js';
 import type { Daemon, Kind } from '../interop/lab.js';
 import { SatelliteLab, parentOf } from '../interop/satellite-lab.js';
+import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { Member, compileMember } from './paced-program.js';
 import { releasedDaemon } from './releases.js';
@@ -68,14 +69,14 @@ describe('slow readers under a flood', function () {
   });
 
   async function ring(
-    third: Kind | '9951e65b' | '2106772f' = 'chorale',
+    third: Kind | '0.3' | '0.4.0' = 'chorale',
     clientsOutside = false,
     limits = WRITTEN_LIMIT,
   ): Promise<[Daemon, Daemon, Daemon]> {
     lab = new SatelliteLab(5, TOKEN_MS, clientsOutside, { system: ['sched_rr: no', 'rehearsal: no', ...limits] });
     compileMember(lab);
     const last = lab.daemon(3, third === 'corosync' ? third : 'chorale');
-    if (third !== last.kind) last.program = releasedDaemon(third);
+    if (third !== last.kind) last.program = releasedDaemon(commitOf(third));
     const [one, two] = lab.start('chorale', 'chorale');
     last.start();
     await lab.oneRing(PATIENCE_MS);
@@ -162,7 +163,7 @@ describe('slow readers under a flood', function () {
   });
 
   it('stay on a node of 0.4.0, and beside a sender there', async () => {
-    const [one, , old] = await ring('2106772f');
+    const [one, , old] = await ring('0.4.0');
     for (const [from, to] of [
       [one, old],
       [old, one],
@@ -202,7 +203,7 @@ describe('slow readers under a flood', function () {
     await finish(15_000);
   });
 
-  for (const other of ['corosync', '9951e65b'] as const) {
+  for (const other of ['corosync', '0.3'] as const) {
     it(`stay beside a ${other} node, until a sender there exceeds the memory limit`, async () => {
       const [one, two, three] = await ring(other);
       await begin(new Member(one, 'flood', 0), new Member(two, 'read', 2000), new Member(three, 'read', 0));

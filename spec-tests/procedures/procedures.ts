@@ -1,11 +1,12 @@
+import { PREVIOUS_RELEASE, commitOf } from '../released/releases.js';
 import type { Operator } from './operator.js';
 
 export interface Procedure {
   readonly name: string;
   /** With fewer hosts there is no command to run: nothing survives the failure of the only host, for example. */
   readonly minimumHosts?: number;
-  /** The hosts begin with release 0.4.0. */
-  readonly beginsReleased?: boolean;
+  /** The commit of the release with which the hosts begin. */
+  readonly beginsWith?: string;
   /** Its commands need `system.manage_config`, and so votequorum. */
   readonly isManaged?: boolean;
   /** The number of hosts that join, given the number at the beginning. */
@@ -31,7 +32,7 @@ export const PROCEDURES: readonly Procedure[] = [
   {
     // 0.4.0 has no drain, so the node that was upgraded last runs it for the next.
     name: 'upgrade from 0.4.0',
-    beginsReleased: true,
+    beginsWith: commitOf('0.4.0'),
     async run(operator) {
       let upgraded: number | undefined;
       for (const host of operator.hosts) {
@@ -127,6 +128,13 @@ export const PROCEDURES: readonly Procedure[] = [
         await operator.fail(hosts.slice(0, -1));
         await operator.recover(hosts.at(-1)!);
       }),
+  },
+  {
+    name: 'upgrade from the previous release',
+    beginsWith: PREVIOUS_RELEASE.commit,
+    async run(operator) {
+      for (const host of operator.hosts) await drainAndRestart(operator, host, () => operator.install(host));
+    },
   },
 ];
 

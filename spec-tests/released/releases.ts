@@ -50,3 +50,18 @@ export const RELEASES: readonly Release[] = [
     hasKeptResults: true,
   },
 ];
+
+/** The release from which most clusters upgrade. */
+export const PREVIOUS_RELEASE = RELEASES.at(-1)!;
+
+/** The commit of the first release with this version, for a test of what that release lacks. */
+export function commitOf(version: string): string {
+  const release = RELEASES.find((each) => each.version === version);
+  if (release === undefined) throw new Error(`RELEASES has no version ${version}`);
+  return release.commit;
+}
+
+/** The releases that an upgrade test begins with: the oldest that has its subject, and the previous one. */
+export function upgradeSources(oldest: string): Release[] {
+  return RELEASES.filter((each) => each.commit === commitOf(oldest) || each === PREVIOUS_RELEASE);
+}

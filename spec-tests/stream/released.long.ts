@@ -6,12 +6,13 @@ import { streamPath } from '../../core/protocol/stream.js';
 import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { releasedDaemon } from '../long/releases.js';
+import { commitOf } from '../released/releases.js';
 import { expectOneHolderAfterCut } from './proxy.js';
 
 describe('the stream socket beside release 0.4.0', () => {
   it('is reported as missing there, and a broken link counts as one on its nodes too', async function () {
     this.timeout(1_200_000);
-    const released = releasedDaemon('2106772f');
+    const released = releasedDaemon(commitOf('0.4.0'));
     const cluster = await TestCluster.make({ nodes: 2, quorum: ['provider: corosync_votequorum'] });
     const streamOf = (node: number): string => streamPath(socketIn(cluster, node));
     try {

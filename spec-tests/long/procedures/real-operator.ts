@@ -11,6 +11,7 @@ import type { Operator } from '../../procedures/operator.js';
 import type { Procedure } from '../../procedures/procedures.js';
 import { eventually } from '../../support/wait.js';
 import { releasedDaemon } from '../releases.js';
+import { commitOf } from '../../released/releases.js';
 import { configurationOf, fencingOf, installPrograms } from './configuration.js';
 import { History, timeText } from './history.js';
 import { Host, TODAY } from './host.js';
@@ -36,15 +37,17 @@ export class RealOperator implements Operator {
   private readonly machines: Host[];
   private readonly history: History;
   private readonly locked = new Set<number>();
+  private readonly beginsWithoutDrain: boolean;
   private lastHost: number;
   private outages = 0;
   /** The ends of outages and of removed daemons, for which the operator does not wait. */
   private readonly pending: Promise<unknown>[] = [];
 
   /** @param logs the folder for the history and for the output of all programs */
-  constructor({ size, hasDevice }: Shape, { newHosts, beginsReleased }: Procedure, logs: string) {
+  constructor({ size, hasDevice }: Shape, { newHosts, beginsWith }: Procedure, logs: string) {
     const all = upTo(size + (newHosts?.(size) ?? 0));
-    const release = beginsReleased ? dirname(releasedDaemon('2106772f')) : TODAY;
+    const release = beginsWith === undefined ? TODAY : dirname(releasedDaemon(beginsWith));
+    this.beginsWithoutDrain = beginsWith === commitOf('0.4.0');
     this.hosts = upTo(size);
     this.lastHost = size;
     this.history = new History(join(logs, 'history'));
@@ -116,7 +119,7 @@ export class RealOperator implements Operator {
 
   async stop(id: number): Promise<void> {
     const host = this.host(id);
-    if (host.release !== TODAY) {
+    if (this.beginsWithoutDrain && host.release !== TODAY) {
       await this.listed.find(({ release }) => release === TODAY)?.chorale(`node drain n${id}`);
       // 0.4.0 would kill the components, so the manual has the operator end them.
       for (const action of ['lock', 'lock-instantiation']) await host.chorale(`amf ${action} ${unitOf(id)}`);

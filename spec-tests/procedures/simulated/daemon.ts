@@ -10,18 +10,15 @@ import type { Plugin } from '../../../core/host/plugin.js';
 import type { ServiceEngine } from '../../../core/host/service-engine.js';
 import { MANAGED_CONFIG } from '../../../core/management/engine/contract.js';
 import type { ChoraleNode } from '../../../core/node/node.js';
-import { packageVersion } from '../../../core/platform/version.js';
 import type { LocalCopy } from '../../../core/replication/durable/local-copy.js';
 import type { CfgEngine, KeyIds, ReloadProgress } from '../../../core/services/cfg/index.js';
 import type { Icmap } from '../../../core/services/cmap/index.js';
-import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import type { QuorumEngine } from '../../../core/services/quorum/index.js';
 import { simulatedAddress, stoppedClock } from '../../../core/sim/core-services.js';
 import { SimulatedSockets } from '../../../core/sim/sockets.js';
 import type { ProcedureCluster } from './cluster.js';
 import type { Host } from './host.js';
 import { ManagedFile } from './managed-file.js';
-import { TODAY } from './release.js';
 import type { Release } from './release.js';
 import { withSlowTransfers } from './slow-transfers.js';
 
@@ -136,8 +133,8 @@ export class Daemon {
       release.quorumPlugin(rule.provider !== 'none'),
       ...(rule.provider === undefined ? [release.votequorumPlugin(), management] : []),
       ...(rule.provider === 'cman' ? [release.cman] : []),
-      release.tuningPlugin(node, undefined, release === TODAY ? packageVersion() : '0.4.0'),
-      ...(release === TODAY ? [maintenancePlugin(() => node().host)] : []),
+      release.tuningPlugin(node, undefined, release.version),
+      ...(release.hasDrain ? [release.maintenancePlugin(() => node().host)] : []),
       slow === 'map' ? withSlowTransfers(coordination) : coordination,
       slow === 'checkpoint' ? withSlowTransfers(release.ckpt) : release.ckpt,
       release.msg,
@@ -185,7 +182,7 @@ export class Daemon {
 
   private handOver(): Promise<void> {
     const { host } = this.node;
-    if (this.release === TODAY) return host.prepareStop();
+    if (this.release.hasDrain) return host.prepareStop();
     const limitMs = Math.max(RELEASED_STOP_MS, ...host.services.map(({ engine }) => engine.stopTimeoutMs ?? 0));
     return Promise.race([host.prepareStop(), this.cluster.sleep(limitMs)]);
   }

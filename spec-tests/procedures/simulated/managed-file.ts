@@ -11,7 +11,6 @@ import type {
 import { ChangeKind } from '../../../core/management/engine/messages.proto.js';
 import type { Change } from '../../../core/management/engine/messages.proto.js';
 import type { Daemon } from './daemon.js';
-import { TODAY } from './release.js';
 
 const RETIRE_DELAY_MS = 100;
 const SETTLE_MS = 5000;
@@ -59,7 +58,7 @@ export class ManagedFile implements ManagedConfig {
       this.daemon.host.file = text;
       this.stored = config;
       if (this.daemon.loaded !== config) await this.daemon.reload(config);
-      if (this.daemon.release !== TODAY) await this.settle();
+      if (!this.daemon.release.hasDrain) await this.settle();
       return void this.announce();
     }, done);
 
@@ -93,7 +92,7 @@ export class ManagedFile implements ManagedConfig {
     const text = file.bytes.toString();
     const config = await host.load(text);
     release.reloadConfig(this.daemon.config, config, true);
-    const sequel = release === TODAY ? release.sequelOf(change) : undefined;
+    const sequel = release.hasDrain ? release.sequelOf(change) : undefined;
     if (sequel !== undefined) {
       release.editNodelist(file, sequel, config, references);
       await host.load(file.bytes.toString());

@@ -9,12 +9,15 @@ import type * as coordination from '../../../core/coordination/engine/index.js';
 import type * as edits from '../../../core/management/daemon/edits.js';
 import type * as management from '../../../core/management/engine/index.js';
 import type * as views from '../../../core/monitoring/overview/plugin-views.js';
+import { packageVersion } from '../../../core/platform/version.js';
 import type * as cfg from '../../../core/services/cfg/index.js';
 import type * as cmap from '../../../core/services/cmap/index.js';
+import type * as maintenance from '../../../core/services/maintenance/index.js';
 import type * as quorum from '../../../core/services/quorum/index.js';
 import type * as tuning from '../../../core/services/tuning/index.js';
 import type * as votequorum from '../../../core/services/votequorum/index.js';
 import type * as simNode from '../../../core/sim/sim-node.js';
+import { RELEASES } from '../../released/releases.js';
 
 type Modules = typeof configText &
   typeof entries &
@@ -27,6 +30,7 @@ type Modules = typeof configText &
   typeof views &
   typeof cfg &
   typeof cmap &
+  typeof maintenance &
   typeof quorum &
   typeof tuning &
   typeof votequorum &
@@ -41,22 +45,26 @@ const MODULES = [
 const PLUGINS = ['amf', 'ckpt', 'cman', 'fence', 'msg'] as const;
 
 /** The code that a simulated host runs, from Totem to the plugins. */
-export type Release = Modules & Readonly<Record<(typeof PLUGINS)[number], Plugin>>;
+export type Release = Modules &
+  Readonly<Record<(typeof PLUGINS)[number], Plugin>> & {
+    readonly version: string;
+    /** Whether it has the maintenance service, and hands its work over when it stops. */
+    readonly hasDrain: boolean;
+  };
 
-async function importRelease(root: URL): Promise<Release> {
+async function importRelease(root: URL, version: string): Promise<Release> {
   const load = (path: string): Promise<{ default?: Plugin }> => import(new URL(`${path}.js`, root).href);
-  const modules = MODULES.map((path) => load(`core/${path}`));
+  const hasDrain = version !== '0.4.0';
+  const modules = [...MODULES, ...(hasDrain ? ['services/maintenance/index'] : [])].map((path) => load(`core/${path}`));
   const plugins = PLUGINS.map(async (name) => ({ [name]: (await load(`plugins/${name}/index`)).default }));
-  return Object.assign({}, ...(await Promise.all([...modules, ...plugins]))) as Release;
+  return Object.assign({ version, hasDrain }, ...(await Promise.all([...modules, ...plugins]))) as Release;
 }
 
-export const TODAY = await importRelease(new URL('../../../', import.meta.url));
+export const TODAY = await importRelease(new URL('../../../', import.meta.url), packageVersion());
 
-let released: Promise<Release> | undefined;
-
-/** The built release 0.4.0. Only its network, clock and disk are today's. */
-export function release040(): Promise<Release> {
-  return (released ??= import('../../long/releases.js').then(({ releasedDaemon }) =>
-    importRelease(new URL('../../', pathToFileURL(releasedDaemon('2106772f')))),
-  ));
+/** Only its network, clock and disk are today's. */
+export async function builtRelease(commit: string): Promise<Release> {
+  const { releasedDaemon } = await import('../../long/releases.js');
+  const { version } = RELEASES.find((each) => each.commit === commit)!;
+  return importRelease(new URL('../../', pathToFileURL(releasedDaemon(commit))), version);
 }

@@ -5,7 +5,7 @@ import type { Procedure } from '../procedures.js';
 import { ProcedureCluster } from './cluster.js';
 import type { Setting } from './cluster.js';
 import { SimulatedOperator } from './operator.js';
-import { TODAY, release040 } from './release.js';
+import { TODAY, builtRelease } from './release.js';
 import { RULES } from './rules.js';
 import type { Rule } from './rules.js';
 
@@ -42,7 +42,7 @@ export function titleOf({ scenario, rule, size, slow, hasFencing, seed }: Cell):
 /** A run goes on after a violation, so that a delay does not hide the loss that follows it. */
 export async function runCell(cell: Cell, Operator = SimulatedOperator): Promise<ServiceRunResult> {
   const { scenario, size } = cell;
-  const release = scenario.beginsReleased ? await release040() : TODAY;
+  const release = scenario.beginsWith === undefined ? TODAY : await builtRelease(scenario.beginsWith);
   const cluster = new ProcedureCluster(cell, size + (scenario.newHosts?.(size) ?? 0), release);
   const operator = new Operator(cluster);
   const run = { hasEnded: false };

@@ -5,7 +5,6 @@ import { AmfMachine } from '../../../ais/amf/machine.js';
 import type { ComponentProgram } from '../../../ais/amf/machine.js';
 import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
-import { TODAY } from '../release.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
 
 const CALLBACK_MS = 100;
@@ -45,7 +44,7 @@ export class ApplicationWorkload extends Workload {
     // Without a provider, a node that starts is quorate alone.
     if (active.length > 1 && cluster.setting.rule.provider !== 'none')
       cluster.violate(Property.ONE_ACTIVE, `nodes ${active.map(({ id }) => id).join(' and ')} are active`);
-    const drained = active.find(({ isDrained, release }) => isDrained && release === TODAY);
+    const drained = active.find(({ isDrained, release }) => isDrained && release.hasDrain);
     if (drained !== undefined) cluster.violate(Property.DRAINED, `the component on node ${drained.id} is active`);
   }
 
@@ -58,7 +57,7 @@ export class ApplicationWorkload extends Workload {
     };
     component.process.watchers.add(({ signal }) => {
       this.components.delete(component);
-      if (signal === undefined || (this.excusesRelease && daemon.release !== TODAY && daemon.isStopping)) return;
+      if (signal === undefined || (this.excusesRelease && !daemon.release.hasDrain && daemon.isStopping)) return;
       const isPlanned = daemon.isStopping && !this.cluster.hosts.some(({ hasFailed }) => hasFailed);
       if (isPlanned || !this.outages.isOngoing)
         this.cluster.violate(
