@@ -13,7 +13,7 @@ import type { Effects } from './model/effects.js';
 import type { AmfState } from './replicated-state.js';
 import type { AmfRules } from './rules.js';
 
-/** What the parts of the engine share: this node's copy of the state, the members, and the ordered operations. */
+/** The dependencies of all parts of the engine: this node's copy of the state, the members, and the ordered operations. */
 export interface Replica {
   readonly context: PluginContext;
   readonly ring: ServiceRing;
@@ -21,7 +21,7 @@ export interface Replica {
   readonly rules: AmfRules;
   state(): AmfState;
   effects(): Effects;
-  /** The ring of the last synchronization. */
+  /** The ring id as of the last synchronization. */
   ringId(): string;
   participants(): ReadonlyMap<number, Participant>;
   /** The host name of each participant. */

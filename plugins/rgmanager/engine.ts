@@ -8,6 +8,8 @@ import {
   formatRingId,
   parseClusterDocument,
   turnsOf,
+  latestGeneration,
+  rulesOf,
 } from 'chorale/sdk/engine';
 import type {
   Activation,
@@ -53,11 +55,10 @@ import { eventTextOf, explanationOf, previewOf, serviceStatusOf, statusOf } from
 import type { LocalView } from './status.js';
 import { SERVICE_ACTIONS, fullNameOf } from './types.js';
 import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus, RequestResult } from './types.js';
+import { SINCE } from './rules.js';
 
 const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
 const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
-/** 1: the rules that ask `hasOlderMembers` apply. 2: services that no node could start are retried. */
-const GENERATION = 2;
 const MAX_HISTORY = 500;
 /** In one message. */
 const MAX_REPORTS = 100;
@@ -79,7 +80,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private readonly configurations: Configurations = new Configurations(
     this.log,
     () => this.state.policy.hash,
-    () => this.cluster.hasOlderMembers,
+    () => !this.cluster.rules.has('maskedHashes'),
   );
   private readonly flags: FlagStore;
   private readonly executor: Executor;
@@ -116,7 +117,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     environment: Environment,
   ) {
     const quorum = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
-    super(quorum.inContext(), { ...SERVICE, catchUp: false, generation: GENERATION }, new ManagerState());
+    super(quorum.inContext(), { ...SERVICE, catchUp: false, generation: latestGeneration(SINCE) }, new ManagerState());
     this.quorum = quorum;
     const { configurations, nodeId } = this;
     this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
@@ -281,7 +282,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   protected override activated({ ringId }: Activation): void {
     this.ringId = formatRingId(ringId);
-    this.cluster = new Cluster(this.state, this.effects, this.generation < 1);
+    const { generation } = this;
+    const rules = rulesOf(SINCE, () => generation);
+    this.cluster = new Cluster(this.state, this.effects, rules);
     this.installParticipants();
     if (this.state.nodes[this.nodeId]?.presence === undefined)
       this.endCalls({ code: 'tryAgain', text: 'this node has rejoined the cluster: check the status, and try again' });
@@ -367,7 +370,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   private isRetried({ policy }: ServiceRecord): boolean {
-    return this.generation >= 2 && this.configurations.definitionOf(policy.name)?.retries === true;
+    return this.cluster.rules.has('retries') && this.configurations.definitionOf(policy.name)?.retries === true;
   }
 
   /** By node: a service with `fence_on_stop_failure` that it has failed to stop. */

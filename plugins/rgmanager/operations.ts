@@ -18,7 +18,7 @@ export const NodeOperations = {
   saved: ordered(4, Saved, Nothing, safe),
   /** The nodes that are not ready yet are no longer awaited. */
   settled: ordered(5, Nothing, Nothing, safe),
-  /** The name of a service that no node could start, and whose pause has ended. From generation 2 on. */
+  /** The name of a service that no node could start, and whose pause has ended. Under the rule `retries`. */
   retry: ordered(6, OnRing, Nothing, safe),
 } as const;
 

@@ -35,11 +35,11 @@ export class Configurations {
   constructor(
     private readonly log: Logger,
     private readonly hashInEffect: () => string,
-    private readonly hasOlderMembers: () => boolean,
+    private readonly needsOlderForm: () => boolean,
   ) {}
 
   get latest(): KnownConfiguration | undefined {
-    return this.hasOlderMembers() ? this.last?.older : this.last?.current;
+    return this.needsOlderForm() ? this.last?.older : this.last?.current;
   }
 
   get inEffect(): KnownConfiguration | undefined {
@@ -60,7 +60,7 @@ export class Configurations {
   /** `ineligible`: the services that this node cannot run with any configuration. */
   summary(ineligible: readonly string[]): Presence['configurations'] {
     const announced = [...this.known.values()].flatMap(({ current, older }) =>
-      this.hasOlderMembers() || older === this.inEffect ? [current, older] : [current],
+      this.needsOlderForm() || older === this.inEffect ? [current, older] : [current],
     );
     return Object.fromEntries(
       announced.map((one) => [one.policy.hash, [...one.configuration.invalidServices, ...ineligible]]),
@@ -101,7 +101,7 @@ export class Configurations {
   digestOf({ name, digest }: ServicePolicy): string | undefined {
     if (this.inEffect?.services.has(name) === true) return digest;
     const service = this.definitionOf(name);
-    return service && hashOf(service.root, this.hasOlderMembers());
+    return service && hashOf(service.root, this.needsOlderForm());
   }
 }
 

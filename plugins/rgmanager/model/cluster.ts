@@ -2,6 +2,7 @@ import type { ManagerEvent, RequestResult, ServiceState } from '../types.js';
 import { setReason } from './reasons.js';
 import { nodesIn } from './state.js';
 import type { Caller, Flag, ManagerState, ServiceRecord, TaskKind } from './state.js';
+import type { ManagerRules } from '../rules.js';
 
 export interface Effects {
   changed(record: ServiceRecord, severity: ManagerEvent['severity']): void;
@@ -21,8 +22,8 @@ export class Cluster {
   constructor(
     readonly state: ManagerState,
     readonly effects: Effects,
-    /** A member runs release 0.3, so all follow its rules. */
-    readonly hasOlderMembers = false,
+    /** All apply until the first synchronization. */
+    readonly rules: ManagerRules = { has: () => true },
   ) {}
 
   get records(): ServiceRecord[] {

@@ -162,7 +162,7 @@ class Pass {
     if (!record.policy.canMigrate)
       return beginStop(cluster, record, reason, { target, excluded: [owner], fallback: owner });
     // The failback is pending until the migration has a result.
-    if (!cluster.hasOlderMembers) record.arrivals = [target];
+    if (cluster.rules.has('pendingFailbacks')) record.arrivals = [target];
     placement.add(record, target);
     beginMigration(cluster, record, target, reason);
   }

@@ -37,12 +37,13 @@ export function disown(cluster: Cluster, record: ServiceRecord, reason: string, 
 /** A new placement ends a pending failback, unless the service only restarts on this node. */
 export function clearArrivals(cluster: Cluster, record: ServiceRecord, nodeId: number): void {
   const { plan } = record;
-  if (cluster.hasOlderMembers || plan?.keepsArrivals !== true || plan.target !== nodeId) delete record.arrivals;
+  if (!cluster.rules.has('pendingFailbacks') || plan?.keepsArrivals !== true || plan.target !== nodeId)
+    delete record.arrivals;
 }
 
 function restartOnOwner(cluster: Cluster, { owner }: ServiceRecord, plan: Plan): void {
   plan.target = owner;
-  if (!cluster.hasOlderMembers) plan.keepsArrivals = true;
+  if (cluster.rules.has('pendingFailbacks')) plan.keepsArrivals = true;
 }
 
 /** A migration has ended without a result. The target may have the machine, or a part of it. */
@@ -185,7 +186,8 @@ function migrated(cluster: Cluster, record: ServiceRecord, { target = 0 }: Task,
   const [from, to] = [cluster.nameOf(owner), cluster.nameOf(target)];
   const reason = `its migration from ${from} to ${to} has failed: ${text ?? `${to} was lost`}`;
   const isWanted = record.state === 'migrating';
-  if (!cluster.hasOlderMembers && record.arrivals) record.arrivals = record.arrivals.filter((one) => one !== target);
+  if (cluster.rules.has('pendingFailbacks') && record.arrivals)
+    record.arrivals = record.arrivals.filter((one) => one !== target);
   if (finding === 'stayed') {
     remove(copies, target);
     if (isWanted) cluster.enter(record, 'started', reason, 'warning');
