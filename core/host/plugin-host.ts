@@ -72,6 +72,11 @@ export class PluginHost {
     return this.node.router.servicesOf(member);
   }
 
+  /** @internal Undefined unless the member's service list on this ring shows it. */
+  featureLevelOf(member: number): number | undefined {
+    return this.node.router.serviceLists().get(member)?.featureLevel;
+  }
+
   /** @internal Refuses the clients of a service that is not loaded with `reason`, until it is loaded or the reason is undefined. */
   reserve(name: string, reason: CsError | undefined): void {
     this.reserved[reason === undefined ? 'delete' : 'add'](name);

@@ -3,6 +3,8 @@ import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
 import { RateLimit } from '../base/log-limits.js';
+import { levelOf } from '../base/features.js';
+import type { AnnouncedFeature } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
@@ -10,6 +12,7 @@ import type { GroupAppender, GroupProxy, Position, ReadBarrier, Ring, RingGroup 
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
+import type { ServiceList } from '../sync/messages.js';
 import type { Inbox, RingView } from './turns/inbox.js';
 
 /** The offset of the size field in the message header. */
@@ -81,7 +84,9 @@ export class Router {
   /** The services of each member; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
   /** @internal The same as a map that never changes. */
-  serviceLists: () => ReadonlyMap<number, { readonly ids: ReadonlySet<number> }> = () => new Map();
+  serviceLists: () => ReadonlyMap<number, ServiceList> = () => new Map();
+  /** @internal The feature level that all members have; the host sets it. */
+  featureLevel: () => number = () => 0;
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
   private keepsListening = false;
@@ -100,7 +105,11 @@ export class Router {
   /** @internal */
   currentView(): RingView {
     const lists = this.serviceLists();
-    return { synchronizing: this.synchronizing, servicesOf: (nodeId) => lists.get(nodeId)?.ids };
+    return {
+      synchronizing: this.synchronizing,
+      featureLevel: this.featureLevel(),
+      servicesOf: (nodeId) => lists.get(nodeId)?.ids,
+    };
   }
 
   attach(target: MessageTarget): void {
@@ -295,6 +304,10 @@ class RoutedRing implements ServiceRing {
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
     return (this.gate.view ?? this.router).servicesOf(nodeId);
+  }
+
+  supports(feature: AnnouncedFeature): boolean {
+    return (this.gate.view?.featureLevel ?? this.router.featureLevel()) >= levelOf(feature);
   }
 
   withdraw(): void {

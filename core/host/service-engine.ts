@@ -8,6 +8,7 @@ import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Departure, DepartureAnswer } from './departure.js';
 import type { QuorumRules } from './durability.js';
+import type { AnnouncedFeature } from '../base/features.js';
 
 /** Service ids 0 to 31 are Corosync's; Chorale's own and third parties' are 32 to 63. */
 export const FIRST_OWN_SERVICE_ID = 32;
@@ -240,6 +241,11 @@ export interface ServiceRing {
   readonly position?: Position;
   /** The ids of the services that a member synchronizes; undefined if the node is not a member or has not announced them yet. */
   servicesOf?(nodeId: number): ReadonlySet<number> | undefined;
+  /**
+   * @internal Whether all members have a feature of the core. All get the same answer at the same message. It is false from a regular
+   * configuration until the service lists have arrived, which is before any service sends its state. Plugins use `rulesOf`.
+   */
+  supports?(feature: AnnouncedFeature): boolean;
 }
 
 /** The ring's extensions as one service uses them: see `RingExtensions`. */

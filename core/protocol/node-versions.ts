@@ -1,13 +1,6 @@
-import type { Overview } from './overview.js';
-
-/** The features that a ring uses only if all its members have this release or a later one. */
-const FEATURES: readonly (readonly [version: string, features: readonly string[]])[] = [
-  ['0.1', ['larger windows']],
-  ['0.2', ['CPG batches', 'the cluster map on all nodes']],
-  ['0.3', ['leases', 'durable state on all nodes', 'join', 'node remove', 'config push']],
-  ['0.4', ['key rotate', 'automatic rollback of a push', 'the token on demand', 'the relay', 'safe tie breaking']],
-  ['0.5', ['service deploy', 'stored applications', 'idempotency keys']],
-];
+import { FEATURES, FEATURE_NAMES, levelOf } from '../base/features.js';
+import type { Feature, FeatureRow } from '../base/features.js';
+import type { NodeView, Overview } from './overview.js';
 
 export interface WaitingFeatures {
   readonly features: readonly string[];
@@ -17,17 +10,30 @@ export interface WaitingFeatures {
   readonly nodes: readonly number[];
 }
 
-/** Whether a node with this `NodeView.version` may be older than a release. */
-export function isBefore(version: string, release: string): boolean {
-  const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
-  const [neededMajor, neededMinor] = release.split('.').map(Number);
-  return (major - neededMajor! || minor - neededMinor!) < 0;
+/** Whether a member may lack a feature. */
+export function mayLack({ version, featureLevel }: NodeView, feature: Feature): boolean {
+  if (featureLevel !== undefined) return featureLevel < levelOf(feature);
+  return version !== undefined && isBefore(version, FEATURES[feature].release);
 }
 
 /** The features that wait for the upgrade of a member. A mixed ring is healthy, so they are no warnings. */
-export function waitingFeaturesOf({ nodes }: Overview): WaitingFeatures[] {
-  return FEATURES.flatMap(([release, features]) => {
-    const older = nodes.filter(({ version }) => version !== undefined && isBefore(version, release));
-    return older.length === 0 ? [] : [{ features, version: release, nodes: older.map(({ nodeId }) => nodeId) }];
-  });
+export function waitingFeaturesOf({ nodes, status }: Overview): WaitingFeatures[] {
+  const waiting: (WaitingFeatures & { features: string[] })[] = [];
+  for (const feature of FEATURE_NAMES) {
+    const { release, text, service }: FeatureRow = FEATURES[feature];
+    const isUsed = service === undefined || status.services.some((each) => each.service === service);
+    const older = nodes.filter((node) => mayLack(node, feature)).map(({ nodeId }) => nodeId);
+    if (text === undefined || !isUsed || older.length === 0) continue;
+    const last = waiting.at(-1);
+    if (last?.version === release && last.nodes.join() === older.join()) last.features.push(text);
+    else waiting.push({ features: [text], version: release, nodes: older });
+  }
+  return waiting;
+}
+
+/** A range counts as its oldest release, and Corosync as older than all. */
+function isBefore(version: string, release: string): boolean {
+  const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
+  const [neededMajor, neededMinor] = release.split('.').map(Number);
+  return (major - neededMajor! || minor - neededMinor!) < 0;
 }

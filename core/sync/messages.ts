@@ -1,3 +1,4 @@
+import { FEATURE_LEVEL, levelOf } from '../base/features.js';
 import type { MessageView } from '../base/message-view.js';
 import type { RingId } from '../base/ring.js';
 
@@ -24,6 +25,8 @@ export interface ServiceList {
   readonly ids: ReadonlySet<number>;
   /** By id. Undefined for a member that announces none. */
   readonly names: ReadonlyMap<number, string> | undefined;
+  /** @internal See `FEATURES`. Missing for Corosync, and for releases up to 0.4.0. */
+  readonly featureLevel?: number | undefined;
 }
 
 /** A barrier announces that the sender has sent its state for the current service. */
@@ -33,7 +36,7 @@ export function encodeBarrier(ringId: RingId, littleEndian: boolean): Uint8Array
 
 /**
  * A service build lists the sender's participating services: ids 0 to 63, ascending. The names follow as `u32 mark, u32 length` and
- * a line `ID NAME` for each. The message grows only if they do not fit.
+ * a line `ID NAME` for each, and a line `features LEVEL`, which release 0.5.0 skips. The message grows only if they do not fit.
  */
 export function encodeServiceBuild(
   ringId: RingId,
@@ -41,7 +44,8 @@ export function encodeServiceBuild(
   littleEndian: boolean,
   names?: ServiceList['names'],
 ): Uint8Array {
-  const text = new TextEncoder().encode([...(names ?? [])].map(([id, name]) => `${id} ${name}\n`).join(''));
+  const lines = [...(names ?? [])].map(([id, name]) => `${id} ${name}\n`);
+  const text = new TextEncoder().encode(`${lines.join('')}features ${FEATURE_LEVEL}\n`);
   const namesAt = LIST_AT + 4 * ids.length;
   const size = Math.max(SERVICE_BUILD_BYTES, names === undefined ? 0 : namesAt + 8 + text.length);
   const message = encodeHeader(SyncMessage.SERVICE_BUILD, size, ringId, littleEndian);
@@ -74,13 +78,17 @@ export function decodeServiceIds(message: MessageView): Set<number> | undefined 
   return ids;
 }
 
-/** The names in a service build with valid ids. */
-export function decodeServiceNames(message: MessageView): ServiceList['names'] {
+/** The names and the feature level in a service build with valid ids. */
+export function decodeServiceTrailer(message: MessageView): Omit<ServiceList, 'ids'> {
   const namesAt = LIST_AT + 4 * message.u32(COUNT_AT);
   const length = message.u32(namesAt + 4);
-  if (message.u32(namesAt) !== NAMES_MARK || namesAt + 8 + length > message.length) return undefined;
-  const lines = new TextDecoder().decode(message.copy(namesAt + 8, length)).matchAll(/^(\d\d?) ([!-~]{1,64})$/gm);
-  return new Map(Array.from(lines, ([, id, name]) => [Number(id), name!]));
+  if (message.u32(namesAt) !== NAMES_MARK || namesAt + 8 + length > message.length) return { names: undefined };
+  const text = new TextDecoder().decode(message.copy(namesAt + 8, length));
+  const lines = text.matchAll(/^(\d\d?) ([!-~]{1,64})$/gm);
+  return {
+    names: new Map(Array.from(lines, ([, id, name]) => [Number(id), name!])),
+    featureLevel: Number(/^features (\d{1,9})$/m.exec(text)?.[1] ?? levelOf('serviceNames')),
+  };
 }
 
 function encodeHeader(id: number, size: number, ringId: RingId, littleEndian: boolean): Uint8Array {

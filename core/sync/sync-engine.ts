@@ -10,7 +10,7 @@ import {
   SERVICE_IDS,
   SyncMessage,
   decodeServiceIds,
-  decodeServiceNames,
+  decodeServiceTrailer,
   encodeBarrier,
   encodeServiceBuild,
   isForRing,
@@ -91,6 +91,7 @@ export class SyncEngine {
   private awaited = new Set<number>();
   /** The service list of each member of this ring. */
   private services: ReadonlyMap<number, ServiceList> = new Map();
+  private commonLevel = 0;
   /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
@@ -117,6 +118,11 @@ export class SyncEngine {
   /** @internal The lists so far. Later ones do not change the result. */
   get serviceLists(): ReadonlyMap<number, ServiceList> {
     return this.services;
+  }
+
+  /** @internal The lowest feature level among the members, or 0 until all their lists have arrived. */
+  get featureLevel(): number {
+    return this.commonLevel;
   }
 
   /** Adds a loaded service, which takes part from the next synchronization on. */
@@ -177,6 +183,7 @@ export class SyncEngine {
     this.ringId = ringId;
     this.members = members;
     this.services = new Map();
+    this.commonLevel = 0;
     this.current = 0;
     this.phases = [...this.participants.values()]
       .map((participant) => ({ id: participant.id, participant }))
@@ -262,16 +269,18 @@ export class SyncEngine {
     const ids = decodeServiceIds(message);
     if (ids === undefined) return this.malformed(sender, 'its service list is invalid');
     if (!this.awaited.delete(sender)) return this.violation(sender, 'it sent its service list before');
-    const names = decodeServiceNames(message);
+    const { names, featureLevel } = decodeServiceTrailer(message);
     this.services = new Map(this.services).set(sender, {
       ids: this.options.names?.shared({ ids, names }) ?? ids,
       names,
+      featureLevel,
     });
     for (const id of ids) {
       if (!this.phases.some((phase) => phase.id === id)) this.phases.push({ id, participant: undefined });
     }
     this.phases.sort((a, b) => a.id - b.id);
     if (this.awaited.size > 0) return;
+    this.commonLevel = Math.min(...Array.from(this.services.values(), (list) => list.featureLevel ?? 0));
     this.options.names?.compare(this.services);
     this.startPhase();
   }

@@ -65,3 +65,8 @@ export function commitOf(version: string): string {
 export function upgradeSources(oldest: string): Release[] {
   return RELEASES.filter((each) => each.commit === commitOf(oldest) || each === PREVIOUS_RELEASE);
 }
+
+/** The first release with this version, and all later ones. */
+export function releasesFrom(version: string): Release[] {
+  return RELEASES.slice(RELEASES.findIndex(({ commit }) => commit === commitOf(version)));
+}

@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
+import { FEATURE_LEVEL, levelOf } from '../../core/base/features.js';
 import { encodeBarrier, encodeServiceBuild } from '../../core/sync/messages.js';
+import type { SyncOptions } from '../../core/sync/sync-engine.js';
 import type { RingId } from '../../core/base/ring.js';
 import { ManualClock, TestParticipant, syncRings } from './nodes.js';
 import type { SyncNode } from './nodes.js';
@@ -390,4 +392,35 @@ describe('synchronization: services that come and go', () => {
     expect(lines).to.deep.equal([]);
     expect(nodes.map(({ completed }) => completed)).to.deep.equal([1, 1, 1]);
   });
+});
+
+describe('synchronization: the feature level of a ring', () => {
+  const names: SyncOptions['names'] = { announce: () => new Map(), shared: ({ ids }) => ids, compare: () => undefined };
+  const ownLine = `features ${FEATURE_LEVEL}`;
+  const PEERS: [peer: string, line: string | undefined, level: number][] = [
+    ['Corosync or 0.4.0', undefined, 0],
+    ['0.5.0', '', levelOf('serviceNames')],
+    ['a malformed level', 'features -1', levelOf('serviceNames')],
+    ['the same build', ownLine, FEATURE_LEVEL],
+    ['a later build', `features ${FEATURE_LEVEL + 1}`, FEATURE_LEVEL],
+  ];
+
+  for (const [peer, line, level] of PEERS) {
+    it(`is 0 until all lists have arrived, and then the lowest: beside ${peer}`, () => {
+      const { rings, nodes } = syncRings([[1], []], [], { names });
+      const [node, other] = nodes as [SyncNode, SyncNode];
+      rings.form([1, 2]);
+      other.port.order = undefined;
+      rings.rotate();
+      expect(node.engine.featureLevel).to.equal(0);
+      const list = Buffer.from(encodeServiceBuild(ring(node), [1], true, line === undefined ? undefined : new Map()));
+      if (line !== undefined) list.write(line.padEnd(ownLine.length, '\n'), list.indexOf(ownLine));
+      inject(node, 2, list);
+      expect(node.engine.featureLevel).to.equal(level);
+      rings.form([1]);
+      expect(node.engine.featureLevel).to.equal(0);
+      rings.rotate();
+      expect(node.engine.featureLevel).to.equal(FEATURE_LEVEL);
+    });
+  }
 });

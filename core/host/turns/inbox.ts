@@ -16,6 +16,7 @@ const MESSAGE_BYTES = 512;
 /** The ring as it was at one point of the total order. */
 export interface RingView {
   readonly synchronizing: boolean;
+  readonly featureLevel: number;
   servicesOf(nodeId: number): ReadonlySet<number> | undefined;
 }
 

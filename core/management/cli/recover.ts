@@ -13,7 +13,7 @@ import { done } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { connectTo, probePeer } from '../../platform/peer-probe.js';
 import type { DurableServiceView, LinkView } from '../../protocol/control.proto.js';
-import { isBefore } from '../../protocol/node-versions.js';
+import { mayLack } from '../../protocol/node-versions.js';
 import { waitingNodes, warningsOf } from '../../protocol/node-warnings.js';
 import { quorumPluginOf } from '../../protocol/overview.js';
 import type { NodeView, Overview, QuorumView } from '../../protocol/overview.js';
@@ -144,7 +144,7 @@ class Survivors {
     const gone = absentOf(overview).map((node) => node.nodeId);
     const [nodeId] = gone;
     if (nodeId === undefined) return;
-    const isMixed = overview.nodes.some(({ version }) => version !== undefined && isBefore(version, '0.4'));
+    const isMixed = overview.nodes.some((node) => mayLack(node, 'removalOfSeveralNodes'));
     const request = { kind: 'remove', nodeId, gone: isMixed ? [] : gone } as const;
     const { notes = [] } = await withControl(this.daemon, (control) => control.manage(request));
     this.notes.push(...notes);

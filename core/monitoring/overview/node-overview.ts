@@ -1,3 +1,4 @@
+import { FEATURE_LEVEL } from '../../base/features.js';
 import type { Machine } from '../../base/machine.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { LinkChange, LinkStatus } from '../../knet/status.js';
@@ -172,10 +173,12 @@ export class NodeOverview {
     }));
   }
 
-  private versionOf(nodeId: number): Pick<NodeView, 'version'> {
+  private versionOf(nodeId: number): Pick<NodeView, 'version' | 'featureLevel'> {
     const { node } = this.dependencies;
     const version = nodeId === node.nodeId ? this.version : releaseOf(node.host, nodeId);
-    return version === undefined ? {} : { version };
+    if (version === undefined) return {};
+    const featureLevel = nodeId === node.nodeId ? FEATURE_LEVEL : node.host.featureLevelOf(nodeId);
+    return { version, ...(featureLevel !== undefined && { featureLevel }) };
   }
 
   private cpg(): CpgDump {
