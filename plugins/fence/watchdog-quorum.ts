@@ -45,10 +45,7 @@ export class WatchdogQuorum {
   /** Absent nodes may be quorate at this moment, and count on this node's reset. */
   get mayHaveRival(): boolean {
     const domain = this.domain();
-    // Before a domain has started, it has not listed the absent nodes.
-    const isComplete =
-      domain?.state.isStarted === true && domain.state.cases.every(([nodeId]) => domain.members.includes(nodeId));
-    return !isComplete && this.basis !== 'nodes';
+    return (domain?.isComplete !== true || domain.awaited.length > 0) && this.basis !== 'nodes';
   }
 
   get basis(): QuorumBasis {
