@@ -80,39 +80,40 @@ export function maskedSetting(key: string, text: string): string {
 
 const XML_ATTRIBUTE = /\s([\w-]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g;
 const SETTING_LINE = /^[ \t#]*([\w.-]+)[ \t]*:(.*)/gm;
+/** In a line that does not parse, such as `password = x` or `device { password: x }`. */
+const MISWRITTEN = /(?:^|\{)[ \t]*(pass(?:wd|word|phrase))(?:[ \t]*[:=][ \t]*|[ \t]+)([^\s"'{:=]\S*)/gm;
+/** The parser ignores these around and inside a key. */
+const INVISIBLE = /(?![ \t\r\n])[\p{Cc}\p{Cf}\p{Z}]/gu;
 const JSON_MEMBER = /"([\w-]+)"\s*:\s*"([^"]*)"/g;
 /** The minimum length of `totem.key`. */
 export const MIN_KEY_BYTES = 128;
 
 /** Whether the text of a configuration file has a password or an inline key, also in a comment or an unused section. */
 export function hasPasswords(text: string): boolean {
-  return [XML_ATTRIBUTE, SETTING_LINE, JSON_MEMBER]
-    .flatMap((pattern) => [...text.matchAll(pattern)])
+  const visible = text.replace(INVISIBLE, '');
+  return [XML_ATTRIBUTE, SETTING_LINE, MISWRITTEN, JSON_MEMBER]
+    .flatMap((pattern) => [...visible.matchAll(pattern)])
     .some(([, name = '', first, second]) => isSecretSetting(name, first ?? second!));
 }
 
-/**
- * The text of a corosync.conf or cluster.conf for a recording. The sections with programs' parameters stay, because their plugins
- * multicast them, and a replay must send the same.
- */
-export function fileWithoutPasswords(text: string): string {
-  const mask = (whole: string, name: string, first: string | undefined, second: string): string => {
+/** The text of a cluster.conf with its passwords masked. */
+export function xmlWithoutPasswords(text: string): string {
+  return text.replace(XML_ATTRIBUTE, (whole, name: string, first: string | undefined, second: string) => {
     const value = first ?? second;
     return isSecretSetting(name, value) ? whole.split(value.trim()).join(MASK) : whole;
-  };
-  if (text.trimStart().startsWith('<')) return text.replace(XML_ATTRIBUTE, mask);
-  const open: string[] = [];
-  const lines = text.split('\n').map((line) => {
-    const [, section] = /^\s*([\w.-]+)\s*\{/.exec(line) ?? [];
-    if (section !== undefined) open.push(section);
-    else if (line.trim() === '}') open.pop();
-    return PARAMETER_SECTIONS.includes(open[0] ?? '') ? line : line.replace(SETTING_LINE, mask);
   });
-  return lines.join('\n');
+}
+
+/** A line of corosync.conf, which may be a comment, with its value masked if that has a password. */
+export function lineWithoutPasswords(line: string): string {
+  const settings = [...line.replace(INVISIBLE, '').matchAll(SETTING_LINE)];
+  return settings.some(([, name, value]) => isSecretSetting(name!, value!)) ? line.replace(/:.*/s, `: ${MASK}`) : line;
 }
 
 function isSecretSetting(name: string, written: string): boolean {
   const value = written.replaceAll('&amp;', '&').trim();
+  // `secret: {` begins a section.
+  if (value === '{') return false;
   return maskedSetting(name, value) !== value || (name === 'key' && value.length >= MIN_KEY_BYTES);
 }
 

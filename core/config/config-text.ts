@@ -4,11 +4,13 @@ import { decodeText } from '../base/text-encoding.js';
 import { collect } from './collect.js';
 import { joinPath } from './directive-tree.js';
 import type { Assignment, Section } from './directive-tree.js';
+import { findDirective } from './directives/index.js';
 import type { DirectivePath, KeyIn } from './directives/index.js';
 import { ConfigError, Report } from './errors.js';
 import { parseCorosyncConf } from './parser.js';
 import type { ConfigSource } from './sources/source.js';
 import { directiveLines, linesIn, sectionsAt } from './syntax/tree.js';
+import { readValue } from './values.js';
 
 const INDENT = '  ';
 
@@ -55,9 +57,14 @@ export class ConfigText {
     return this.all(path).at(-1);
   }
 
-  /** The values of a directive in all its sections. */
+  /** The values of a directive in all its sections, as the daemon reads them. An invalid one stays as it is written. */
   all(path: DirectivePath): string[] {
-    return directiveLines(this.top, path).map(({ value }) => value);
+    const directive = findDirective(path);
+    return directiveLines(this.top, path).map(({ value }) => {
+      const report = new Report();
+      const entry = directive && readValue(directive, { key: path, value, origin: this.top.origin }, path, report);
+      return entry === undefined || report.problems.length > 0 ? value : `${entry.value}`;
+    });
   }
 
   /** @internal Equal for two files that differ only in comments, layout and `config_version`. */

@@ -3,6 +3,9 @@ import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';
 
+/** The items of a list. */
+export const wordsOf = (value: string): string[] => value.split(/[\s,]+/).filter(Boolean);
+
 /** Reads the keys of a section that occurs once, and reports their problems. */
 export class SectionReader {
   constructor(
@@ -25,9 +28,7 @@ export class SectionReader {
   }
 
   words(key: string, example?: string): string[] {
-    return this.text(key, example)
-      .split(/[\s,]+/)
-      .filter(Boolean);
+    return wordsOf(this.text(key, example));
   }
 
   /** An absolute path, or empty. */

@@ -5,6 +5,7 @@ import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { hasPasswords } from '../base/passwords.js';
+import { decodeConfig } from '../config/text/decode.js';
 import { printable } from '../base/printable.js';
 import { thisHost } from '../config/host.js';
 import type { ClusterConfig } from '../config/model.js';
@@ -119,7 +120,7 @@ function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
 
 function passwordWarnings(file: string): string[] {
   const stats = existsSync(file) ? statSync(file) : undefined;
-  const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(readFileSync(file, 'latin1'));
+  const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(decodeConfig(readFileSync(file)));
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 

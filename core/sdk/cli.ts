@@ -29,6 +29,7 @@ export { fieldLines, tableLines } from '../command/table.js';
 export { addressText } from '../client/cfg/address-text.js';
 
 // The cluster's configuration file
+export { decodeConfig } from '../config/text/decode.js';
 export { ConfigText } from '../config/config-text.js';
 export { editClusterConfig, editClusterFile } from '../cli/commands/edit-cluster-file.js';
 

@@ -63,6 +63,17 @@ describe('management: the edits of a join and a removal', () => {
       expect(await edited(fileOf(3, before), [DEMOTE, DELETE])).to.equal(fileOf(2, after).settings));
   }
 
+  for (const [before, after] of [
+    ['seed: far n3 n30', 'seed: far n30'],
+    ['seed: far,10.0.0.3, n30', 'seed: far n30'],
+    ['seed: N3,', ''],
+  ]) {
+    it(`take the node out of ${before}`, async () => {
+      const rings = (seed?: string): string => `rings { name: a; keyfile: /key; wide: *; ${seed} }`;
+      expect(await edited(fileOf(3, '', rings(before)), [DELETE])).to.equal(fileOf(2, '', rings(after)).settings);
+    });
+  }
+
   it('take all lost nodes out of the fencing section, however it names them', async () => {
     const fencing = (...nodes: string[]): string =>
       `service { name: chorale/fence } fencing { device { name: n3; agent: a }

@@ -1,16 +1,17 @@
-import { isSecretParameter } from '../../base/passwords.js';
+import { isSecretParameter, secretsIn } from '../../base/passwords.js';
 import { joinPath, MAX_PATH_BYTES } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
 import type * as directives from '../directives/index.js';
 import { HIDDEN } from '../errors.js';
 import type { ConfigProblem, Origin, Report } from '../errors.js';
-import { trimInvisible, firstInvisible } from '../text/invisible.js';
+import { trimInvisible, firstInvisible, visibleWord } from '../text/invisible.js';
 
 /** Maximum line length, excluding the newline. */
 export const MAX_LINE_BYTES = 510;
 /** Parsing stops after this many problems, because the file is probably not a configuration. */
 const MAX_PROBLEMS = 50;
 
+const trimEnd = (text: string): string => text.replace(/(?<![ \t])[ \t]+$/, '');
 const bytesOf = (text: string): number => Buffer.byteLength(text);
 
 interface ParserOptions {
@@ -80,15 +81,16 @@ class Parser {
       this.report.problem('parse', at(origin, this.innermost.path), 'the line has a NUL byte; remove it');
       return;
     }
-    const line = raw.replace(/\r$/, '').replace(/[ \t]+$/, '');
+    const line = trimEnd(raw.replace(/\r$/, ''));
     const content = this.withoutInvisibleIndent(line, origin);
     if (content === '' || content.startsWith('#')) return;
     const { loneWord } = this;
     this.loneWord = undefined;
     const brace = this.options.bracesInValues && /^[^{]*:/.test(content) ? -1 : content.indexOf('{');
     const colon = content.indexOf(':');
-    if (this.isMalformedPassword(content)) {
-      const text = 'write a password as "KEY: VALUE" on its own line; for one that contains "{", use password_script';
+    if (this.isMalformedPassword(content, brace, colon)) {
+      const remedy = this.open[1]?.path === 'fencing' ? 'for one that contains "{", use password_script' : 'no value can contain "{"';
+      const text = `write a password as "KEY: VALUE" on its own line; ${remedy}`;
       return this.report.problem('parse', at(origin, this.innermost.path), text);
     }
     if (brace >= 0) this.sectionStart(content.slice(0, brace), content.slice(brace + 1), origin, loneWord);
@@ -97,20 +99,34 @@ class Parser {
     else this.unreadable(trimInvisible(content), origin);
   }
 
+  private visibleName(written: string, origin: Origin): string {
+    const char = firstInvisible(written);
+    const name = char === undefined ? written : visibleWord(written);
+    if (name === written || name === '') return written;
+    this.report.warnOfInvisible(at(origin, joinPath(this.innermost.path, written)), char!);
+    return name;
+  }
+
   private isTooLong(path: string, name: string): boolean {
     return !this.options.anyLength && bytesOf(path) + bytesOf(name) + 1 > MAX_PATH_BYTES;
   }
 
   /** The usual errors would quote the line. */
-  private isMalformedPassword(content: string): boolean {
-    if (this.open[1]?.path !== 'fencing' && !/^fencing\b/.test(content)) return false;
-    if (/^[\w-]+[ \t]*:[^{]*$/.test(content)) return false;
-    return content.split(/\W+/).slice(0, -1).some(isSecretParameter);
+  private isMalformedPassword(content: string, brace: number, colon: number): boolean {
+    const isName = (end: number): boolean => /^[\w./:-]+$/.test(visibleWord(content.slice(0, end).replace(/:\s*$/, '')));
+    if (brace < 0 && (content === '}' || (colon > 0 && isName(colon)))) return false;
+    const isFencing = this.open[1]?.path === 'fencing' || /^fencing\b/.test(content);
+    if (!isFencing && content.slice(brace + 1).trim() === '' && isName(brace)) return false;
+    if (this.innermost.path === 'totem' && brace > 0 && /^key\b/.test(content)) return true;
+    // Elsewhere, `token` is a timeout.
+    const rest = isFencing ? content : content.replace(/token/gi, '');
+    return rest.split(/\W+/).slice(0, -1).some(isSecretParameter) || secretsIn('', rest).length > 0;
   }
 
   /** Web pages and word processors indent with Unicode spaces that Corosync does not accept. */
   private withoutInvisibleIndent(line: string, origin: Origin): string {
     const content = line.replace(/^[ \t]+/, '');
+    if (/^[!-~]/.test(content)) return content;
     const start = trimInvisible(content);
     const skipped = start === '' ? content : content.slice(0, content.indexOf(start));
     const char = firstInvisible(skipped);
@@ -137,7 +153,7 @@ class Parser {
   private sectionStart(before: string, after: string, origin: Origin, loneWord: Parser['loneWord']): void {
     const { section: parent, path: parentPath } = this.innermost;
     // Corosync strips trailing spaces, colons and braces from a name, but never its first character.
-    let name = before.replace(/(?<=[^])[ \t:{]+$/, '');
+    let name = this.visibleName(before.replace(/(?<![ \t:])[ \t:]+$/, '') || before.slice(0, 1), origin);
     if (name === '' && after.trim() === '' && loneWord !== undefined) {
       name = loneWord.text;
       const text = `a section begins on one line; write "${name} {"`;
@@ -161,7 +177,7 @@ class Parser {
 
   private assignment(before: string, after: string, origin: Origin): void {
     const { section, path } = this.innermost;
-    const key = before.replace(/[ \t]+$/, '');
+    const key = this.visibleName(trimEnd(before), origin);
     const value = after.replace(/^[ \t]+/, '');
     if (key === '') {
       this.report.problem('parse', at(origin, path, value), 'a ":" needs the name of a key before it');

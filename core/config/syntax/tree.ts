@@ -1,4 +1,4 @@
-import type { ConfigLine, ConfigSection, ParsedSection } from '../../base/config-tree.js';
+import type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
 import { normalizedText } from '../../base/text-encoding.js';
 import type { DirectivePath } from '../directives/index.js';
 import { Report } from '../errors.js';
@@ -41,10 +41,21 @@ export function linesIn({ items }: ConfigSection, key: string): ConfigLine[] {
   return items.filter((item): item is ConfigLine => item.kind === 'assignment' && item.key === key);
 }
 
-/** The lines of a directive in all its sections. */
+/** All lines and sections below `parent` at any depth, the outer ones first. */
+export function itemsBelow(parent: ParsedSection): (ParsedLine | ParsedSection)[] {
+  const all = [...parent.items];
+  for (const item of all) if (item.kind === 'section') for (const inner of item.items) all.push(inner);
+  return all;
+}
+
+/** The lines of a directive in all its sections. As in cmap, `quorum.device {` stands for two nested sections. */
 export function directiveLines(root: ConfigSection, path: DirectivePath): ConfigLine[] {
-  const dot = path.lastIndexOf('.');
-  return sectionsAt(root, path.slice(0, dot)).flatMap((section) => linesIn(section, path.slice(dot + 1)));
+  const find = ({ items }: ConfigSection, rest: string): ConfigLine[] =>
+    items.flatMap((item) => {
+      if (item.kind === 'assignment') return item.key === rest ? item : [];
+      return rest.startsWith(`${item.name}.`) ? find(item, rest.slice(item.name.length + 1)) : [];
+    });
+  return find(root, path);
 }
 
 /** The value of a key as it is written. If the section repeats the key, the last line counts. */

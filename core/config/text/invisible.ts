@@ -4,14 +4,12 @@ import { printable } from '../../base/printable.js';
 const INVISIBLE = '(?![ \\t])[\\p{Cc}\\p{Cf}\\p{Z}]';
 const first = new RegExp(INVISIBLE, 'u');
 const all = new RegExp(INVISIBLE, 'gu');
-const atStart = new RegExp(`^(?:[ \\t]|${INVISIBLE})+`, 'u');
-const atEnd = new RegExp(`(?:[ \\t]|${INVISIBLE})$`, 'u');
+const BLANK = '[\\p{Cc}\\p{Cf}\\p{Z}]';
+const atEnds = new RegExp(`^${BLANK}+|(?<!${BLANK})${BLANK}+$`, 'gu');
 
 /** Trims whitespace and invisible characters. */
 export function trimInvisible(text: string): string {
-  let rest = text.replace(atStart, '');
-  while (atEnd.test(rest)) rest = rest.slice(0, -1);
-  return rest;
+  return text.replace(atEnds, '');
 }
 
 /** Like `trimInvisible`, but a name, number or keyword also loses the zero-width characters inside it. */

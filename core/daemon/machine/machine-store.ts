@@ -3,8 +3,10 @@ import { dirname, resolve } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
 import type { Machine } from '../../base/machine.js';
-import { fileWithoutPasswords } from '../../base/passwords.js';
 import type { Kept, Store } from '../../base/store.js';
+import { decodeText } from '../../base/text-encoding.js';
+import { fileWithoutPasswords } from '../../config/masked-file.js';
+import { decodeConfig } from '../../config/text/decode.js';
 import type { LinkStatistics, LinkStatus } from '../../knet/status.js';
 import { Handling } from '../../knet/traffic.js';
 
@@ -13,6 +15,7 @@ import { Handling } from '../../knet/traffic.js';
 const PREFIX = 'machine.';
 const EPOCH = 'machine.epoch';
 const FILE = 'file.';
+const FILE_PREFIX = PREFIX + FILE;
 const DIRECTORY = 'directory.';
 const VARIABLE = 'variable.';
 const encoder = new TextEncoder();
@@ -50,9 +53,13 @@ export class MachineStore implements Store {
 
   /** A plugin that looks for its section reads the whole configuration file, with its passwords and its inline key. */
   withoutSecrets(key: string, bytes: Uint8Array): Uint8Array {
-    if (key !== `${PREFIX}${FILE}${this.configuration}`) return bytes;
+    if (!key.startsWith(FILE_PREFIX) || !this.isConfiguration(key.slice(FILE_PREFIX.length))) return bytes;
     const { text } = JSON.parse(decoder.decode(bytes)) as FileReading;
     return text === undefined ? bytes : encoder.encode(JSON.stringify({ text: fileWithoutPasswords(text) }));
+  }
+
+  private isConfiguration(name: string): boolean {
+    return name === this.configuration || resolve(dirname(this.configuration), name) === this.configuration;
   }
 
   private readEpoch(): Uint8Array {
@@ -87,7 +94,9 @@ export class MachineStore implements Store {
   private file(name: string): FileReading {
     const path = resolve(dirname(this.configuration), name);
     try {
-      return { text: readFileSync(path, 'utf8') };
+      const bytes = readFileSync(path);
+      const isDecoded = this.isConfiguration(name) || decodeText(bytes).oddities.includes('utf-16');
+      return { text: isDecoded ? decodeConfig(bytes) : bytes.toString() };
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       return code === 'ENOENT' || code === 'ENOTDIR' ? {} : { problem: messageOf(error) };

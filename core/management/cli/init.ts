@@ -42,7 +42,7 @@ export async function init(
   const settings = (options.set ?? []).map(directiveOf);
   const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
   const own = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
-  for (const [path, value] of settings) own.set(path as DirectivePath, value);
+  for (const setting of settings) own.set(...setting);
   const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
   const sections = plugins.map((name) => Buffer.from(`\nservice {\n  name: ${name}\n}\n`));
   const text = new ConfigText(Buffer.concat([own.bytes, ...sections]), node.file);
@@ -82,10 +82,10 @@ async function invite({ daemon }: LocalNode, { tokens: count, ttl }: InitOptions
   return invitationOf(reply, ttl);
 }
 
-function directiveOf(setting: string): [path: string, value: string] {
+function directiveOf(setting: string): [path: DirectivePath, value: string] {
   const [, path, value] = /^([\w.]+)=([^\n\r{]+)$/.exec(setting) ?? [];
   const isOwn = path?.startsWith('nodelist.') || path === 'totem.key' || HOST_DIRECTIVES.some((one) => one === path);
-  if (path !== undefined && !isOwn && findDirective(path) !== undefined) return [path, value!];
+  if (path !== undefined && !isOwn && findDirective(path) !== undefined) return [path as DirectivePath, value!.trim()];
   const problem = isOwn ? 'is set by this command' : 'is not KEY=VALUE with a directive of choraled.conf(5)';
   throw usage(`--set ${setting.split('=')[0]!} ${problem}`);
 }

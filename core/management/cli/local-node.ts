@@ -8,6 +8,7 @@ import { attempt, messageOf } from '../../base/errors.js';
 import type { ConfigText } from '../../config/config-text.js';
 import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
+import { decodeConfig } from '../../config/text/decode.js';
 import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import { dropUnusableListeners, isPlainName, useHostSettings } from '../../config/managed.js';
@@ -267,7 +268,7 @@ export class LocalNode {
       .filter((entry) => entry.isFile() && entry.name.endsWith('.conf'))
       .map(({ name }) => join(directory, name))
       .filter((path) => path !== this.file);
-    return others.find((path) => path === DEFAULT_CONFIG_FILE || readFileSync(path, 'utf8').includes(this.keyFile));
+    return others.find((path) => path === DEFAULT_CONFIG_FILE || decodeConfig(readFileSync(path)).includes(this.keyFile));
   }
 }
 

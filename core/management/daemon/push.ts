@@ -1,6 +1,8 @@
 import { hasPasswords } from '../../base/passwords.js';
 import { ConfigText } from '../../config/config-text.js';
 import { MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js';
+import { sectionsAt } from '../../config/syntax/tree.js';
+import { decodeConfig } from '../../config/text/decode.js';
 import { parseInteger } from '../../config/values.js';
 import { PUSH_FAILURES } from '../../protocol/management.js';
 import type { PushReply, PushRequest } from '../../protocol/management.js';
@@ -55,12 +57,13 @@ export async function push(
 }
 
 /** The `config_version` of a file that may be sent to all nodes. */
-function checkedVersion(bytes: Buffer, shown: string): number {
+export function checkedVersion(bytes: Buffer, shown: string): number {
   if (bytes.length > MAX_MANAGED_BYTES) throw tooLarge(shown, bytes.length);
   const text = new ConfigText(bytes, shown);
   if (text.get('totem.key') !== undefined) throw new Error(`${shown} has totem.key: use totem.keyfile instead`);
   // The nodes would refuse the file too, but only after they have recorded it.
-  const [fencing = ''] = /^[ \t]*fencing\b[^]*/m.exec(bytes.toString('latin1')) ?? [];
+  const start = sectionsAt(text.root, 'fencing')[0]?.origin.line ?? Infinity;
+  const fencing = decodeConfig(bytes).split('\n').slice(start).join('\n');
   if ((text.get('system.flight_recorder') ?? 'no') !== 'no' && hasPasswords(fencing))
     throw new Error(
       `${shown} has passwords, which all nodes would record: use password_script, or remove system.flight_recorder`,

@@ -1,41 +1,41 @@
-import type { ConfigLine, ConfigSection } from '../../base/config-tree.js';
+import type { ConfigLine } from '../../base/config-tree.js';
+import { canonicalAddress } from '../../config/addresses.js';
+import type { DirectivePath } from '../../config/directives/index.js';
+import { wordsOf } from '../../config/section-reader.js';
+import { directiveLines, linesIn, sectionsAt } from '../../config/syntax/tree.js';
+import { visibleWord } from '../../config/text/invisible.js';
 import type { NodeReference, NodeReferences } from '../../host/node-references.js';
+
+type Matches = (word: string) => boolean;
 
 /** The places outside the nodelist where the daemon's own directives name a node. */
 export const coreReferences: NodeReferences = (file, { nodeId, name, addresses }) => {
-  const isId = (word: string): boolean => Number(word) === nodeId;
-  const isHost = (word: string): boolean => word === name || addresses.includes(word);
-  const having = (path: string, key: string, matches: (word: string) => boolean): NodeReference[] =>
+  const hosts = name === undefined ? addresses : [name, ...addresses];
+  const isId: Matches = (word) => Number(word) === nodeId;
+  const isHost: Matches = (word) => hosts.includes(word);
+  const isSeed: Matches = (word) => hosts.some((host) => asResolved(host) === asResolved(word));
+  const having = (path: string, key: string, matches: Matches): NodeReference[] =>
     sectionsAt(file, path)
-      .filter((section) => linesOf(section, key).some(({ value }) => matches(unquoted(value))))
+      .filter((section) => linesIn(section, key).some(({ value }) => matches(unquoted(visibleWord(value)))))
       .map((item) => ({ item }));
-  const listing = (path: string, key: string, matches: (word: string) => boolean): NodeReference[] =>
-    sectionsAt(file, path).flatMap((section) => linesOf(section, key).flatMap((line) => without(line, matches)));
+  const listing = (path: DirectivePath, matches: Matches, split = (value: string) => value.split(/\s+/)) =>
+    directiveLines(file, path).flatMap((line) => without(line, split(line.value), matches));
   return [
     ...having('fencing.node', 'name', isHost),
     ...having('fencing.node', 'nodeid', isId),
     ...having('totem.interface.member', 'memberaddr', isHost),
-    ...listing('quorum', 'auto_tie_breaker_node', isId),
-    ...listing('quorum.device.net', 'tie_breaker', isId),
-    ...listing('rings', 'seeds', isHost),
+    ...listing('quorum.auto_tie_breaker_node', isId),
+    ...listing('quorum.device.net.tie_breaker', isId),
+    ...listing('rings.seed', isSeed, wordsOf),
   ];
 };
 
 const unquoted = (value: string): string => value.replace(/^(["'])(.*)\1$/, '$2');
+const asResolved = (host: string): string => canonicalAddress(host).toLowerCase();
 
-function sectionsAt(file: ConfigSection, path: string): ConfigSection[] {
-  const inner = ({ items }: ConfigSection, name: string) =>
-    items.filter((item): item is ConfigSection => item.kind === 'section' && item.name === name);
-  return path.split('.').reduce((outer, name) => outer.flatMap((section) => inner(section, name)), [file]);
-}
-
-function linesOf({ items }: ConfigSection, key: string): ConfigLine[] {
-  return items.filter((item): item is ConfigLine => item.kind === 'assignment' && item.key === key);
-}
-
-function without(item: ConfigLine, matches: (word: string) => boolean): NodeReference[] {
-  const words = item.value.split(/\s+/);
+function without(item: ConfigLine, words: readonly string[], matches: Matches): NodeReference[] {
   const kept = words.filter((word) => !matches(word));
   if (kept.length === words.length) return [];
-  return [kept.length === 0 ? { item } : { item, value: kept.join(' ') }];
+  const value = kept.join(' ').trim();
+  return [value === '' ? { item } : { item, value }];
 }

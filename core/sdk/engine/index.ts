@@ -99,7 +99,7 @@ export { QuorumGate } from '../../supervision/quorum-gate.js';
 export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 
 // corosync.conf
-export { directiveWord, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
+export { directiveWord, itemsBelow, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
 export type { ParsedConfig } from '../../config/syntax/tree.js';
 export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
 export type { DirectivePath } from '../../config/directives/index.js';

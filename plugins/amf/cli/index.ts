@@ -1,12 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { countOption, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
+import { countOption, decodeConfig, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
+import { withoutOtherSections } from '../configuration/text.js';
 import { AdminOperation, configurationSchema } from '../index.js';
 import type { Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
@@ -140,7 +141,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .option('--force', 'go on although a new resource is active on a node that is not configured to run it'),
   ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
-    const text = await readFile(file, 'utf8');
+    const text = decodeConfig(await readFile(file));
     const plan = await withService(daemon(), openAmf, async (amf) => {
       const source = await sourceOf(amf, text, file, options, io);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
@@ -155,7 +156,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
       .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
-    const { applications, nodes } = checkConfiguration(await readFile(file, 'utf8'), file);
+    const { applications, nodes } = checkConfiguration(decodeConfig(await readFile(file)), file);
     const groups = applications.flatMap((one) => one.groups);
     const units = groups.flatMap((one) => one.units);
     const counts = {
@@ -176,6 +177,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
 /** Throws if the file is invalid, so that it costs the daemons no time. */
 async function sourceOf(amf: OpenAmf, text: string, file: string, { force }: LoadOptions, io: CommandContext['io']) {
   const hasAgents = usesAgents(readConfiguration(text, file));
+  text = withoutOtherSections(text);
   if (hasMaskedPassword(text)) {
     const current = await retried(() => amf.perform(Operations.editable, {}));
     text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;

@@ -2,16 +2,14 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { OcfCode, parseAgentMetadata, parseResourceAgent } from 'chorale/sdk/agents';
 import type { ResourceAgent } from 'chorale/sdk/agents';
-import { CommandError, editClusterFile, messageOf, withControl } from 'chorale/sdk/cli';
-import type { CommandContext } from 'chorale/sdk/cli';
-import { secretsIn, withoutSecrets } from 'chorale/sdk/engine';
+import { CommandError, editClusterConfig, messageOf, withControl } from 'chorale/sdk/cli';
+import type { CommandContext, ConfigText } from 'chorale/sdk/cli';
+import { secretsIn, sectionsAt, valueIn, withoutSecrets } from 'chorale/sdk/engine';
 import { findingsOf } from '../inspection.js';
 import type { AgentFindings, Check, NodeFindings } from '../messages.proto.js';
 import { SERVICE } from '../operations.js';
 
-const SECTION = 'service {\n  name: chorale/amf\n}\n';
-const NAMES_AMF = /^[ \t]*name[ \t]*:[ \t]*(chorale\/|openais_)amf\s*$/m;
-const IS_MANAGED = /^[ \t]*manage_config[ \t]*:[ \t]*(yes|on|true|1)\b/im;
+const NAMES: readonly unknown[] = ['chorale/amf', 'openais_amf'];
 const AGENT_MS = 30_000;
 const HERE = { node: 'this node', agents: [], objections: [], hasSection: false, isRecording: false };
 
@@ -23,10 +21,8 @@ export async function isLoaded({ daemon }: CommandContext): Promise<boolean> {
 /** Adds AMF to a managed corosync.conf that lacks it, so that restarted and new nodes have it too. */
 export async function loadForGood(context: CommandContext, allowDown: boolean): Promise<void> {
   const wasLoaded = await isLoaded(context);
-  const withSection = (text: string): string =>
-    NAMES_AMF.test(text) || (wasLoaded && !IS_MANAGED.test(text)) ? text : `${text.trimEnd()}\n\n${SECTION}`;
   try {
-    if (await editClusterFile(context, withSection, { allowDown })) context.io.err('Loaded AMF on all nodes.');
+    if (await editClusterConfig(context, (file) => addService(file, wasLoaded), { allowDown })) context.io.err('Loaded AMF on all nodes.');
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     // An embedded node gets AMF from its program at every start.
@@ -35,6 +31,11 @@ export async function loadForGood(context: CommandContext, allowDown: boolean): 
     if (!wasLoaded) throw new CommandError(error.exitCode, text, error.code);
     context.io.err(`Warning: ${text}`);
   }
+}
+
+export function addService(file: ConfigText, wasLoaded: boolean): void {
+  if (sectionsAt(file.root, 'service').some((service) => NAMES.includes(valueIn(service, 'name')))) return;
+  if (!wasLoaded || file.get('system.manage_config') === 'yes') file.addSection(file.root, 'service', [['name', 'chorale/amf']]);
 }
 
 /** For a dry run before AMF is loaded: the metadata of the OCF agents on this host. */

@@ -4,7 +4,7 @@ import { checkProxies, checked } from './check.js';
 import type { Reject } from './check.js';
 import { readJson } from './json.js';
 import { MAX_FILE_BYTES } from './limits.js';
-import { readSections } from './sections.js';
+import { checkSingleSection, readSections } from './sections.js';
 import { ALL_NODES, expandShorthands } from './short-forms.js';
 import { formatOf } from './text.js';
 import { AmfConfigurationError } from './tree.js';
@@ -31,6 +31,7 @@ export function readForNodes(text: string, file: string, nodes?: readonly string
 export function checkConfiguration(text: string, file: string): ClusterConfiguration {
   const { configuration, reject } = read(text, file);
   checkProxies(configuration, reject);
+  if (formatOf(text) === 'sections') checkSingleSection(text, file);
   return configuration;
 }
 

@@ -1,11 +1,11 @@
 import type { Files, PluginSettings } from 'chorale/sdk/engine';
 import { checkConfiguration } from './index.js';
+import { hasSection } from './sections.js';
 
 /** Environment variables that name the file: openais's code uses one, its manual the other. */
 const VARIABLES = ['COROSYNC_AMF_CONFIG_FILE', 'OPENAIS_AMF_CONFIG_FILE'];
 /** Searched in the directory of the node's configuration. */
 const DEFAULT_FILES = ['amf.json', 'amf.conf'];
-const SECTION = /^[ \t]*amf[ \t]*\{/m;
 
 /** Reads this node's AMF configuration, if it has one. Throws an Error that names an unreadable file. */
 export function readInitial(
@@ -20,7 +20,7 @@ export function readInitial(
     }
     if (named !== undefined) throw new Error('there is no such file');
     const own = files.configuration === '' ? undefined : files.read(files.configuration);
-    if (own !== undefined && SECTION.test(own)) return { file: files.configuration, text: own };
+    if (own !== undefined && hasSection(own)) return { file: files.configuration, text: own };
   } catch (error) {
     throw new Error(`${named ?? DEFAULT_FILES.join(' or ')} cannot be read: ${(error as Error).message}`, {
       cause: error,

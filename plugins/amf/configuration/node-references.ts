@@ -1,3 +1,4 @@
+import { sectionsAt } from 'chorale/sdk/engine';
 import type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from 'chorale/sdk/engine';
 
 interface Entity {
@@ -7,9 +8,9 @@ interface Entity {
 
 /** The SUs of a removed node in the `amf` section. An SG keeps its last one, so that its components stay defined. */
 export const nodeReferences: NodeReferences = (file, { name: host }) =>
-  sectionsOf(file, 'amf').flatMap((amf) => {
+  sectionsAt(file, 'amf').flatMap((amf) => {
     const declared = entitiesOf(amf, 'node', 'nodes');
-    const own = declared.filter(({ name, section }) => (lineOf(section, 'host')?.value ?? name) === host);
+    const own = declared.filter(({ name, section }) => (settingOf(section, 'host') ?? name) === host);
     const isRemoved = (node?: string): boolean =>
       node !== undefined && (declared.length === 0 ? node === host : own.some(({ name }) => name === node));
     const groups = entitiesOf(amf, 'application', 'applications').flatMap((application) =>
@@ -30,12 +31,12 @@ function ofGroup(
   const list = lineOf(group.section, 'nodes');
   const listed = list?.value.split(/[\s,]+/).filter(Boolean) ?? [];
   const units = entitiesOf(group.section, 'unit', 'units');
-  const removed = units.filter(({ section }) => isRemoved(lineOf(section, 'node')?.value));
+  const removed = units.filter(({ section }) => isRemoved(settingOf(section, 'node')));
   const names = [...listed.filter(isRemoved), ...removed.map(({ name }) => name)];
   if (names.length === 0) return [];
   if (names.length === listed.length + units.length) return undefined;
   const preferred = entitiesOf(application, 'instance', 'instances')
-    .filter(({ section }) => (lineOf(section, 'group')?.value ?? group.name) === group.name)
+    .filter(({ section }) => (settingOf(section, 'group') ?? group.name) === group.name)
     .flatMap(({ section }) => entitiesOf(section, 'preferred', 'preferred'))
     .filter(({ name }) => names.includes(name));
   const sections = [...removed, ...preferred].map(({ section }) => ({ item: section }));
@@ -45,15 +46,16 @@ function ofGroup(
 
 /** Reads both `unit { name: a }` and `units { a { } }`. */
 function entitiesOf(parent: ConfigSection, singular: string, plural: string): Entity[] {
-  return sectionsOf(parent, singular, plural).flatMap((section) => {
-    const name = lineOf(section, 'name')?.value;
+  const sections = sectionsAt(parent, '*').filter(({ name }) => name === singular || name === plural);
+  return sections.flatMap((section) => {
+    const name = settingOf(section, 'name');
     if (name !== undefined) return { name, section };
     return section.items.flatMap((item) => (item.kind === 'section' ? { name: item.name, section: item } : []));
   });
 }
 
-function sectionsOf({ items }: ConfigSection, ...names: string[]): ConfigSection[] {
-  return items.filter((item): item is ConfigSection => item.kind === 'section' && names.includes(item.name));
+function settingOf(section: ConfigSection, key: string): string | undefined {
+  return lineOf(section, key)?.value.trim();
 }
 
 function lineOf({ items }: ConfigSection, key: string): ConfigLine | undefined {

@@ -1,40 +1,77 @@
+import { itemsBelow, parseConfig, sectionsAt } from 'chorale/sdk/engine';
+import type { ParsedConfig, ParsedLine, ParsedSection } from 'chorale/sdk/engine';
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 
-const SECTION = /^(\w+)\s*\{$/;
-const SETTING = /^(\w+)\s*:\s*(.*)$/;
+/** A text that the daemon would refuse may be a file of AMF's own, whose values can have braces. */
+function parsed(text: string): ParsedConfig {
+  const strict = parseConfig(text);
+  if (strict.problems.length === 0) return strict;
+  const own = parseConfig(text, { bracesInValues: true });
+  return own.problems.length <= strict.problems.length ? own : strict;
+}
+
+const spans = ({ origin, lastLine = Infinity }: ParsedSection, line: number): boolean => origin.line <= line && line <= lastLine;
+
+/** Whether a corosync.conf has an `amf` section, also if a missing brace has moved it into another. */
+export function hasSection(text: string): boolean {
+  const { root, isBalanced } = parsed(text);
+  return (isBalanced ? root.items : itemsBelow(root)).some((item) => item.kind === 'section' && item.name === 'amf');
+}
 
 /** Reads the `amf` section of a file in corosync.conf format and ignores the others. Returns undefined if there is none. */
-export function readSections(text: string, file: string): Entry[] | undefined {
-  const top: Entry[] = [];
-  const open: { key: string; line: number; entries: Entry[] }[] = [{ key: '', line: 0, entries: top }];
-  text.split(/\r\n|\n|\r/).forEach((raw, index) => {
-    const line = index + 1;
-    const item = raw.trim();
-    const isOurs = open[1]?.key === 'amf' || open.length === 1;
-    if (item === '' || item.startsWith('#')) return;
-    const [, section] = SECTION.exec(item) ?? [];
-    if (section !== undefined) {
-      open.push({ key: section, line, entries: [] });
-    } else if (item === '}') {
-      const closed = open.length > 1 ? open.pop() : undefined;
-      if (closed === undefined) throw new AmfConfigurationError(file, line, 'this } closes no section: remove it');
-      const name = closed.entries.find(({ key }) => key === 'name');
-      const entries = closed.entries.filter((entry) => entry !== name);
-      open
-        .at(-1)!
-        .entries.push({ key: closed.key, line: closed.line, entries, ...(name && { name: String(name.value) }) });
-    } else if (isOurs && open.length > 1) {
-      const [, key, value] = SETTING.exec(item) ?? [];
-      if (key === undefined) {
-        throw new AmfConfigurationError(file, line, `"${item.slice(0, 40)}" is not a setting: write key: value`);
-      }
-      open.at(-1)!.entries.push({ key, line, value: value! });
-    }
-  });
-  if (open.length > 1) {
-    const { line, key } = open.at(-1)!;
-    throw new AmfConfigurationError(file, line, `the section ${key} has no end: add a line with }`);
+export function readSections(text: string, file: string): readonly Entry[] | undefined {
+  const { root, problems, isBalanced } = parsed(text);
+  const sections = sectionsAt(root, 'amf');
+  const problem = problems.find(({ line }) => !isBalanced || sections.some((section) => spans(section, line)));
+  if (problem === undefined) return sections[0] && entryOf(sections[0]).entries;
+  const open = sectionsAt(root, '*').find(({ origin, lastLine }) => lastLine === undefined && origin.line === problem.line);
+  throw new AmfConfigurationError(file, problem.line, open ? `the section ${open.name} has no end: add a line with }` : problem.text);
+}
+
+/** Earlier releases ignore a second section, and all members must read a text alike. */
+export function checkSingleSection(text: string, file: string): void {
+  const [first, second] = sectionsAt(parsed(text).root, 'amf');
+  if (second === undefined) return;
+  const problem = `only the amf section of line ${first!.origin.line} is used: merge this one into it`;
+  throw new AmfConfigurationError(file, second.origin.line, problem);
+}
+
+function entryOf(item: ParsedLine | ParsedSection): Entry {
+  const { line } = item.origin;
+  if (item.kind === 'assignment') return { key: item.key, line, value: item.value.trim() };
+  const all = item.items.map(entryOf);
+  const name = all.find(({ key }) => key === 'name');
+  const entries = all.filter((entry) => entry !== name);
+  return { key: item.name, line, entries, ...(name && { name: String(name.value) }) };
+}
+
+/** The `amf` sections at their line numbers, with all other lines blank. */
+export function ownLines(text: string): string[] {
+  const config = parsed(text);
+  const sections = sectionsAt(config.root, 'amf');
+  return plainLines(config).map((line, at) => (sections.some((section) => spans(section, at + 1)) ? line : ''));
+}
+
+/** Whether releases up to 0.5.0, which have a narrower syntax, read this text too. */
+export function isPlain(text: string): boolean {
+  const config = parsed(text);
+  const hasPlainNames = itemsBelow(config.root).every((item) => item.kind !== 'section' || /^\w+$/.test(item.name));
+  return hasPlainNames && plainLines(config).every((line, at) => line.trim() === config.lines[at]!.trim());
+}
+
+/** Rewrites the lines that those releases would misread. The others must stay, because stored digests cover them. */
+function plainLines({ root, lines, problems }: ParsedConfig): string[] {
+  const written = lines.map((line) => line.replace(/\r$/, ''));
+  if (problems.length > 0) return written;
+  const usual = new Map<number, string>();
+  for (const item of itemsBelow(root)) {
+    if (item.kind === 'assignment') usual.set(item.origin.line, `${item.key}: ${item.value}`);
+    else usual.set(item.origin.line, `${item.name} {`).set(item.lastLine!, '}');
   }
-  return top.find(({ key }) => key === 'amf')?.entries as Entry[] | undefined;
+  const dense = (line: string): string => line.replace(/\s+/g, '');
+  return written.map((line, at) => {
+    const [own, meant] = [line.trim(), usual.get(at + 1) ?? ''];
+    return own === meant || own.startsWith('#') || dense(own) === dense(meant) ? line : meant;
+  });
 }

@@ -1,3 +1,5 @@
+import { ownLines } from './sections.js';
+
 const AMF_CONF = /^[^\S\r\n]*safAmfCluster\s*=/m;
 const JSON_START = /^\s*(\/[/*]|\{)/;
 const ALL_NODES_SETTING = /\bnodes"?\s*:[\s["]*\*/;
@@ -13,17 +15,7 @@ export function mayUseAllNodes(text: string): boolean {
 
 /** Blanks the lines of a corosync.conf outside its `amf` section: they change with each push, and may hold keys. */
 export function withoutOtherSections(text: string): string {
-  if (formatOf(text) !== 'sections') return text;
-  let depth = 0;
-  let isOurs = false;
-  const lines = text.split(/\r\n|\n|\r/).map((line) => {
-    const item = line.trim();
-    if (depth === 0) isOurs = /^amf\s*\{$/.test(item);
-    if (/^\w+\s*\{$/.test(item)) depth++;
-    else if (item === '}') depth--;
-    return isOurs ? line : '';
-  });
-  return lines.join('\n').trimEnd();
+  return formatOf(text) === 'sections' ? ownLines(text).join('\n').trimEnd() : text;
 }
 
 /** Two independent 32-bit hashes. They tell an edited file from the same one, and need not withstand an attacker. */

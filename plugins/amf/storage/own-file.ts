@@ -1,11 +1,10 @@
+import { directiveWord, parseConfig } from 'chorale/sdk/engine';
 import type { Files, PluginContext } from 'chorale/sdk/engine';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { digestOf, withoutOtherSections } from '../configuration/text.js';
 import type { ConfigurationText } from '../messages.proto.js';
 import { configVersionOf, nodelistOf } from '../nodelist.js';
-
-const VERSION = /^[ \t]*config_version[ \t]*:[ \t]*(\d+)/m;
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
@@ -53,7 +52,7 @@ export class OwnFile {
     const running = configVersionOf(this.context);
     if (seen !== undefined && running <= seen.version) return;
     // During the trial of a push, the daemon runs a version that is not on the disk, and may yet be rolled back.
-    const version = running === 0n ? 0n : this.installedVersion;
+    const version = running === 0n ? 0n : (versionOnDisk(this.files) ?? running);
     if (seen !== undefined && version < running) return;
     this.seen = { version, nodes: [...nodelistOf(this.context).keys()].join() };
     let found: OwnText | undefined;
@@ -88,15 +87,15 @@ export class OwnFile {
     const text = found.file === this.files.configuration ? withoutOtherSections(found.text) : found.text;
     return { file: found.file, text, digest: digestOf(withoutOtherSections(text)) };
   }
+}
 
-  private get installedVersion(): bigint {
-    try {
-      const [, version] = VERSION.exec(this.files.read(this.files.configuration) ?? '') ?? [];
-      if (version !== undefined) return BigInt(version);
-    } catch {
-      // A file that has no version, or cannot be read, is not being pushed.
-    }
-    return configVersionOf(this.context);
+/** Undefined if corosync.conf has no version or cannot be read. Such a file is not being pushed. */
+export function versionOnDisk(files: Files): bigint | undefined {
+  try {
+    const version = directiveWord(parseConfig(files.read(files.configuration) ?? '').root, 'totem.config_version');
+    return version ? BigInt(version) : undefined;
+  } catch {
+    return undefined;
   }
 }
 
