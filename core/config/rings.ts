@@ -21,7 +21,7 @@ const MAX_NODE_ID = 65_535;
  * @param usedPorts the ports of the ring's links and of the satellite server
  */
 export function ringsOf(
-  section: SectionReader,
+  section: SectionReader<'rings'>,
   ringSections: readonly Origin[],
   list: NodeList,
   usedPorts: readonly number[],
@@ -46,7 +46,7 @@ export function ringsOf(
   };
 }
 
-function checkNodes({ origin, report }: SectionReader, { nodes }: NodeList): void {
+function checkNodes({ origin, report }: SectionReader<'rings'>, { nodes }: NodeList): void {
   const problem = (text: string): void => report.problem('totem', { origin, key: 'rings' }, text);
   const large = nodes.find(({ nodeId }) => nodeId > MAX_NODE_ID);
   if (large !== undefined) {
@@ -58,7 +58,7 @@ function checkNodes({ origin, report }: SectionReader, { nodes }: NodeList): voi
 }
 
 /** Sorted and without repetitions, so that equal lists compare equal. */
-function wideOf(section: SectionReader): string[] {
+function wideOf(section: SectionReader<'rings'>): string[] {
   const patterns = section.words('wide', 'GROUP PREFIX*');
   if (patterns.length === 0 && section.store.string('rings.wide')) section.problem('wide', 'names no group');
   for (const pattern of patterns) {
@@ -75,7 +75,7 @@ function wideOf(section: SectionReader): string[] {
 }
 
 /** A ring on loopback addresses is a test or a demonstration, and stays off the host's other interfaces. */
-function addressOf(section: SectionReader, { localNode, family }: NodeList): string | undefined {
+function addressOf(section: SectionReader<'rings'>, { localNode, family }: NodeList): string | undefined {
   const text = section.store.string('rings.listen');
   if (text === undefined) {
     if (scopeOf(localNode.address) === 'loopback') return localNode.address;
@@ -105,7 +105,7 @@ export function addressIn(listen: string, addresses: readonly string[]): string 
   return addresses.find((address) => isInNetwork(address, network!, Number(prefix)));
 }
 
-function seedsOf(section: SectionReader, own: string | undefined): string[] {
+function seedsOf(section: SectionReader<'rings'>, own: string | undefined): string[] {
   const seeds = section.words('seed');
   if (seeds.length > MAX_SEEDS)
     section.problem('seed', `has more than ${MAX_SEEDS} hosts; two of each ring are enough`);
@@ -126,7 +126,7 @@ function seedsOf(section: SectionReader, own: string | undefined): string[] {
   return [...new Set(seeds.map(canonicalAddress))];
 }
 
-function listedRings(section: SectionReader, sections: readonly Origin[], own: string): RingsConfig['rings'] {
+function listedRings(section: SectionReader<'rings'>, sections: readonly Origin[], own: string): RingsConfig['rings'] {
   const { store, report } = section;
   const problem = (origin: Origin, text: string): void => report.problem('totem', { origin, key: 'rings.ring' }, text);
   const rings: { name: string; votes: number }[] = [];
@@ -146,7 +146,7 @@ function listedRings(section: SectionReader, sections: readonly Origin[], own: s
   return rings;
 }
 
-function ringName(section: SectionReader, key: string, name: string): string {
+function ringName(section: SectionReader<'rings'>, key: 'name' | `ring.${number}.name`, name: string): string {
   if (name !== '' && !RING_NAME.test(name)) {
     section.problem(key, 'is not a ring name; use up to 32 letters, digits, dots, hyphens and underscores');
   }

@@ -5,6 +5,7 @@ import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import type { Origin, Report } from './errors.js';
 import type { NodeConfig, SatelliteConfig, SatellitesConfig } from './model.js';
 import type { NodeList } from './nodes.js';
+import type { KeyIn } from './directives/index.js';
 import type { SectionReader } from './section-reader.js';
 import { ConfigStore } from './store.js';
 
@@ -29,7 +30,7 @@ const SATELLITE_TOTEM_KEYS = new Set(['totem.version', 'totem.cluster_name', 'to
 
 /** Reads and checks the `satellites` section of a ring node. */
 export function satellitesOf(
-  section: SectionReader,
+  section: SectionReader<'satellites'>,
   { localNode, nodes }: NodeList,
   tokenMs: number,
   ringPorts: readonly number[],
@@ -72,7 +73,7 @@ export function satellitesOf(
 }
 
 /** Reads and checks the `satellite` section. */
-export function satelliteOf(section: SectionReader, nodes: readonly Origin[]): SatelliteConfig {
+export function satelliteOf(section: SectionReader<'satellite'>, nodes: readonly Origin[]): SatelliteConfig {
   const { store, host, report } = section;
   refuseRing(store, nodes, report);
   const keyFile = section.file('keyfile', 'FILE');
@@ -124,7 +125,7 @@ function refuseRing(store: ConfigStore, nodes: readonly Origin[], report: Report
 }
 
 /** Numbers and ranges of node ids. */
-function rangesOf(section: SectionReader, key: string): NodeIds[] {
+function rangesOf(section: SectionReader<'satellites'>, key: KeyIn<'satellites'>): NodeIds[] {
   return section.words(key).flatMap((word): NodeIds[] => {
     const range = parseNodeIds(word);
     if (range !== undefined) return [range];
@@ -133,7 +134,10 @@ function rangesOf(section: SectionReader, key: string): NodeIds[] {
   });
 }
 
-function addressOf(section: SectionReader, text: string): { readonly host: string; readonly port: number } {
+function addressOf(
+  section: SectionReader<'satellite'>,
+  text: string,
+): { readonly host: string; readonly port: number } {
   const isBareIpv6 = text.split(':').length > 2 && !text.startsWith('[');
   const [, host = text, port = `${DEFAULT_PORT}`] = isBareIpv6 ? [] : (/^\[?([^\]]*?)\]?(?::(\d+))?$/.exec(text) ?? []);
   if (host === '' || /[^\w.:%-]/.test(host) || Number(port) < 1 || Number(port) > 65_535) {

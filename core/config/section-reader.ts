@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import type { DirectiveKey, KeyIn } from './directives/index.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report } from './errors.js';
 import type { ConfigStore } from './store.js';
@@ -7,9 +8,9 @@ import type { ConfigStore } from './store.js';
 export const wordsOf = (value: string): string[] => value.split(/[\s,]+/).filter(Boolean);
 
 /** Reads the keys of a section that occurs once, and reports their problems. */
-export class SectionReader {
+export class SectionReader<Name extends string> {
   constructor(
-    private readonly name: string,
+    private readonly name: Name,
     readonly origin: Origin,
     readonly store: ConfigStore,
     readonly host: Environment,
@@ -17,9 +18,9 @@ export class SectionReader {
   ) {}
 
   /** @param example makes the key required, and stands for its value in the message. A missing key is empty. */
-  text(key: string, example?: string): string {
+  text(key: KeyIn<Name, DirectiveKey>, example?: string): string {
     const { name, origin } = this;
-    const value = `${this.store.find(`${name}.${key}`)?.entry.value ?? ''}`;
+    const value = `${this.store.find<string>(`${name}.${key}`)?.entry.value ?? ''}`;
     if (value === '' && example !== undefined) {
       const text = `the ${name} section needs "${key}: ${example}"`;
       this.report.missing('totem', `${name}.${key}`, { origin, key: name }, text);
@@ -27,19 +28,19 @@ export class SectionReader {
     return value;
   }
 
-  words(key: string, example?: string): string[] {
+  words(key: KeyIn<Name, DirectiveKey>, example?: string): string[] {
     return wordsOf(this.text(key, example));
   }
 
   /** An absolute path, or empty. */
-  file(key: string, example?: string): string {
+  file(key: KeyIn<Name, DirectiveKey>, example?: string): string {
     const path = this.text(key, example);
     return path && resolve(this.host.workingDirectory, path);
   }
 
   /** @param word the part of the value that is wrong */
-  problem(key: string, text: string, word?: string): void {
-    const at = this.store.placeOf(`${this.name}.${key}`, this.origin);
+  problem(key: KeyIn<Name, DirectiveKey>, text: string, word?: string): void {
+    const at = this.store.placeOf<string>(`${this.name}.${key}`, this.origin);
     this.report.problem('totem', { ...at, ...(word && { value: word }) }, text);
   }
 }

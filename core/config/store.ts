@@ -1,5 +1,13 @@
+import type { DirectiveKey } from './directives/index.js';
 import type { Origin, Place } from './errors.js';
 import type { CmapEntry } from './model.js';
+
+/** A key that the compiler can tell from every directive does not compile. Computed parts match anything. */
+type Known<Key extends string> = Key extends DirectiveKey
+  ? Key
+  : [Extract<DirectiveKey, Key>] extends [never]
+    ? DirectiveKey
+    : Key;
 
 /** A key with its typed value and origin. */
 export interface StoredEntry {
@@ -15,31 +23,31 @@ export class ConfigStore {
     this.keys.set(entry.path, { entry, origin });
   }
 
-  has(path: string): boolean {
+  has<Key extends string>(path: Known<Key>): boolean {
     return this.keys.has(path);
   }
 
-  find(path: string): StoredEntry | undefined {
+  find<Key extends string>(path: Known<Key>): StoredEntry | undefined {
     return this.keys.get(path);
   }
 
-  string(path: string): string | undefined {
+  string<Key extends string>(path: Known<Key>): string | undefined {
     const value = this.keys.get(path)?.entry.value;
     return typeof value === 'string' ? value : undefined;
   }
 
-  number(path: string): number | undefined {
+  number<Key extends string>(path: Known<Key>): number | undefined {
     const value = this.keys.get(path)?.entry.value;
     return typeof value === 'number' ? value : undefined;
   }
 
-  bigint(path: string): bigint | undefined {
+  bigint<Key extends string>(path: Known<Key>): bigint | undefined {
     const value = this.keys.get(path)?.entry.value;
     return typeof value === 'bigint' ? value : undefined;
   }
 
   /** A key with its value, for a message. A key that may be unset needs a `fallback`. */
-  placeOf(path: string, fallback?: Origin): Place {
+  placeOf<Key extends string>(path: Known<Key>, fallback?: Origin): Place {
     const stored = this.keys.get(path);
     // The file has no numbers in the names of these sections.
     const key = path.replace(/^(nodelist\.node|totem\.interface)\.\d+/, '$1');

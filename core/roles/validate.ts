@@ -120,7 +120,8 @@ function checkOwnership(config: ClusterConfig): Promise<StartError[]> {
 
 function passwordWarnings(file: string): string[] {
   const stats = existsSync(file) ? statSync(file) : undefined;
-  const isPublic = stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(decodeConfig(readFileSync(file)));
+  const isPublic =
+    stats?.isFile() === true && (stats.mode & 0o004) !== 0 && hasPasswords(decodeConfig(readFileSync(file)));
   return isPublic ? [`${file} has passwords, and every user can read it: run "chmod o-r" on it`] : [];
 }
 

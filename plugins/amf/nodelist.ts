@@ -1,10 +1,12 @@
-import type { PluginContext } from 'chorale/sdk/engine';
+import type { DirectivePath, PluginContext } from 'chorale/sdk/engine';
+
+type Key = DirectivePath | `nodelist.node.${number}.${'nodeid' | 'name' | 'ring0_addr'}`;
 
 interface Cmap {
   readonly map: {
-    string(key: string): string | undefined;
-    u32(key: string): number | undefined;
-    u64(key: string): bigint | undefined;
+    string(key: Key): string | undefined;
+    u32(key: Key): number | undefined;
+    u64(key: Key): bigint | undefined;
   };
 }
 
@@ -13,7 +15,7 @@ export function nodelistOf(context: PluginContext): Map<number, string> {
   const names = new Map([...(context.cluster?.rules().votes.keys() ?? [])].map((id) => [id, '']));
   const map = context.service?.<Cmap>('cmap')?.map;
   for (let at = 0; map !== undefined; at++) {
-    const node = `nodelist.node.${at}`;
+    const node = `nodelist.node.${at}` as const;
     const id = map.u32(`${node}.nodeid`);
     if (id === undefined) break;
     names.set(id, map.string(`${node}.name`) ?? map.string(`${node}.ring0_addr`) ?? '');

@@ -25,7 +25,8 @@ import { itemsOf, spelled, spellingsOf } from './spellings.js';
 
 const PASSWORD = 'hunter2';
 const ofNodes = (text: (id: number) => string): string => [1, 2, 3].map(text).join(' ');
-const AMF = 'amf { application { name: shop; nodes: n1 n2 n3; component { name: web; command: /bin/web --password größe } } }';
+const AMF =
+  'amf { application { name: shop; nodes: n1 n2 n3; component { name: web; command: /bin/web --password größe } } }';
 const FILE = itemsOf(`totem { version: 2; cluster_name: c; config_version: 7 }
   nodelist { ${ofNodes((id) => `node { name: n${id}; nodeid: ${id}; ring0_addr: 10.0.0.${id} }`)} }
   quorum { provider: corosync_votequorum; expected_votes: 5;
@@ -82,7 +83,10 @@ describe('the readers of corosync.conf', () => {
     'chorale amf add': (bytes) => edited(bytes, (file) => addService(file, true)),
     'chorale config push': (bytes) => checkedVersion(bytes, 'file'),
     'chorale node remove': async (bytes) => {
-      const [change, running] = [changeOf({ kind: ChangeKind.DELETE, nodeId: 3, wholeFile: true }), await configOf(bytes)];
+      const [change, running] = [
+        changeOf({ kind: ChangeKind.DELETE, nodeId: 3, wholeFile: true }),
+        await configOf(bytes),
+      ];
       return edited(bytes, (file) => editNodelist(file, change, running, [nodeReferences]));
     },
   };

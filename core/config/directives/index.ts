@@ -35,6 +35,18 @@ export type DirectivePath =
 /** The keys of the directives in a section. */
 export type KeyIn<Section extends string, Path = DirectivePath> = Path extends `${Section}.${infer Key}` ? Key : never;
 
+type Numbered<Section extends string> = `${Section}.${number}.${KeyIn<Section>}`;
+
+/** The cmap key of a directive. Sections that repeat have their number or name in it. */
+export type DirectiveKey =
+  | DirectivePath
+  | Numbered<'nodelist.node'>
+  | Numbered<'totem.interface'>
+  | Numbered<'rings.ring'>
+  | Numbered<'service'>
+  | `logging.logger_subsys.${string}.${KeyIn<'logging.logger_subsys'>}`
+  | 'nodelist.local_node_pos';
+
 const byPath = new Map<string, Directive>(DIRECTIVES.map((directive) => [directive.path, directive]));
 const withWildcard = DIRECTIVES.filter(({ path }) => path.includes('*'));
 

@@ -89,7 +89,10 @@ class Parser {
     const brace = this.options.bracesInValues && /^[^{]*:/.test(content) ? -1 : content.indexOf('{');
     const colon = content.indexOf(':');
     if (this.isMalformedPassword(content, brace, colon)) {
-      const remedy = this.open[1]?.path === 'fencing' ? 'for one that contains "{", use password_script' : 'no value can contain "{"';
+      const remedy =
+        this.open[1]?.path === 'fencing'
+          ? 'for one that contains "{", use password_script'
+          : 'no value can contain "{"';
       const text = `write a password as "KEY: VALUE" on its own line; ${remedy}`;
       return this.report.problem('parse', at(origin, this.innermost.path), text);
     }
@@ -113,7 +116,8 @@ class Parser {
 
   /** The usual errors would quote the line. */
   private isMalformedPassword(content: string, brace: number, colon: number): boolean {
-    const isName = (end: number): boolean => /^[\w./:-]+$/.test(visibleWord(content.slice(0, end).replace(/:\s*$/, '')));
+    const isName = (end: number): boolean =>
+      /^[\w./:-]+$/.test(visibleWord(content.slice(0, end).replace(/:\s*$/, '')));
     if (brace < 0 && (content === '}' || (colon > 0 && isName(colon)))) return false;
     const isFencing = this.open[1]?.path === 'fencing' || /^fencing\b/.test(content);
     if (!isFencing && content.slice(brace + 1).trim() === '' && isName(brace)) return false;

@@ -268,7 +268,9 @@ export class LocalNode {
       .filter((entry) => entry.isFile() && entry.name.endsWith('.conf'))
       .map(({ name }) => join(directory, name))
       .filter((path) => path !== this.file);
-    return others.find((path) => path === DEFAULT_CONFIG_FILE || decodeConfig(readFileSync(path)).includes(this.keyFile));
+    return others.find(
+      (path) => path === DEFAULT_CONFIG_FILE || decodeConfig(readFileSync(path)).includes(this.keyFile),
+    );
   }
 }
 

@@ -1,3 +1,5 @@
+import type { DirectiveKey, KeyIn } from '../../config/directives/index.js';
+
 /** Selects the winner of an even split. */
 export type TieBreaker =
   | { readonly kind: 'none' | 'lowest' | 'highest' }
@@ -51,9 +53,9 @@ export interface Reading {
 
 /** The source of the keys: a running node's cmap, or a file being validated. */
 export interface QuorumKeys {
-  u8(key: string): number | undefined;
-  u32(key: string): number | undefined;
-  string(key: string): string | undefined;
+  u8(key: DirectiveKey): number | undefined;
+  u32(key: DirectiveKey): number | undefined;
+  string(key: DirectiveKey): string | undefined;
   keys(prefix: string): Iterable<string>;
 }
 
@@ -89,7 +91,7 @@ export function readOptions(map: QuorumKeys): Reading;
 export function readOptions(map: QuorumKeys, running: Running): Reading | undefined;
 export function readOptions(map: QuorumKeys, running?: Running): Reading | undefined {
   const problems: QuorumProblem[] = [];
-  const flag = (name: string): boolean => (map.u8(`quorum.${name}`) ?? 0) !== 0;
+  const flag = (name: KeyIn<'quorum'>): boolean => (map.u8(`quorum.${name}`) ?? 0) !== 0;
   const configuredVotes = map.u32('quorum.expected_votes') ?? 0;
   const nodelist = readNodelist(map);
   const device = (map.string('quorum.device.model') ?? '') !== '';
@@ -167,7 +169,7 @@ export function readOptions(map: QuorumKeys, running?: Running): Reading | undef
   return { options, fixed, problems };
 }
 
-function readFixed(map: QuorumKeys, flag: (name: string) => boolean, problems: QuorumProblem[]): FixedOptions {
+function readFixed(map: QuorumKeys, flag: (name: KeyIn<'quorum'>) => boolean, problems: QuorumProblem[]): FixedOptions {
   const allowDownscale = flag('allow_downscale');
   const waitForAll = map.u8('quorum.wait_for_all');
   const wanted = map.string('quorum.auto_tie_breaker_node');

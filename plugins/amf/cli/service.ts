@@ -22,7 +22,8 @@ export async function isLoaded({ daemon }: CommandContext): Promise<boolean> {
 export async function loadForGood(context: CommandContext, allowDown: boolean): Promise<void> {
   const wasLoaded = await isLoaded(context);
   try {
-    if (await editClusterConfig(context, (file) => addService(file, wasLoaded), { allowDown })) context.io.err('Loaded AMF on all nodes.');
+    if (await editClusterConfig(context, (file) => addService(file, wasLoaded), { allowDown }))
+      context.io.err('Loaded AMF on all nodes.');
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     // An embedded node gets AMF from its program at every start.
@@ -35,7 +36,8 @@ export async function loadForGood(context: CommandContext, allowDown: boolean): 
 
 export function addService(file: ConfigText, wasLoaded: boolean): void {
   if (sectionsAt(file.root, 'service').some((service) => NAMES.includes(valueIn(service, 'name')))) return;
-  if (!wasLoaded || file.get('system.manage_config') === 'yes') file.addSection(file.root, 'service', [['name', 'chorale/amf']]);
+  if (!wasLoaded || file.get('system.manage_config') === 'yes')
+    file.addSection(file.root, 'service', [['name', 'chorale/amf']]);
 }
 
 /** For a dry run before AMF is loaded: the metadata of the OCF agents on this host. */

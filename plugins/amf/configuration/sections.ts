@@ -11,7 +11,8 @@ function parsed(text: string): ParsedConfig {
   return own.problems.length <= strict.problems.length ? own : strict;
 }
 
-const spans = ({ origin, lastLine = Infinity }: ParsedSection, line: number): boolean => origin.line <= line && line <= lastLine;
+const spans = ({ origin, lastLine = Infinity }: ParsedSection, line: number): boolean =>
+  origin.line <= line && line <= lastLine;
 
 /** Whether a corosync.conf has an `amf` section, also if a missing brace has moved it into another. */
 export function hasSection(text: string): boolean {
@@ -25,8 +26,14 @@ export function readSections(text: string, file: string): readonly Entry[] | und
   const sections = sectionsAt(root, 'amf');
   const problem = problems.find(({ line }) => !isBalanced || sections.some((section) => spans(section, line)));
   if (problem === undefined) return sections[0] && entryOf(sections[0]).entries;
-  const open = sectionsAt(root, '*').find(({ origin, lastLine }) => lastLine === undefined && origin.line === problem.line);
-  throw new AmfConfigurationError(file, problem.line, open ? `the section ${open.name} has no end: add a line with }` : problem.text);
+  const open = sectionsAt(root, '*').find(
+    ({ origin, lastLine }) => lastLine === undefined && origin.line === problem.line,
+  );
+  throw new AmfConfigurationError(
+    file,
+    problem.line,
+    open ? `the section ${open.name} has no end: add a line with }` : problem.text,
+  );
 }
 
 /** Earlier releases ignore a second section, and all members must read a text alike. */
