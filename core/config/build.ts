@@ -43,10 +43,13 @@ export async function buildConfig(
   let system = systemOf(store, environment, report);
   const host = system.instance === undefined ? environment : { ...environment, instance: system.instance };
   const resolver = new NameResolver(environment);
-  const [satelliteSection, satellitesSection, ringsSection] = ['satellite', 'satellites', 'rings'].map((name) => {
+  const readerOf = <Name extends string>(name: Name) => {
     const origin = collected.sections.get(name);
     return origin && new SectionReader(name, origin, store, host, report);
-  });
+  };
+  const satelliteSection = readerOf('satellite');
+  const satellitesSection = readerOf('satellites');
+  const ringsSection = readerOf('rings');
   const satellite = satelliteSection && satelliteOf(satelliteSection, collected.nodes);
   const transport = satellite === undefined ? transportOf(store) : 'udpu';
   // With a misspelled key the node would default to knet and form a cluster of its own.

@@ -1,5 +1,6 @@
 import { familyOf, isMulticast, multicastAddressFor, withoutZone } from './addresses.js';
 import { readFields } from './directives/fields.js';
+import type { KeyIn } from './directives/index.js';
 import { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import type { Place, Report } from './errors.js';
 import type { InterfaceConfig, TransportName } from './model.js';
@@ -32,7 +33,7 @@ export async function interfaceOf(reading: RingReading, nodes: NodeList): Promis
   return transport === 'udp' && mcastAddress !== undefined ? { ...common, mcastAddress } : common;
 }
 
-const at = (store: ConfigStore, key: string): Place => store.placeOf(`${LINK_0}.${key}`);
+const at = (store: ConfigStore, key: KeyIn<'totem.interface'>): Place => store.placeOf(`${LINK_0}.${key}`);
 
 /** Only knet has links other than 0. With udp, Corosync ignores a further link without bindnetaddr; here it is an error. */
 function checkLinks(store: ConfigStore, transport: TransportName, report: Report): void {
@@ -47,7 +48,7 @@ function checkLinks(store: ConfigStore, transport: TransportName, report: Report
 }
 
 function warnUdpOnly(store: ConfigStore, report: Report): void {
-  for (const key of ['mcastaddr', 'broadcast']) {
+  for (const key of ['mcastaddr', 'broadcast'] as const) {
     if (store.has(`${LINK_0}.${key}`)) report.warn(at(store, key), 'is ignored: only "transport: udp" uses it');
   }
 }

@@ -4,7 +4,8 @@ import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
 import type { Parsed } from './configuration/parse-task.js';
-import { mayUseAllNodes } from './configuration/text.js';
+import { isPlain } from './configuration/sections.js';
+import { formatOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
 import { firstPlanOf, planOf } from './reconfiguration.js';
@@ -165,6 +166,8 @@ export class Loader {
   private parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
     const result = this.parseNow(source);
     if (result instanceof SaError) return result;
+    if (formatOf(source.text) === 'sections' && !isPlain(source.text))
+      return needsUpgrade(source, 'punctuation or invisible characters in a name');
     return usesAgents(result) ? needsUpgrade(source, 'components with an agent') : (this.objection(source) ?? result);
   }
 

@@ -17,6 +17,7 @@ import { addService } from '../../plugins/amf/cli/service.js';
 import { checkConfiguration, readConfiguration } from '../../plugins/amf/configuration/index.js';
 import { readInitial } from '../../plugins/amf/configuration/initial.js';
 import { nodeReferences } from '../../plugins/amf/configuration/node-references.js';
+import { isPlain } from '../../plugins/amf/configuration/sections.js';
 import { digestOf, withoutOtherSections } from '../../plugins/amf/configuration/text.js';
 import { versionOnDisk } from '../../plugins/amf/storage/own-file.js';
 import { RUN_SEED } from '../support/effort.js';
@@ -126,6 +127,11 @@ describe('the readers of corosync.conf', () => {
   it('AMF reports a second section, and one that a missing brace hides', () => {
     expect(() => checkConfiguration(`${amf}amf {\n}\n`, 'file')).to.throw(/^file:11: .*merge/);
     expect(() => checkConfiguration(readInitial(filesOf(`tool {\n${amf}`), {})!.text, 'file')).to.throw('has no end');
+  });
+
+  it('AMF knows the texts that an earlier release would reject', () => {
+    const texts = [amf, `my-tool {\n}\n${amf}`, amf.replace('amf {', 'amf: {'), amf.replace('name', '\u200bname')];
+    expect(texts.map(isPlain)).to.deep.equal([true, false, false, false]);
   });
 
   it('an AMF file of its own may have braces in values, and long lines', () => {

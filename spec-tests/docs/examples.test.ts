@@ -10,6 +10,7 @@ const PAGES = [
   'concepts/guarantees.md',
   'programming/embedded.md',
   'programming/low-level-engine.md',
+  'programming/plugin-configuration.md',
   'programming/replicated-engine.md',
   'programming/durable-engine.md',
   'programming/session-engine.md',

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { ConfigText } from '../../core/config/config-text.js';
 import { dropUnusableListeners, keepOwnSettings, useHostSettings } from '../../core/config/managed.js';
+import { ConfigStore } from '../../core/config/store.js';
 import { sectionsAt, valueIn } from '../../core/config/syntax/tree.js';
 
 const FILE = `# Our cluster { really }
@@ -110,6 +111,8 @@ describe('management: editing corosync.conf', () => {
   });
 
   it('does not compile with a misspelt directive', () => {
+    // @ts-expect-error The directive is `quorum_votes`.
+    new ConfigStore().number('nodelist.node.0.votes');
     // @ts-expect-error The directive is `seed`.
     expect(new ConfigText(Buffer.from('rings {\nseed: a\n}'), 'file').get('rings.seeds')).to.equal(undefined);
   });

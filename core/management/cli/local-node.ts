@@ -198,7 +198,7 @@ export class LocalNode {
 
   /** A hazard in the file of a cluster that runs already is not the joining host's to refuse. */
   private async validate(config: ClusterConfig, { bytes }: ConfigText): Promise<void> {
-    const faults = (await runValidator({ config, text: bytes.toString() })).filter(
+    const faults = (await runValidator({ config, text: decodeConfig(bytes) })).filter(
       (fault) => !isWarning(fault) || fault.source !== Source.HOST,
     );
     const isRefused = (fault: Fault): boolean =>

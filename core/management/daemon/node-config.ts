@@ -14,6 +14,7 @@ import { reloadConfig } from '../../config/reload.js';
 import type { ConfigSource } from '../../config/sources/source.js';
 import { claimantOf } from '../../daemon/claimant.js';
 import type { Reloader } from '../../daemon/parts/reload.js';
+import { decodeConfig } from '../../config/text/decode.js';
 import type { NodeReferences } from '../../host/node-references.js';
 import type { PushDifference } from '../../protocol/management.js';
 import { writeOwner } from '../../state/owner.js';
@@ -338,8 +339,8 @@ export class NodeConfig implements ConfigWork {
     await checkReload(config);
     const timer = setInterval(() => this.events!.emit({ kind: 'checking' }), CHECKING_MS).unref();
     const verdict = await judge(validator(), {
-      stored: { config: this.stored, text: this.bytes?.toString() },
-      next: { config: next, text: text.bytes.toString() },
+      stored: { config: this.stored, text: this.bytes && decodeConfig(this.bytes) },
+      next: { config: next, text: decodeConfig(text.bytes) },
       needsRestart: notApplied.length > 0,
       skipsPlugins,
     }).finally(() => clearInterval(timer));

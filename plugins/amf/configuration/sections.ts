@@ -71,14 +71,14 @@ export function isPlain(text: string): boolean {
 function plainLines({ root, lines, problems }: ParsedConfig): string[] {
   const written = lines.map((line) => line.replace(/\r$/, ''));
   if (problems.length > 0) return written;
-  const usual = new Map<number, string>();
+  const canonical = new Map<number, string>();
   for (const item of itemsBelow(root)) {
-    if (item.kind === 'assignment') usual.set(item.origin.line, `${item.key}: ${item.value}`);
-    else usual.set(item.origin.line, `${item.name} {`).set(item.lastLine!, '}');
+    if (item.kind === 'assignment') canonical.set(item.origin.line, `${item.key}: ${item.value}`);
+    else canonical.set(item.origin.line, `${item.name} {`).set(item.lastLine!, '}');
   }
   const dense = (line: string): string => line.replace(/\s+/g, '');
   return written.map((line, at) => {
-    const [own, meant] = [line.trim(), usual.get(at + 1) ?? ''];
+    const [own, meant] = [line.trim(), canonical.get(at + 1) ?? ''];
     return own === meant || own.startsWith('#') || dense(own) === dense(meant) ? line : meant;
   });
 }
