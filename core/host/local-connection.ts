@@ -4,7 +4,7 @@ import type { Wire } from '../protocol/client-connection.js';
 import type { Clock, Timer } from '../base/clock.js';
 import type { CsError } from '../base/errors.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
-import type { ClientChannel, ClientGate, ClientPort, Credentials } from './client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort, Credentials } from './client-transport.js';
 
 /** The number of queued requests at which back-pressure starts. */
 const WIRE_MESSAGES = 64;

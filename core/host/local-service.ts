@@ -1,4 +1,4 @@
-import type { ClientService } from './client-hub.js';
+import type { ClientService } from './client-service.js';
 
 /** A daemon service that needs no ring, so it is available before the first synchronization. */
 export class LocalService implements ClientService {

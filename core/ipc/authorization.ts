@@ -1,7 +1,7 @@
 import { CsError } from '../base/errors.js';
 import { NO_USER } from '../base/grant.js';
 import type { AccessRule, Grant } from '../base/grant.js';
-import type { Credentials } from '../host/client-hub.js';
+import type { Credentials } from '../host/client-transport.js';
 
 /** An `access` section. */
 export interface AccessSection extends AccessRule {

@@ -2,7 +2,7 @@ import { FAR_BEHIND_BYTES, ReaderState } from '../base/reader-state.js';
 import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { lengthOf } from '../protocol/operations.js';
-import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-hub.js';
+import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-transport.js';
 import { ClientBacklog } from '../host/queues/client-backlog.js';
 import type { BacklogPool } from '../host/queues/client-backlog.js';
 import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';

@@ -1,4 +1,4 @@
-import type { Credentials } from '../host/client-hub.js';
+import type { Credentials } from '../host/client-transport.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
 import { CONNECTION_REQUEST_BYTES, readConnectionRequest } from '../protocol/libqb/handshake.js';
 

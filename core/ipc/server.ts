@@ -1,7 +1,7 @@
 import { unlinkSync } from 'node:fs';
 import { CsError, attempt, isStarting, messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
-import type { ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
+import type { ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
 import { RateLimit } from '../base/log-limits.js';
 import { BacklogPool } from '../host/queues/client-backlog.js';
 import type { BacklogLimits } from '../host/queues/client-backlog.js';

@@ -2,7 +2,7 @@ import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { Peer } from '../net/transport.js';
 import type { Configuration } from '../base/ring.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
-import type { ClientGate, Credentials } from '../host/client-hub.js';
+import type { ClientGate, Credentials } from '../host/client-transport.js';
 import { ClockScope } from '../host/clock-scope.js';
 import { connectLocally } from '../host/local-connection.js';
 import { ChoraleNode } from '../node/node.js';

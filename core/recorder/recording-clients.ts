@@ -1,4 +1,4 @@
-import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 import { ToClient } from './output-digest.js';

@@ -1,5 +1,5 @@
 import type { AccessRule } from '../../core/base/grant.js';
-import type { Credentials } from '../../core/host/client-hub.js';
+import type { Credentials } from '../../core/host/client-transport.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { SimulatedProgram } from '../../core/sim/program.js';
 

@@ -2,7 +2,7 @@ import type { Clock } from '../../core/base/clock.js';
 import type { Entropy } from '../../core/base/entropy.js';
 import { CsError } from '../../core/base/errors.js';
 import type { SessionBindings } from '../../core/coordination/client/index.js';
-import type { ClientChannel, ClientPort } from '../../core/host/client-hub.js';
+import type { ClientChannel, ClientPort } from '../../core/host/client-transport.js';
 import { connectLocally } from '../../core/host/local-connection.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';

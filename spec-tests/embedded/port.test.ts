@@ -5,7 +5,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import { connectToThread } from '../../core/client/embedded/port-wire.js';
 import { PortChannel } from '../../core/daemon/embedded/port-channel.js';
 import type { PortClient } from '../../core/daemon/embedded/port-channel.js';
-import type { ClientChannel, ClientGate } from '../../core/host/client-hub.js';
+import type { ClientChannel, ClientGate } from '../../core/host/client-transport.js';
 import { BacklogPool } from '../../core/host/queues/client-backlog.js';
 import { eventually } from '../support/wait.js';
 

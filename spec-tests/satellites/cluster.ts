@@ -2,7 +2,7 @@ import { silentLogger } from '../../core/base/logger.js';
 import { satelliteKey } from '../../core/base/satellite-keys.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import type { Capabilities } from '../../core/host/capabilities.js';
-import type { ClientGate } from '../../core/host/client-hub.js';
+import type { ClientGate } from '../../core/host/client-transport.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { Satellite } from '../../core/satellites/satellite/satellite.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { CsError } from '../../core/base/errors.js';
-import type { ClientChannel, ClientGate } from '../../core/host/client-hub.js';
+import type { ClientChannel, ClientGate } from '../../core/host/client-transport.js';
 import type { Client } from '../../core/host/service-engine.js';
 import { TunnelEnds } from '../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../core/satellites/engine/tunnel.js';

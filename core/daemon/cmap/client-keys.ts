@@ -1,4 +1,4 @@
-import type { ClientSession } from '../../host/client-hub.js';
+import type { ClientSession } from '../../host/client-session.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { NumericType } from '../../protocol/cmap.js';
 import { numberValue, stringValue } from '../../protocol/cmap.js';

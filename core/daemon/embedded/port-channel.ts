@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { concat } from '../../base/bytes.js';
 import { CsError, adviceOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-transport.js';
 import { ClientBacklog } from '../../host/queues/client-backlog.js';
 import type { BacklogPool } from '../../host/queues/client-backlog.js';
 import type { EventBuffer } from '../../host/queues/event-queue.js';

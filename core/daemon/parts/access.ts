@@ -1,7 +1,7 @@
 import { attempt, CsError } from '../../base/errors.js';
 import { includes } from '../../base/grant.js';
-import { rulesOf } from '../../host/client-hub.js';
-import type { ClientSession } from '../../host/client-hub.js';
+import { rulesOf } from '../../host/client-session.js';
+import type { ClientSession } from '../../host/client-session.js';
 import { describeClient } from '../../host/request-rights.js';
 import { authorize } from '../../ipc/authorization.js';
 import type { AuthorizationRules } from '../../ipc/authorization.js';

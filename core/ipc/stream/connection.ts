@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { viewOf } from '../../base/bytes.js';
 import { CsError, adviceOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import type { ClientChannel, ClientPort, Credentials } from '../../host/client-hub.js';
+import type { ClientChannel, ClientPort, Credentials } from '../../host/client-transport.js';
 import { hasExited, processId } from '../../platform/namespaces.js';
 import { readNow, withReader } from '../../platform/unix-socket.js';
 import { EXPECTED, FrameKind, FrameReader, encodeFrame } from '../../protocol/stream.js';

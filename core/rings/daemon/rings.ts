@@ -9,7 +9,7 @@ import { CsError, messageOf } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { addressIn } from '../../config/rings.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
-import type { ClientService } from '../../host/client-hub.js';
+import type { ClientService } from '../../host/client-service.js';
 import { LocalService } from '../../host/local-service.js';
 import { interfaceEntries } from '../../platform/interfaces.js';
 import { nodeClock } from '../../platform/node-clock.js';

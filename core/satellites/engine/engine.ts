@@ -12,7 +12,7 @@ import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Timer } from '../../base/clock.js';
-import type { ClientGate } from '../../host/client-hub.js';
+import type { ClientGate } from '../../host/client-transport.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';

@@ -2,7 +2,7 @@ import { concat, u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { parseGrant } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
-import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-transport.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';

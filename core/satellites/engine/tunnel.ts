@@ -2,7 +2,7 @@ import { u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
-import type { ClientService } from '../../host/client-hub.js';
+import type { ClientService } from '../../host/client-service.js';
 import type { Client, RequestRoom } from '../../host/service-engine.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
 import { SERVICE_BY_NAME } from '../../protocol/sessions.js';

@@ -3,7 +3,7 @@ import { setU32 } from '../../../core/base/bytes.js';
 import { AisHandle, AisLibrary } from '../../../core/client/ais/library.js';
 import type { Session } from '../../../core/client/ais/library.js';
 import { connectLibqb } from '../../../core/client/libqb/connect.js';
-import type { ClientService } from '../../../core/host/client-hub.js';
+import type { ClientService } from '../../../core/host/client-service.js';
 import { nodeClock } from '../../../core/platform/node-clock.js';
 import { NodeEntropy } from '../../../core/platform/node-entropy.js';
 import { B_01_01 } from '../../../core/protocol/ais/version.js';

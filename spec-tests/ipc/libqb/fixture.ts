@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { responseMessage } from '../../../core/protocol/client-message.js';
 import type { MessageView } from '../../../core/base/message-view.js';
 import { ClientHub } from '../../../core/host/client-hub.js';
-import type { ClientService } from '../../../core/host/client-hub.js';
+import type { ClientService } from '../../../core/host/client-service.js';
 import type { RequestRoom } from '../../../core/host/service-engine.js';
 import type { Client } from '../../../core/host/service-engine.js';
 import { LibqbServer } from '../../../core/ipc/server.js';

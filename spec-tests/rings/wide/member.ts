@@ -3,7 +3,7 @@ import { CsErrorCode } from '../../../core/base/errors.js';
 import { MessageView } from '../../../core/base/message-view.js';
 import { readEvent } from '../../../core/client/cpg/events.js';
 import type { CpgMember, CpgMembershipEvent } from '../../../core/client/cpg/events.js';
-import type { ClientPort } from '../../../core/host/client-hub.js';
+import type { ClientPort } from '../../../core/host/client-transport.js';
 import { CpgGuarantee, RequestId, Size, nameField } from '../../../core/protocol/cpg.js';
 import { request } from '../../../core/protocol/packet.js';
 import type { SimulatedRings } from '../../sim/harness/rings.js';

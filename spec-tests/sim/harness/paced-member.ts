@@ -2,7 +2,7 @@ import { concat, u32At } from '../../../core/base/bytes.js';
 import type { Clock, Timer } from '../../../core/base/clock.js';
 import { CsErrorCode } from '../../../core/base/errors.js';
 import { Fifo } from '../../../core/base/fifo.js';
-import type { ClientChannel, ClientGate, ClientPort } from '../../../core/host/client-hub.js';
+import type { ClientChannel, ClientGate, ClientPort } from '../../../core/host/client-transport.js';
 import { ClientBacklog } from '../../../core/host/queues/client-backlog.js';
 import type { BacklogPool } from '../../../core/host/queues/client-backlog.js';
 import { CpgGuarantee, RequestId, ResponseId, Size, nameField } from '../../../core/protocol/cpg.js';

@@ -1,6 +1,6 @@
 import { FAR_BEHIND_BYTES, ReaderState } from '../../../core/base/reader-state.js';
 import { ClientHub } from '../../../core/host/client-hub.js';
-import type { ClientGate } from '../../../core/host/client-hub.js';
+import type { ClientGate } from '../../../core/host/client-transport.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
 import type { CpgEngine } from '../../../core/services/cpg/index.js';
