@@ -134,7 +134,8 @@ describe('the readers of corosync.conf', () => {
     expect(texts.map(isPlain)).to.deep.equal([true, false, false, false]);
   });
 
-  it('an AMF file of its own may have braces in values, and long lines', () => {
+  it('an AMF file of its own may have braces in values, long lines and mixed line endings', () => {
+    expect(readConfiguration(amf.replace('\n', '\r'), 'file')).to.deep.equal(readConfiguration(amf, 'file'));
     for (const word of ['${HOME}', '{', 'x'.repeat(600)]) {
       const text = withoutOtherSections(amf.replace('größe', word));
       expect(JSON.stringify(readConfiguration(text, 'file'))).to.include(`"${word}"`);

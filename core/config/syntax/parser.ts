@@ -11,6 +11,8 @@ export const MAX_LINE_BYTES = 510;
 /** Parsing stops after this many problems, because the file is probably not a configuration. */
 const MAX_PROBLEMS = 50;
 
+const PLAIN_ASSIGNMENT = /^[ \t]*(\w+): ([!-z](?:[ -z]*[!-z])?)\r?$/;
+
 const trimEnd = (text: string): string => text.replace(/(?<![ \t])[ \t]+$/, '');
 const bytesOf = (text: string): number => Buffer.byteLength(text);
 
@@ -71,6 +73,7 @@ class Parser {
   }
 
   line(raw: string, origin: Origin): void {
+    if (this.plainLine(raw, origin)) return;
     const length = this.options.byteLines?.has(origin.line) ? raw.length : bytesOf(raw);
     if (length > MAX_LINE_BYTES && !this.options.anyLength) {
       const text = `the line is ${length} bytes long; at most ${MAX_LINE_BYTES} are allowed, so shorten or split it`;
@@ -100,6 +103,15 @@ class Parser {
     else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin);
     else if (content.includes('}')) this.sectionEnd(content, origin);
     else this.unreadable(trimInvisible(content), origin);
+  }
+
+  /** A shortcut for most lines, because a plugin may parse a large section on the ring's thread. */
+  private plainLine(raw: string, origin: Origin): boolean {
+    const found = raw.length <= MAX_LINE_BYTES && PLAIN_ASSIGNMENT.exec(raw);
+    if (!found || this.isTooLong(this.innermost.path, found[1]!)) return false;
+    this.loneWord = undefined;
+    this.innermost.section.items.push({ kind: 'assignment', key: found[1]!, value: found[2]!, origin });
+    return true;
   }
 
   private visibleName(written: string, origin: Origin): string {

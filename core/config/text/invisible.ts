@@ -7,19 +7,22 @@ const all = new RegExp(INVISIBLE, 'gu');
 const BLANK = '[\\p{Cc}\\p{Cf}\\p{Z}]';
 const atEnds = new RegExp(`^${BLANK}+|(?<!${BLANK})${BLANK}+$`, 'gu');
 
+/** Much faster than the Unicode classes. */
+const isAscii = (text: string): boolean => !/[^\t -~]/.test(text);
+
 /** Trims whitespace and invisible characters. */
 export function trimInvisible(text: string): string {
-  return text.replace(atEnds, '');
+  return isAscii(text) ? text.trim() : text.replace(atEnds, '');
 }
 
 /** Like `trimInvisible`, but a name, number or keyword also loses the zero-width characters inside it. */
 export function visibleWord(text: string): string {
-  return trimInvisible(text.replace(/\p{Cf}/gu, ''));
+  return isAscii(text) ? text.trim() : trimInvisible(text.replace(/\p{Cf}/gu, ''));
 }
 
 /** The first invisible character, formatted like U+00A0, or undefined. */
 export function firstInvisible(text: string): string | undefined {
-  const char = first.exec(text)?.[0];
+  const char = isAscii(text) ? undefined : first.exec(text)?.[0];
   return char === undefined ? undefined : codePoint(char);
 }
 

@@ -3,11 +3,13 @@ import type { ParsedConfig, ParsedLine, ParsedSection } from 'chorale/sdk/engine
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 
-/** A text that the daemon would refuse may be a file of AMF's own, whose values can have braces. */
+const MAY_BE_MISREAD = /[^\t -~]|:\s*\{/;
+
+/** A text that the daemon would refuse may be a file of AMF's own, which can have braces in values and mixed line endings. */
 function parsed(text: string): ParsedConfig {
   const strict = parseConfig(text);
   if (strict.problems.length === 0) return strict;
-  const own = parseConfig(text, { bracesInValues: true });
+  const own = parseConfig(text.replace(/\r\n?/g, '\n'), { bracesInValues: true });
   return own.problems.length <= strict.problems.length ? own : strict;
 }
 
@@ -69,8 +71,8 @@ export function isPlain(text: string): boolean {
 
 /** Rewrites the lines that those releases would misread. The others must stay, because stored digests cover them. */
 function plainLines({ root, lines, problems }: ParsedConfig): string[] {
-  const written = lines.map((line) => line.replace(/\r$/, ''));
-  if (problems.length > 0) return written;
+  const written = lines.map((line) => (line.includes('\r') ? line.replace(/\r$/, '').replaceAll('\r', ' ') : line));
+  if (problems.length > 0 || !written.some((line) => MAY_BE_MISREAD.test(line))) return written;
   const canonical = new Map<number, string>();
   for (const item of itemsBelow(root)) {
     if (item.kind === 'assignment') canonical.set(item.origin.line, `${item.key}: ${item.value}`);
