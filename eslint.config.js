@@ -107,7 +107,7 @@ const programs = {
   // The HTTP routes check their input as the client library does.
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // It takes only the types of the directives' names.
-  'services/votequorum/options.ts': ['base', 'services', 'config/directives'],
+  'services/votequorum': [...buildingBlocks.services, 'services', 'config/directives'],
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],
   'cli/chorale.ts': ['cli', 'daemon'],

@@ -30,7 +30,8 @@ export const DIRECTIVES = tableOf([
 /** The path of a directive, such as `totem.token`. It includes the keys of corosync-qdevice that Chorale reads. */
 export type DirectivePath =
   | (typeof DIRECTIVES)[number]['path']
-  | `quorum.device.net.${'algorithm' | 'host' | 'port' | 'tie_breaker'}`;
+  | `quorum.device.net.${'algorithm' | 'tie_breaker'}`
+  | `quorum.device.heuristics.${'mode' | 'sync_timeout'}`;
 
 /** The keys of the directives in a section. */
 export type KeyIn<Section extends string, Path = DirectivePath> = Path extends `${Section}.${infer Key}` ? Key : never;

@@ -1,5 +1,6 @@
 import type { ConfigurationView } from '../../base/configuration.js';
 import type { Voting, VotingDevice } from '../../base/voting.js';
+import type { KeyIn } from '../../config/directives/index.js';
 import { readOptions } from './options.js';
 import type { QuorumKeys, VotequorumOptions } from './options.js';
 
@@ -23,7 +24,7 @@ export const recheckMsOf = (timeoutMs: number): number => heartbeatMsOf(timeoutM
 
 /** Undefined if no device is configured. */
 export function readDeviceSettings(map: QuorumKeys, { device }: VotequorumOptions): DeviceSettings | undefined {
-  const text = (key: string): string | undefined => map.string(`quorum.device.${key}`);
+  const text = (key: KeyIn<'quorum.device'>): string | undefined => map.string(`quorum.device.${key}`);
   const model = text('model') ?? '';
   if (model === '') return undefined;
   const hasHeuristics = /^(on|yes|1|sync)$/i.test(text('heuristics.mode') ?? '');
