@@ -20,6 +20,7 @@ import { nodeReferences } from '../../plugins/amf/configuration/node-references.
 import { isPlain } from '../../plugins/amf/configuration/sections.js';
 import { digestOf, withoutOtherSections } from '../../plugins/amf/configuration/text.js';
 import { versionOnDisk } from '../../plugins/amf/storage/own-file.js';
+import { FencingText } from '../../plugins/fence/cli/fencing-text.js';
 import { RUN_SEED } from '../support/effort.js';
 import { failure, load } from './host.js';
 import { itemsOf, spelled, spellingsOf } from './spellings.js';
@@ -82,6 +83,13 @@ describe('the readers of corosync.conf', () => {
     "AMF's members": (bytes) => readConfiguration(sentByAmf(filesOf(bytes)), 'file'),
     "AMF's watch for a push": (bytes) => versionOnDisk(filesOf(bytes)),
     'chorale amf add': (bytes) => edited(bytes, (file) => addService(file, true)),
+    'chorale fence add and remove': (bytes) =>
+      edited(bytes, (file) => {
+        const fencing = new FencingText(file, new Map());
+        fencing.setDevice('ipmi', [['agent', 'fence_ipmilan']]);
+        fencing.setPlug('ipmi', { nodeId: 2, name: 'n2' }, '7', { instead: true });
+        fencing.remove('pdu', [{ nodeId: 3, name: 'n3' }]);
+      }),
     'chorale config push': (bytes) => checkedVersion(bytes, 'file'),
     'chorale node remove': async (bytes) => {
       const [change, running] = [
