@@ -17,7 +17,7 @@ export type FenceState = 'member' | 'outside' | 'victim' | 'fenced';
 export type FabricPort = 'open' | 'checking' | 'unknown' | 'closed' | 'fenced';
 
 /**
- * What an engine has on this node that would outlive the daemon. `frozen`: only what an operator has told it to leave running.
+ * An engine's work on this node that would outlive the daemon. `frozen`: only what an operator has told it to leave running.
  * `leftover`: also something that should no longer run here. `unknown`: it has not read its start records.
  */
 export type LocalWork = 'none' | 'frozen' | 'active' | 'leftover' | 'unknown';

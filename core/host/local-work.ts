@@ -1,6 +1,8 @@
 import type { LocalWork, ServiceWork } from '../base/fencing.js';
 import type { HostedService } from './hosted-service.js';
 
+const ANSWERS: readonly LocalWork[] = ['frozen', 'active', 'leftover', 'unknown'];
+
 /** Collects the engines' `localWork`. The work of an unloaded engine goes on, so its last answer stays until the next engine's. */
 export class LocalWorkTable {
   private readonly ended = new Map<string, LocalWork>();
@@ -23,7 +25,9 @@ export class LocalWorkTable {
 /** One engine's bug must not isolate the engine that asks. */
 function workOf({ engine }: HostedService): LocalWork {
   try {
-    return engine.localWork ?? 'none';
+    const { localWork } = engine;
+    // An engine that predates this member may use its name for something else.
+    return ANSWERS.find((answer) => answer === localWork) ?? 'none';
   } catch {
     return 'unknown';
   }

@@ -1,6 +1,6 @@
 import type { Fencing } from '../base/fencing.js';
 
-/** @internal Why the work of a lost node may be taken over; undefined until every absent member of the fence domain is fenced. */
+/** @internal The reason why the work of a lost node may be taken over; undefined until every absent member of the fence domain is fenced. */
 export function clearanceOf(fencing: Fencing | undefined, nodeId: number): 'fenced' | 'stopped' | undefined {
   if (fencing === undefined || fencing.mayTakeOver === false) return undefined;
   if (fencing.stateOf(nodeId) === 'fenced') return 'fenced';

@@ -1,7 +1,7 @@
 import type { QuorumRules } from 'chorale/sdk/engine';
 
 /**
- * What may have happened without this node between two of its rings.
+ * The kind of change between two rings of this node.
  *
  * - `majority`: a plain majority has come along, so no other ring can have been quorate.
  * - `orderly`: nodes have only joined, or only stopped, so none had a reason to fence this one.

@@ -3,7 +3,7 @@ import type { Files, PluginContext } from 'chorale/sdk/engine';
 /** An entry in one of these is a lockspace or a mount that outlives the daemon. */
 const KERNEL_STATE = ['/sys/kernel/dlm', '/sys/fs/gfs', '/sys/fs/gfs2'];
 
-/** What runs on this node and would outlive its daemon. */
+/** The work on this node that would outlive its daemon. */
 export class OwnWork {
   constructor(private readonly context: PluginContext) {}
 
@@ -21,7 +21,7 @@ export class OwnWork {
   }
 
   /**
-   * What keeps this node in the fence domain. `isUnloaded`: an operator ends fencing here, so the work of the engines that go on does
+   * The reason why this node must stay in the fence domain. `isUnloaded`: an operator ends fencing here, so the work of the engines that go on does
    * not count. Their peers demand the fencing of a node that is lost with it.
    */
   obstacleToLeaving(isUnloaded = false): string | undefined {

@@ -1,9 +1,9 @@
 import type { NodeRecord } from './state.js';
 
-/** What a node knows of another. `member` includes victims: the node may have work. */
+/** A node's record of another. `member` includes victims: the node may have work. */
 export type ListEntry = Omit<NodeRecord, 'case'>;
 
-/** A node's word on each ring. It proves that the sender has listed all nodes of that ring. */
+/** A node's report on each ring. It proves that the sender has listed all nodes of that ring. */
 export interface Report {
   readonly quorate: boolean;
   /**

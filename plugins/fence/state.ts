@@ -63,11 +63,11 @@ export interface NodeRecord {
   lastRejoin?: { readonly timeMs: number; readonly reporter: number };
   /** See `Membership`. For a victim it is the time that held when it failed. */
   watchdogMs?: number;
-  /** For `outside`: see `Fencing.hasStopped`. */
+  /** @internal For `outside`: see `Fencing.hasStopped`. */
   hasStopped?: true;
-  /** For `fenced`: a caller has asked for that, so the node does not enter again by itself. */
+  /** @internal For `fenced`: a caller has asked for that, so the node does not enter again by itself. */
   wasRequested?: true;
-  /** It was last seen on a ring without `memberLists`, where nodes enter without the knowledge of all members. */
+  /** @internal It was last seen on a ring without `memberLists`, where nodes enter without the knowledge of all members. */
   isFromMixedRing?: true;
 }
 

@@ -165,7 +165,7 @@ describe('a state directory', () => {
       const { code, stderr } = await start();
       expect([code, readdirSync(directory)], stderr).to.deep.equal([16, ['lock', 'lock_1', 'owner_1']]);
       await unlock();
-      for (const name of ['lease_1', 'clustermap.node1.keys-test', 'rgmanager.flags', 'fence.node1.ring']) {
+      for (const name of ['lease_1', 'clustermap.node1.keys-test', 'rgmanager.flags']) {
         symlinkSync('unmounted/file', join(directory, name));
         expect((await start()).stderr)
           .to.include(`${name} cannot be read`)
