@@ -323,7 +323,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.fromNodes(NodeOperations.report, ({ json }, node) => {
       const reports = JSON.parse(json) as Report[];
       for (const report of reports) applyReport(this.cluster, node, report);
-      if (reports.some(({ finding }) => finding === 'failed')) this.stopFailures.wake();
+      // A probe can also bring back a stop that failed under an earlier daemon.
+      if (reports.some(({ service }) => this.state.services[service]?.copies[node] === 'failed'))
+        this.stopFailures.wake();
       if (node !== this.nodeId) return;
       for (const report of reports) this.executor.delivered(report);
       this.isReporting = false;
