@@ -26,15 +26,15 @@ export class Checker implements Observer {
   private readonly separated = new Set<Daemon>();
   private readonly quorateSince = new Map<Host, number>();
   private readonly stops = new Map<Host, CleanStop>();
-  /** The ring on which a daemon was quorate when its port was closed. */
+  /** The ring on which a daemon was quorate when its port was closed, until it loses that quorum. */
   private readonly closedOn = new Map<Daemon, string | undefined>();
 
   constructor(private readonly world: World) {
     const timer = world.clock.timer(() => {
       timer.start(SAMPLE_MS);
-      for (const host of world.hosts) this.track(this.quorateSince, host, isOnQuorateRing(host));
+      for (const host of world.hosts) this.sample(host);
     });
-    if (world.setting.method === 'watchdog') timer.start(SAMPLE_MS);
+    timer.start(SAMPLE_MS);
   }
 
   violate(property: Violation['property'], text: string): void {
@@ -100,9 +100,14 @@ export class Checker implements Observer {
     this.stops.set(host, { daemon, witnesses: new Set(members.map((other) => other.daemon!)) });
   }
 
-  private isHealthy({ resource, ring, daemon }: Host): boolean {
+  private sample(host: Host): void {
+    if (this.world.setting.method === 'watchdog') this.track(this.quorateSince, host, isOnQuorateRing(host));
+    if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);
+  }
+
+  private isHealthy({ resource, isBesideRelease, daemon }: Host): boolean {
     // A release fences a node that returns from a partition without a restart.
-    const isOwedToRelease = this.separated.has(daemon!) && ring.some((other) => other.daemon?.isReleased);
+    const isOwedToRelease = this.separated.has(daemon!) && isBesideRelease;
     return !resource.failsToStop && !isOwedToRelease;
   }
 

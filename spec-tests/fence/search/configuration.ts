@@ -34,30 +34,21 @@ export function quorumKeysOf({ rule, size }: Setting): QuorumKeys {
   };
 }
 
-/** The keys that the plugins read. Only cman, the provider beside a quorum disk, needs more than the document. */
-export function keysOf(setting: Setting): Record<string, string | number> {
-  const keys: Record<string, string | number> = { 'cluster.document': JSON.stringify(documentOf(setting)) };
-  if (setting.rule !== 'disk') return keys;
-  for (const node of nodesOf(setting)) {
-    keys[`nodelist.node.${node - 1}.nodeid`] = node;
-    keys[`nodelist.node.${node - 1}.name`] = `n${node}`;
-  }
-  return { ...keys, 'totem.cluster_name': 'test', 'quorum.expected_votes': 2 * setting.size - 1 };
-}
-
 export function amfFileOf(setting: Setting): string {
   const components = { [RESOURCE]: { agent: 'ocf:test:Address', parameters: { name: RESOURCE } } };
   const app = { nodes: nodesOf(setting).map(String), retry: true, fenceOnStopFailure: true, components };
   return JSON.stringify({ applications: { app } });
 }
 
-function documentOf(setting: Setting): ClusterElement {
+/** The cluster.conf. Its `cman` applies only with a quorum disk, which has one vote less than the nodes. */
+export function documentOf(setting: Setting): ClusterElement {
   const hasWatchdog = setting.method === 'watchdog';
   const nodes = nodesOf(setting).map((node) =>
     element('clusternode', { name: `n${node}`, nodeid: `${node}` }, methodsOf(setting, node)),
   );
   const script = element('script', { name: RESOURCE, file: `/etc/init.d/${RESOURCE}` });
   return element('cluster', { name: 'test', config_version: '1' }, [
+    element('cman', { expected_votes: `${2 * setting.size - 1}` }),
     element('fence_daemon', hasWatchdog ? { watchdog_timeout: '5' } : {}),
     element('clusternodes', {}, nodes),
     element('fencedevices', {}, hasWatchdog ? [] : [element('fencedevice', { name: 'switch', agent: 'fence_switch' })]),

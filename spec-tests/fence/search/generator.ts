@@ -19,6 +19,17 @@ const SIZES: Record<Setting['rule'], readonly number[]> = {
   lms: [2, 2, 3, 3, 3, 3, 4, 5],
   disk: [2, 2, 3, 4],
 };
+/** The clusters in which the manual allows the watchdog. */
+const WATCHDOG_SIZES: typeof SIZES = {
+  majority: [2, 3, 4, 5],
+  weighted: [2, 3, 4, 5],
+  two_node: [],
+  tie: [2],
+  last_man: [3],
+  ffsplit: [2, 4],
+  lms: [2],
+  disk: [2, 3, 4],
+};
 const RULE_WEIGHTS = { majority: 6, weighted: 1, two_node: 2, tie: 2, last_man: 1, ffsplit: 4, lms: 4, disk: 1 };
 const WAITS = [5, 50, 300, 1500, 2500, 4000, 12_000, 'settle'] as const;
 const FAILURES = ['kill', 'power', 'hang', 'cut', 'split'] as const;
@@ -28,19 +39,21 @@ export function settingOf(seed: number, releases: readonly string[]): Setting {
   const random = new Random(seed, 'setting');
   const rule = random.weighted(RULE_WEIGHTS);
   const size = random.pick(SIZES[rule]);
-  // The manual asks for power devices where both sides of a split are quorate, and allows the watchdog only where they never are.
+  // The manual asks for power devices where both sides of a split are quorate.
   const allowsFabric = rule !== 'two_node' && rule !== 'disk';
-  const allowsWatchdog = rule === 'majority' && size > 2;
+  const allowsWatchdog = WATCHDOG_SIZES[rule].includes(size);
   const setting = {
     rule,
     size,
-    method: random.weighted({ reboot: 2, off: 2, fabric: allowsFabric ? 3 : 0, watchdog: allowsWatchdog ? 4 : 0 }),
+    method: random.weighted({ reboot: 2, off: 2, fabric: allowsFabric ? 3 : 0, watchdog: allowsWatchdog ? 3 : 0 }),
     manager: random.pick(MANAGERS),
     stopMs: random.pick([20, 5000]),
     seed,
     hasLeases: random.chance(0.2),
   };
-  if (releases.length === 0 || !random.chance(0.15)) return setting;
+  // The releases use the watchdog only with a plain majority.
+  const isNew = setting.method === 'watchdog' && rule !== 'majority';
+  if (isNew || releases.length === 0 || !random.chance(0.15)) return setting;
   const nodes = random.shuffled(nodesOf(setting)).slice(random.below(size)).sort();
   return { ...setting, released: { commit: random.pick(releases), nodes } };
 }
@@ -109,7 +122,7 @@ export class StepGenerator {
       // A node fails during a planned stop.
       [step('stop', owner, random.pick([5, 300, 1500])), fail(random.pick([owner, a]))],
       // A node misses another's return, and is then left alone.
-      [step('stop', a), step('cut', b), step('start', a), ...all('stop', rest), fail(a), step('mend', b)],
+      this.missedReturn(),
       // A node returns before it could be fenced, and is then needed.
       [step('break', a, 5), isolate(a), step('mend', a, 5), step('break', a), fail(b), step('mend', a)],
       // All nodes that know of a fencing are gone when its victim returns.
@@ -121,6 +134,19 @@ export class StepGenerator {
       // A node restarts while a fencing is stuck.
       [step('break', a, 5), fail(a), end(b), step('start', b), step(random.pick(['mend', 'ack']), a)],
     ]);
+  }
+
+  private missedReturn(): Step[] {
+    const { random, world, owner } = this;
+    const [absent, returning, ...others] = [...random.shuffled(world.hosts.filter((host) => host !== owner)), owner];
+    return [
+      step('stop', returning),
+      step('cut', absent),
+      step('start', returning),
+      ...others.map((host) => step('stop', host)),
+      step(random.chance(0.5) ? 'hang' : random.pick(FAILURES), returning),
+      step('mend', absent),
+    ];
   }
 
   private *varied(steps: readonly Step[]): Iterable<Step> {

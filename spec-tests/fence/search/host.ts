@@ -6,7 +6,7 @@ import { CmanMachine } from '../../cman/cluster.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
 import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
 import { SimulatedWatchdog } from '../simulated-watchdog.js';
-import { amfFileOf, keysOf, quorumKeysOf, votesOf } from './configuration.js';
+import { amfFileOf, documentOf, quorumKeysOf, votesOf } from './configuration.js';
 import { Daemon } from './daemon.js';
 import { Resource } from './resource.js';
 import type { Software } from './software.js';
@@ -28,6 +28,7 @@ export class Host {
   isPortOpen = true;
   /** The operator has asked for a drain, and has not resumed the node. */
   isDrained = false;
+  hasNewDisk = false;
   // The faults that `mend` ends.
   isCut = false;
   isSplit = false;
@@ -45,7 +46,7 @@ export class Host {
     public software: Software,
   ) {
     this.resource = new Resource(world, this);
-    this.cman = new CmanMachine(id, keysOf(world.setting));
+    this.cman = new CmanMachine(id, { 'cluster.document': JSON.stringify(documentOf(world.setting)) });
     this.watchdog = new SimulatedWatchdog(world.clock, () => {
       world.note(`the watchdog resets n${id}`);
       world.observer.resetting(this);
@@ -73,6 +74,15 @@ export class Host {
   /** The members of its daemon's last ring. */
   get ring(): Host[] {
     return this.daemon?.node.members.map((id) => this.world.host(id)) ?? [];
+  }
+
+  get isBesideRelease(): boolean {
+    return this.ring.some(({ daemon }) => daemon?.isReleased);
+  }
+
+  /** Beside a release, a node that was fenced while it kept running does not enter again by itself. */
+  get needsRestart(): boolean {
+    return this.takesCommands && this.isBesideRelease && this.daemon!.stateOf(this.id) === 'fenced';
   }
 
   reaches(other: Host): boolean {

@@ -58,9 +58,10 @@ function serverOf(world: World): Host | undefined {
 function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, host: Host): boolean {
   const { daemon, ring } = host;
   if (!host.isQuorate || daemon!.isStopping || host.isDrained || host.resource.failsToStop) return false;
-  if (setting.method === 'watchdog') return true;
-  if (setting.method === 'fabric' && (!fenceDevice.works(host, host) || daemon!.stateOf(host.id) === 'fenced'))
-    return false;
+  // Without a plain majority, startup fencing relies only on the watchdogs that a node has stored.
+  if (setting.method === 'watchdog')
+    return setting.rule === 'majority' || ring.length === hosts.length || ring.some((other) => !other.hasNewDisk);
+  if (setting.method === 'fabric' && (!fenceDevice.works(host, host) || host.needsRestart)) return false;
   const needsFencing = (other: Host): boolean =>
     ring.includes(other) ? other.resource.failsToStop : !checker.knowsStop(ring, other);
   return hosts.filter(needsFencing).every((other) => fenceDevice.works(host, other));

@@ -1,6 +1,6 @@
 import { Checker } from './checker.js';
 import { StepGenerator } from './generator.js';
-import { onRelease } from './history.js';
+import { onRelease, parseHistory } from './history.js';
 import type { History, Setting, Step } from './history.js';
 import { recover, settle } from './liveness.js';
 import { Property } from './properties.js';
@@ -14,10 +14,18 @@ export interface Outcome {
   /** The steps up to the violation. */
   readonly history: History;
   readonly violation: Violation | undefined;
+  /** The node that had the work after the last step. */
+  readonly owner: number | undefined;
 }
 
 export function replay({ setting, steps }: History, log?: Log): Promise<Outcome> {
   return play(setting, () => steps, log);
+}
+
+/** For the mutations. */
+export async function runHistory(text: string): Promise<{ violations: Violation[] }> {
+  const { violation } = await replay(parseHistory(text));
+  return { violations: violation === undefined ? [] : [violation] };
 }
 
 /** Plays the random history of the setting's seed. */
@@ -39,6 +47,7 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
   const world = new World(setting, software, log);
   const checker = (world.observer = new Checker(world));
   const steps: Step[] = [];
+  let owner: number | undefined;
   try {
     await recover(world, checker);
     for (const step of stepsOf(world)) {
@@ -47,6 +56,7 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
       perform(world, step.action, world.host(step.node));
       await (step.wait === 'settle' ? settle(world, checker) : world.cluster.run(step.wait));
     }
+    owner = world.copies[0]?.id;
     await finish(world, checker);
   } catch (error) {
     world.note((error as Error).stack!);
@@ -54,7 +64,7 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
   } finally {
     world.cluster.close();
   }
-  return { history: { setting, steps }, violation: checker.violation };
+  return { history: { setting, steps }, violation: checker.violation, owner };
 }
 
 /** Looks for the work with all faults in place, then with the network and the devices mended, and then with all hosts. */

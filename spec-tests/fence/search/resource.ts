@@ -13,6 +13,8 @@ const NOT_RUNNING = 7;
 export class Resource extends AgentMachine {
   /** Every stop fails, until the host reboots. */
   isJammed = false;
+  /** In any boot. */
+  hasFailedToStop = false;
   /** A stop has begun since the last start. Such a copy may still write, but serves nobody. */
   isStopping = false;
 
@@ -25,6 +27,7 @@ export class Resource extends AgentMachine {
       if (action === 'start' || action === 'stop') {
         world.note(`the agent on n${host.id} runs "${action}"`);
         this.isStopping = action === 'stop';
+        this.hasFailedToStop ||= this.failsToStop;
       }
       host.after(this.delayMs(action), () => this.advance());
     };

@@ -22,9 +22,11 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
   upgrade: (host, world) => (host.software = world.software.current),
   /** A host without a daemon is switched off, and gets an empty disk. */
   wipe: (host) => {
-    if (host.daemon !== undefined) return;
+    // Only the start record can prove that a reboot has ended a failed stop, so the manual says to keep it.
+    if (host.daemon !== undefined || host.resource.hasFailedToStop) return;
     host.powerOff();
     host.replaceDisk();
+    host.hasNewDisk = true;
   },
   /** The operator switches a victim off, and tells a quorate node. */
   ack: (host, world) => {
@@ -72,7 +74,7 @@ export function repairOf(host: Host): Action | undefined {
   if (host.resource.failsToStop) return 'power';
   if (host.daemon === undefined) return 'start';
   if (!host.takesCommands) return undefined;
-  if (host.daemon.stateOf(host.id) === 'fenced') return 'stop';
+  if (host.needsRestart) return 'stop';
   return host.isDrained ? 'resume' : undefined;
 }
 

@@ -31,6 +31,7 @@ export interface Mutation {
     | 'cman'
     | 'votes'
     | 'fence'
+    | 'fence-history'
     | 'rgmanager'
     | 'race'
     | 'evidence'
@@ -85,6 +86,8 @@ export interface Mutation {
     | 'events';
   /** With `procedures`: the key of its cell in spec-tests/procedures/simulated/known-faults.ts. */
   readonly fault?: string;
+  /** With `fence-history`: a history of spec-tests/fence/search. */
+  readonly history?: string;
   readonly change?: (plan: Plan) => Plan;
 }
 

@@ -1,0 +1,103 @@
+import { Property } from '../../../fence/search/properties.js';
+import type { Mutation } from '../mutation.js';
+
+const RULES: readonly Mutation[] = [
+  {
+    id: 'enters-early',
+    breaks: 'a node enters only when every absent member is fenced',
+    file: 'admission.ts',
+    find: 'unfencing.isDone && this.mayTakeOver(domain)',
+    replace: 'unfencing.isDone && this.hasCompleteList(domain)',
+    properties: [Property.ONE_COPY],
+    history: 'lms 3 off rgmanager 20 1: stop 2 3000, cut 3 10000, start 2 10000, stop 1 10000, hang 2 10000',
+  },
+  {
+    id: 'no-startup-fencing',
+    breaks: 'a ring without a member lists all configured nodes',
+    file: 'domain.ts',
+    find: 'for (const nodeId of startup) {',
+    replace: 'for (const nodeId of startup.slice(0, 0)) {',
+    properties: [Property.ONE_COPY],
+    history: 'majority 3 off rgmanager 20 1: hang 1 5, power 2 5, power 3 5, start 2 5, start 3 5',
+  },
+  {
+    id: 'list-forgotten',
+    breaks: "a member's list outlasts a loss of quorum",
+    file: 'admission.ts',
+    find: 'this.isUpToDate = this.allowsWork = false;',
+    replace: 'this.isUpToDate = this.allowsWork = this.isMember = false;',
+    properties: [Property.NO_STOPPED_VICTIM],
+    history: 'majority 3 off rgmanager 20 1: stop 1 3000, power 2 5000, start 2 5',
+  },
+  {
+    id: 'takes-over-early',
+    breaks: 'a takeover waits for every absent member, and not only for the last known owner',
+    file: 'admission.ts',
+    find: 'domain.awaited.length === 0',
+    replace: '(this.isMember || domain.awaited.length === 0)',
+    properties: [Property.ONE_COPY],
+    history: 'lms 3 off rgmanager 20 1: cut 3 10000, stop 1 10000, break 2 5, hang 2 10000, mend 3 5',
+  },
+  {
+    id: 'leaves-with-work',
+    breaks: 'a node leaves only when nothing of it runs',
+    file: 'local-node.ts',
+    find: 'const obstacle = this.work.obstacleToLeaving();',
+    replace: 'const obstacle = undefined;',
+    properties: [Property.ONE_COPY, Property.WORK_RETURNS],
+    history: 'ffsplit 2 watchdog rgmanager 20 1: stop 2 3000, jam 1 5, stop 1 3000, start 2 5',
+  },
+  {
+    id: 'port-unchecked',
+    breaks: 'a node with a closed port is no member',
+    file: 'unfencing.ts',
+    find: "wasOpen : state !== 'off'",
+    replace: 'wasOpen : true',
+    properties: [Property.OPEN_PORT],
+    history: 'ffsplit 2 fabric rgmanager 20 1: cut 1 10000, power 2 10000',
+  },
+  {
+    id: 'fenced-list-counts',
+    breaks: 'the list of a node counts only after the status of its port',
+    file: 'admission.ts',
+    find: "if (this.isUpToDate) return 'complete';",
+    replace: "if (this.isUpToDate || this.isMember) return 'complete';",
+    properties: [Property.ONE_COPY],
+    history: 'lms 3 fabric rgmanager 20 1: stop 2 3000, cut 3 10000, start 2 10000, stop 1 10000, hang 2 10000',
+  },
+  {
+    id: 'unfences-with-work',
+    breaks: 'a node opens its port only when nothing of it runs',
+    file: 'unfencing.ts',
+    find: '(!isMember() && isIdle())',
+    replace: '!isMember()',
+    properties: [Property.ONE_COPY],
+    history: 'majority 3 fabric rgmanager 5000 1: kill 1 10000, start 1 10000',
+  },
+  {
+    id: 'lowest-node-fences',
+    breaks: 'any quorate node may fence',
+    file: 'domain.ts',
+    find: 'reports.of(nodeId)?.quorate && ',
+    replace: '',
+    properties: [Property.WORK_RETURNS],
+    history: 'lms 3 off rgmanager 20 1: blind 2 10000, power 1 5',
+  },
+  {
+    id: 'returned-victim-fenced',
+    breaks: 'a victim that is back on the ring is spared',
+    file: 'domain.ts',
+    find: "if (hasLists && one.reason !== 'requested' && one.waiters.length === 0) return true;",
+    replace: '',
+    properties: [Property.NO_HEALTHY_VICTIM],
+    history: 'majority 3 off rgmanager 20 1: cut 3 10000, mend 3 0, break 3 10000',
+  },
+];
+
+/** Each breaks one part of the rule in plugins/fence/README.md, and has a short history that shows it. */
+export const fenceRuleMutations = RULES.map((one): Mutation => ({
+  ...one,
+  id: `fence-rule-${one.id}`,
+  file: `plugins/fence/${one.file}`,
+  runs: 'fence-history',
+}));
