@@ -5,7 +5,7 @@ import type { Domain } from './domain.js';
 import { NodeOperations } from './operations.js';
 import { Race } from './race.js';
 import type { Report } from './reports.js';
-import { bootWaitText } from './state-text.js';
+import { bootWait } from './state-text.js';
 import type { Case } from './state.js';
 
 /** A quorum device's poll has no notice. */
@@ -126,7 +126,7 @@ export class Executor {
       schedules.set(nodeId, { key, since: dependencies.clock.now() });
       if (!this.awaitsBoot(one) || this.hasOnlyWatchdog(nodeId, this.domain!)) continue;
       const { name = `${nodeId}` } = dependencies.configuration().nodes.find((node) => node.nodeId === nodeId) ?? {};
-      dependencies.log.log('warning', bootWaitText(name, this.delayMsOf(one)));
+      dependencies.log.log('warning', bootWait(name, this.delayMsOf(one)).text);
     }
   }
 

@@ -1,9 +1,9 @@
-import { moduleFile } from 'chorale/sdk/engine';
+import { moduleFile, withWarnings } from 'chorale/sdk/engine';
 import type { PluginMetric, PluginMonitoring } from 'chorale/sdk/engine';
 import type { FenceEngine } from './engine.js';
 import { notificationsOf } from './notifications.js';
 import { stateText } from './state-text.js';
-import { warningsOf } from './warnings.js';
+import { conditionsOf } from './warnings.js';
 
 function gauge(name: string, help: string, samples: PluginMetric<FenceEngine>['samples']): PluginMetric<FenceEngine> {
   return { name, type: 'gauge', help, samples };
@@ -13,7 +13,7 @@ export const monitoring: PluginMonitoring<FenceEngine> = {
   status({ status, history }) {
     const unusual = status.nodes.filter(({ state }) => state === 'victim' || state === 'fenced');
     const fields = Object.fromEntries(unusual.map((node) => [node.name, stateText(node, status)]));
-    return { fields, warnings: warningsOf(status), events: notificationsOf(status, history) };
+    return { fields, ...withWarnings(conditionsOf(status)), events: notificationsOf(status, history) };
   },
   metrics: [
     gauge('pending', '1 while a node waits to be fenced', ({ status }) =>

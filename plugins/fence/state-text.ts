@@ -1,3 +1,5 @@
+import type { Condition } from 'chorale/sdk/engine';
+import { FENCE } from './conditions.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 /** A node's state in a few words. */
@@ -20,10 +22,10 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
 }
 
-export function bootWaitText(name: string, waitMs = Infinity): string {
+export function bootWait(name: string, waitMs = Infinity): Condition {
   const wait =
     waitMs === Infinity
       ? `until ${name} starts`
       : `up to ${Math.ceil(waitMs / 1000)} s for ${name} to start, which is then fenced`;
-  return `work waits ${wait}. To go on now, run "chorale fence node ${name}", or "chorale fence ack ${name}" if it is off`;
+  return FENCE.raise('fence-awaits-boot', { wait, name });
 }

@@ -1,4 +1,4 @@
-import type { FenceState } from 'chorale/sdk/engine';
+import type { Condition, FenceState } from 'chorale/sdk/engine';
 import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { Domain } from './domain.js';
@@ -62,7 +62,7 @@ export interface FenceStatus {
   /** Errors in the configuration. */
   readonly problems: readonly string[];
   /** The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
-  readonly quorumWarnings?: readonly string[];
+  readonly quorumWarnings?: readonly Condition[];
 }
 
 export interface StatusSources extends Pick<

@@ -1,38 +1,45 @@
-import { bootWaitText, stateText } from './state-text.js';
+import { withWarnings } from 'chorale/sdk/engine';
+import type { Condition } from 'chorale/sdk/engine';
+import { FENCE } from './conditions.js';
+import { bootWait, stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
-export const unusedWatchdogText = (obstacle: string): string =>
-  `the watchdog is not used, because both sides of a partition could be quorate: ${obstacle}`;
+export const unusedWatchdog = (obstacle: string): Condition => FENCE.raise('fence-watchdog-unused', { obstacle });
 
 /** The conditions that need an operator. */
-export function warningsOf(status: FenceStatus): string[] {
+export function conditionsOf(status: FenceStatus): Condition[] {
   const { nodes, devices, problems, unfenceError, watchdog } = status;
   const namesOf = (wanted: (node: FenceNodeStatus) => boolean): string =>
     nodes
       .filter(wanted)
       .map(({ name }) => name)
       .join(', ');
-  const unprotected = namesOf((node) => isUnprotected(node, status));
+  const unprotected = namesOf((node) =>
+    isUnprotected({ ...node, methods: node.methods.filter(({ evidence }) => evidence !== 'none') }, status),
+  );
   const outside = namesOf(({ state, isOnRing }) => isOnRing && state === 'outside');
   const fenced = namesOf(({ nodeId }) => status.otherFencers.fenced.includes(nodeId));
   const pacemaker = namesOf(({ nodeId }) => status.otherFencers.pacemaker.includes(nodeId));
   const warnings = nodes.flatMap((node) => nodeWarnings(node, status));
-  const warn = (text: string): number => warnings.push(text);
-  const twice = 'or a failed node is fenced twice';
-  if (unfenceError) warn(`this node cannot unfence itself, and takes no work: ${unfenceError}`);
-  else if (status.isPortClosed)
-    warn("this node's fabric port is closed, and stays so while it has no quorum, or has work, lockspaces or mounts");
-  if (watchdog.state === 'failed') warn(`this node cannot arm its watchdog, and takes no work: ${watchdog.error}`);
-  if (watchdog.state === 'unsafe') warn(unusedWatchdogText(watchdog.error));
-  if (watchdog.state === 'expiring') warn('this node no longer feeds its watchdog, and is about to be reset');
-  for (const { name, error } of devices) if (error) warn(`fence device ${name} fails: ${error}`);
-  for (const problem of problems) warn(`fencing is misconfigured: ${problem}`);
-  for (const text of status.quorumWarnings ?? []) warn(text);
-  if (unprotected) warn(`no fence method for ${unprotected}: after a failure, work waits for "chorale fence ack"`);
-  if (outside) warn(`not in the fence domain: ${outside}; load chorale/fence there`);
-  if (fenced) warn(`the original fenced runs on ${fenced}: stop it, ${twice}`);
-  if (pacemaker) warn(`Pacemaker's fencer runs on ${pacemaker}: give the devices to only one of the two, ${twice}`);
+  const warn = (condition: Condition): number => warnings.push(condition);
+  if (unfenceError) warn(FENCE.raise('fence-unfencing-failed', { error: unfenceError }));
+  else if (status.isPortClosed) warn(FENCE.raise('fence-port-closed'));
+  if (watchdog.state === 'failed') warn(FENCE.raise('fence-watchdog-failed', { error: watchdog.error }));
+  if (watchdog.state === 'unsafe') warn(unusedWatchdog(watchdog.error));
+  if (watchdog.state === 'expiring') warn(FENCE.raise('fence-watchdog-expiring'));
+  for (const { name, error } of devices) if (error) warn(FENCE.raise('fence-device-failing', { name, error }));
+  for (const problem of problems) warn(FENCE.raise('fence-misconfigured', { problem }));
+  warnings.push(...(status.quorumWarnings ?? []));
+  if (unprotected) warn(FENCE.raise('fence-method-missing', { nodes: unprotected }));
+  if (outside) warn(FENCE.raise('fence-service-missing', { nodes: outside }));
+  if (fenced) warn(FENCE.raise('fence-beside-fenced', { nodes: fenced }));
+  if (pacemaker) warn(FENCE.raise('fence-beside-pacemaker', { nodes: pacemaker }));
   return warnings;
+}
+
+/** The texts of `conditionsOf`, the most severe first. */
+export function warningsOf(status: FenceStatus): string[] {
+  return withWarnings(conditionsOf(status)).warnings;
 }
 
 /** A node that is down and no victim gets the configured watchdog when it starts. */
@@ -44,17 +51,11 @@ export function isUnprotected(
   return methods.length === 0 && watchdogMs === 0 && !willArm;
 }
 
-function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): string[] {
+function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): Condition[] {
   const { name, state, victim, isOnRing } = node;
-  if (state === 'fenced' && isOnRing)
-    return [
-      `${name} is fenced but still on the ring, and takes no work: restart it, or run "chorale fence unfence" on it`,
-    ];
+  if (state === 'fenced' && isOnRing) return [FENCE.raise('fence-victim-on-ring', { name })];
   if (victim === undefined) return [];
-  if (victim.awaitsBoot) return [bootWaitText(name, victim.waitMs)];
-  if (victim.failures === 0) return [`${name} is not fenced yet, and its work waits: ${stateText(node, status)}`];
-  return [
-    `fencing of ${name} is stuck after attempt ${victim.failures}: ${victim.lastError}. ` +
-      `Repair the device, or switch the node off and run "chorale fence ack ${name}"`,
-  ];
+  if (victim.awaitsBoot) return [bootWait(name, victim.waitMs)];
+  if (victim.failures === 0) return [FENCE.raise('fence-pending', { name, state: stateText(node, status) })];
+  return [FENCE.raise('fence-stuck', { name, attempt: victim.failures, error: victim.lastError })];
 }

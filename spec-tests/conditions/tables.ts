@@ -7,6 +7,7 @@ import { RINGS } from '../../core/rings/protocol/conditions.js';
 import { CPG } from '../../core/services/cpg/conditions.js';
 import { MAINTENANCE_CONDITIONS } from '../../core/services/maintenance/conditions.js';
 import { AMF } from '../../plugins/amf/conditions.js';
+import { FENCE } from '../../plugins/fence/conditions.js';
 import { RGMANAGER } from '../../plugins/rgmanager/conditions.js';
 
 type Table = { readonly rows: Readonly<Record<string, ConditionDefinition>> };
@@ -20,7 +21,7 @@ export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
   'Replicated and durable state': [REPLICATION],
   AMF: [AMF],
   'Defined services': [DEFINED],
-  Fencing: [],
+  Fencing: [FENCE],
   'Several rings': [RINGS],
   'The resource manager': [RGMANAGER],
   Network: [NETWORK],

@@ -8,6 +8,7 @@ import {
   done,
   followService,
   printable,
+  printedConditions,
   show,
   tableLines,
   withExamples,
@@ -18,7 +19,7 @@ import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } fr
 import { SaError, SaErrorCode } from 'chorale/sdk/library';
 import { openFence } from '../client.js';
 import type { FenceClient, FenceStatus, PortStatus } from '../client.js';
-import { isUnprotected, warningsOf } from '../warnings.js';
+import { conditionsOf, isUnprotected } from '../warnings.js';
 import { addAgents } from './agent-commands.js';
 import { addDeviceCommands } from './device-commands.js';
 import { awaitFencing, parseDlmRequest } from './dlm.js';
@@ -51,8 +52,8 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .description('Shows the state of each node and device. It exits with 4 if there is a warning.')
     .action(async (json: JsonOption) => {
       const status = await withService(daemon(), openFence, (client) => client.status());
-      const warnings = warningsOf(status);
-      show(io, json, { ...status, warnings }, () => statusLines(status, warnings, io.style).join('\n'));
+      const { conditions, warnings } = printedConditions(conditionsOf(status));
+      show(io, json, { ...status, conditions, warnings }, () => statusLines(status, warnings, io.style).join('\n'));
       if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
     });
   withJson(fence.command('history'))

@@ -4,7 +4,7 @@ import type { FenceConfiguration } from '../configuration/types.js';
 import { indispensableNodesOf, overlapOf } from '../quorum-overlap.js';
 import { overlapText, quorumWarningsOf } from '../quorum-warnings.js';
 import type { MetadataLookup } from '../quorum-warnings.js';
-import { unusedWatchdogText } from '../warnings.js';
+import { unusedWatchdog } from '../warnings.js';
 
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 
@@ -16,14 +16,14 @@ export function checkQuorum(
 ): { hazards: string[]; warnings: string[] } {
   const voting = votingOf(keys);
   const hazards: string[] = [];
-  const warnings = quorumWarningsOf(voting, nodes, metadataOf);
+  const warnings = quorumWarningsOf(voting, nodes, metadataOf).map(({ text }) => text);
   if (watchdogSeconds === 0) return { hazards, warnings };
   const overlap = overlapOf(voting);
   const needed = indispensableNodesOf(voting);
   const names = nodes.filter(({ nodeId }) => needed.includes(nodeId)).map(({ name }) => name);
   if (overlap !== undefined) {
     const hasAgents = nodes.every(({ methods }) => methods.length > 0);
-    (hasAgents ? warnings : hazards).push(unusedWatchdogText(overlapText(overlap)));
+    (hasAgents ? warnings : hazards).push(unusedWatchdog(overlapText(overlap)).text);
   } else if (nodes.length > 1 && names.length > 0)
     warnings.push(
       `if ${names.join(' or ')} fails, quorum is lost and the watchdog resets every survivor too: add a node or a quorum device`,

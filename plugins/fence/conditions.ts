@@ -1,0 +1,98 @@
+import { defineConditions } from 'chorale/sdk/engine';
+
+export const FENCE = defineConditions({
+  'fence-stuck': {
+    severity: 'critical',
+    text: 'fencing of {name} is stuck after attempt {attempt}: {error}. Repair the device, or switch the node off and run "chorale fence ack {name}"',
+    notes: '[Every method has failed](fencing.md#when-fencing-is-stuck).',
+  },
+  'fence-pending': {
+    severity: 'critical',
+    text: '{name} is not fenced yet, and its work waits: {state}',
+    notes: 'This ends by itself, unless the delay is -1.',
+  },
+  'fence-victim-on-ring': {
+    severity: 'critical',
+    text: '{name} is fenced but still on the ring, and takes no work: restart it, or run "chorale fence unfence" on it',
+    notes: 'After power fencing, **the device switched the wrong port**.',
+  },
+  'fence-unfencing-failed': {
+    severity: 'critical',
+    text: 'this node cannot unfence itself, and takes no work: {error}',
+    remedy: 'repair the device; the node retries',
+  },
+  'fence-watchdog-failed': {
+    severity: 'critical',
+    text: 'this node cannot arm its watchdog, and takes no work: {error}',
+    remedy: 'load the driver, free the device, or correct "watchdog_device"',
+  },
+  'fence-watchdog-expiring': {
+    severity: 'critical',
+    text: 'this node no longer feeds its watchdog, and is about to be reset',
+    notes: 'It has lost quorum, or is being fenced.',
+  },
+  'fence-quorum-unsafe': {
+    severity: 'critical',
+    text: 'two partitions can stay quorate, and run the same work despite fencing: {overlap}',
+    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+  },
+  'fence-port-closed': {
+    severity: 'warning',
+    text: "this node's fabric port is closed, and stays so while it has no quorum, or has work, lockspaces or mounts",
+    notes: 'See [after fabric fencing](fencing.md#after-fabric-fencing).',
+  },
+  'fence-watchdog-unused': {
+    severity: 'warning',
+    text: 'the watchdog is not used, because both sides of a partition could be quorate: {obstacle}',
+    notes: 'Use a quorum rule that [the watchdog](watchdog.md) accepts, or fence devices instead.',
+  },
+  'fence-device-failing': {
+    severity: 'warning',
+    text: 'fence device {name} fails: {error}',
+    remedy: 'repair it, and repeat the test with "chorale fence check"',
+  },
+  'fence-misconfigured': {
+    severity: 'warning',
+    text: 'fencing is misconfigured: {problem}',
+    notes:
+      'That part is not used, unless it `counts without` [evidence](fence-devices.md#evidence). Correct it and ' +
+      'reload.',
+  },
+  'fence-method-missing': {
+    severity: 'warning',
+    text: 'no fence method for {nodes}: after a failure, work waits for "chorale fence ack"',
+    notes: 'Configure a [method](fence-devices.md) that counts, or a [watchdog](watchdog.md).',
+  },
+  'fence-service-missing': {
+    severity: 'warning',
+    text: 'not in the fence domain: {nodes}; load chorale/fence there',
+    notes: 'These nodes fence nobody.',
+  },
+  'fence-beside-fenced': {
+    severity: 'warning',
+    text: 'the original fenced runs on {nodes}: stop it, or a failed node is fenced twice',
+    notes: 'Run `fence_tool leave` first.',
+  },
+  'fence-beside-pacemaker': {
+    severity: 'warning',
+    text: "Pacemaker's fencer runs on {nodes}: give the devices to only one of the two, or a failed node is fenced twice",
+    notes: 'With Pacemaker, remove `chorale/fence`.',
+  },
+  'fence-awaits-boot': {
+    severity: 'warning',
+    text: 'work waits {wait}. To go on now, run "chorale fence node {name}", or "chorale fence ack {name}" if it is off',
+    notes:
+      'An absent node gets `startup_wait` to boot: see [starting a stopped ' +
+      'cluster](fencing.md#starting-a-stopped-cluster).',
+  },
+  'fence-fabric-race': {
+    severity: 'warning',
+    text: 'both nodes can stay quorate, and cut each other off with their fabric devices: {overlap}, or use power devices',
+    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+  },
+  'fence-restart-loop': {
+    severity: 'warning',
+    text: 'with two_node, a fenced node that restarts in a partition fences the survivor: remove "wait_for_all: 0"',
+    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+  },
+});
