@@ -37,7 +37,8 @@ export class WatchdogPeers {
   }
 
   private get isPlainMajority(): boolean {
-    return this.context.cluster?.rules().disjoint !== true;
+    const rules = this.context.cluster?.rules();
+    return rules?.disjoint !== true && rules?.voting?.().device === undefined;
   }
 
   /** A record that cannot be read names no node, which is the safe side. */

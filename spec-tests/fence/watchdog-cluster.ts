@@ -1,3 +1,4 @@
+import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
 import { CmapClient } from '../../core/client/cmap/client.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
@@ -122,11 +123,13 @@ export class WatchdogCluster extends FenceCluster {
 function providerOf(size: number, rule: QuorumKeys | 'disk'): FenceClusterOptions {
   const nodes = Array.from({ length: size }, (_, at) => at + 1);
   if (rule !== 'disk') return { plugins: (node) => votequorumPlugins(node, rule, new Map(nodes.map((id) => [id, 1]))) };
-  const keys = {
-    ...{ 'totem.cluster_name': 'disk', 'quorum.expected_votes': 2 * size - 1 },
-    ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.nodeid`, node])),
-    ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.name`, `n${node}`])),
-  };
+  const listed = nodes.map((node) => ['clusternode', { name: `n${node}`, nodeid: `${node}` }, []]);
+  const elements = [
+    ['cman', { expected_votes: `${2 * size - 1}` }, []],
+    ['quorumd', {}, []],
+    ['clusternodes', {}, listed],
+  ];
+  const keys = { [CLUSTER_DOCUMENT_KEY]: JSON.stringify(['cluster', { name: 'disk', config_version: '1' }, elements]) };
   const machines = nodes.map((node) => new CmanMachine(node, keys));
   return {
     plugins: (node) => [machines[node - 1]!.control, quorumPlugin(true), cmanPlugin],

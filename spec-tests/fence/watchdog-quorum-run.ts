@@ -267,9 +267,12 @@ export const HISTORIES: readonly History[] = [
   ],
 ];
 
-/** Watchdogs under the rules other than a plain majority. Seed 1 has the first history. */
+/** Seed 1 has the first history. */
+export const historyOf = (seed: number): History => HISTORIES.at((seed % HISTORIES.length) - 1)!;
+
+/** Watchdogs under the rules other than a plain majority. */
 export async function runWatchdogQuorum(seed: number): Promise<ServiceRunResult> {
-  const [, nodes, rule, play] = HISTORIES.at((seed % HISTORIES.length) - 1)!;
+  const [, nodes, rule, play] = historyOf(seed);
   const world = new WatchdogCluster(nodes, rule, seed);
   try {
     await play(world);

@@ -1,19 +1,30 @@
 // @simulation
 import { expect } from 'chai';
 import { warningsOf } from '../../plugins/fence/warnings.js';
+import { QuorumDisk } from '../authority/quorum-disk.js';
+import { seeds } from '../support/effort.js';
 import { ScriptedDevice } from './scripted-device.js';
 import { WatchdogCluster, deviceKeys } from './watchdog-cluster.js';
-import { HISTORIES, runWatchdogQuorum } from './watchdog-quorum-run.js';
+import { HISTORIES, historyOf, runWatchdogQuorum } from './watchdog-quorum-run.js';
 
 const warnings = (world: WatchdogCluster): string => warningsOf(world.engine(1).status).join('\n');
 const isQuorate = (world: WatchdogCluster, node: number): boolean => world.engine(node).status.quorate;
 
 describe('fence: watchdogs under each quorum rule', () => {
-  for (const [at, [title]] of HISTORIES.entries()) {
-    it(title, async () => {
-      expect((await runWatchdogQuorum(at + 1)).violations).to.deep.equal([]);
+  // Seed 12 has the model of corosync-qnetd, and 17 a quorum disk.
+  for (const seed of seeds(2 * HISTORIES.length, [12, 17])) {
+    it(`seed ${seed}: ${historyOf(seed)[0]}`, async () => {
+      expect((await runWatchdogQuorum(seed)).violations).to.deep.equal([]);
     });
   }
+
+  it('allows for a configured quorum disk before its program runs', async () => {
+    const [without, running] = [new WatchdogCluster(2, 'disk'), new WatchdogCluster(2, 'disk')];
+    await without.boot(1, 2);
+    await running.bootWith((cluster) => new QuorumDisk(cluster, 1, 2));
+    const [early, late] = [without, running].map((world) => world.engine(1).status.nodes[1]!.watchdogMs);
+    expect(early).to.be.above(0).and.to.equal(late);
+  });
 
   it('follows a shorter timeout, or a safe algorithm, only when the device has restarted', async () => {
     const world = new WatchdogCluster(2, deviceKeys('2nodelms'));

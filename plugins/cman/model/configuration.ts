@@ -20,6 +20,8 @@ export interface CmanConfiguration {
   readonly refusesDirty: boolean;
   /** The quorum device loses its votes when it has not polled for this long. */
   readonly devicePollMs: number;
+  /** The votes of the quorum disk, whether or not its program runs. Missing if none is configured. */
+  readonly diskVotes?: number;
   /** The time that clients have to veto a shutdown. */
   readonly shutdownTimeoutMs: number;
   /** The interval between attempts to load a newer configuration. */
@@ -45,6 +47,7 @@ export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>,
     name: node['name'] ?? '',
     votes: number(node, 'votes', 'clusternode', 1),
   }));
+  const disk = childrenOf([document], 'quorumd')[0]?.[1];
   const name = cluster['name'] ?? '';
   const configuration = {
     clusterName: name,
@@ -55,6 +58,8 @@ export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>,
     twoNode: number(cman, 'two_node', 'cman', 0) !== 0,
     refusesDirty: cman['disallowed'] === '1',
     devicePollMs: number(cman, 'quorum_dev_poll', 'cman', tokenMs),
+    // The disk's program reports a wrong value.
+    ...(disk && { diskVotes: Number(disk['votes'] ?? nodes.length - 1) || 0 }),
     shutdownTimeoutMs: number(cman, 'shutdown_timeout', 'cman', 5000),
     reloadRetryMs: number(cman, 'ccsd_poll', 'cman', 1000),
   };

@@ -1,4 +1,4 @@
-import type { Clock, DeviceVote, LiveVoting, Timer } from 'chorale/sdk/engine';
+import type { Clock, DeviceVote, LiveVoting, Timer, VotingDevice } from 'chorale/sdk/engine';
 import { NodeState } from '../libcman/protocol.js';
 
 /**
@@ -8,6 +8,11 @@ import { NodeState } from '../libcman/protocol.js';
 const MIN_STALE_MS = 10_000;
 /** The longest cycle, as a share of that time. */
 const CYCLE_SHARE = 0.25;
+
+export function votingDeviceOf(votes: number, holdsMs: number): VotingDevice {
+  const staleMs = Math.max(MIN_STALE_MS, holdsMs);
+  return { votes, needsHalf: false, staleMs, delayMs: (1 + CYCLE_SHARE) * staleMs };
+}
 
 /** The quorum device: a client on this node that periodically reports whether its votes count. */
 export class QuorumDevice implements DeviceVote {
@@ -46,12 +51,8 @@ export class QuorumDevice implements DeviceVote {
   }
 
   /** `holdsMs`: the time for which a poll is valid. */
-  voting(holdsMs: number): Pick<LiveVoting, 'device' | 'deviceVote'> {
-    const staleMs = Math.max(MIN_STALE_MS, holdsMs);
-    return {
-      device: { votes: this.votes, needsHalf: false, staleMs, delayMs: (1 + CYCLE_SHARE) * staleMs },
-      deviceVote: { since: this.votesSince, isReliable: this.isUp && this.clock.now() <= this.polledAt + holdsMs },
-    };
+  vote(holdsMs: number): LiveVoting['deviceVote'] {
+    return { since: this.votesSince, isReliable: this.isUp && this.clock.now() <= this.polledAt + holdsMs };
   }
 
   ringChanged(): void {

@@ -1,6 +1,7 @@
 import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId } from 'chorale/sdk/engine';
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
+import { votingDeviceOf } from './device.js';
 import type { QuorumDevice } from './device.js';
 import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME } from './messages.js';
 import type { Transition } from './messages.js';
@@ -227,8 +228,12 @@ export class Membership {
     const { nodes, expectedVotes, twoNode } = this.configuration;
     const votes = new Map(nodes.map(({ id, votes }) => [id, votes]));
     const { device } = this;
+    const { diskVotes, devicePollMs } = this.configuration;
+    // Other nodes may count a configured disk that this one has not registered yet.
+    const deviceVotes = device ? Math.max(device.votes, diskVotes ?? 0) : diskVotes;
     const voting = () => ({
-      ...{ votes, expectedVotes, twoNode, ...device?.voting(this.configuration.devicePollMs) },
+      ...{ votes, expectedVotes, twoNode, deviceVote: device?.vote(devicePollMs) },
+      device: deviceVotes === undefined ? undefined : votingDeviceOf(deviceVotes, devicePollMs),
       current: {
         votes: new Map(this.nodes.members.map(({ id, votes }) => [id, votes])),
         expectedVotes: this.expectedVotes || expectedVotes,
