@@ -3,7 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { Operation } from 'chorale/sdk/library';
 import type { ReplyTo, Workers } from 'chorale/sdk/engine';
 import { withoutAdvice } from './configuration/agents.js';
-import { digestOf, mayUseAllNodes, withoutOtherSections } from './configuration/text.js';
+import { digestOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Inspection } from './inspection.js';
 import { Loader } from './loader.js';
@@ -84,9 +84,8 @@ export class Configurator {
   }
 
   /** Records the text that is about to be used. */
-  private define({ file, text: whole, nodes, base, client, isRecorded, files = {} }: Proposal): void {
+  private define({ file, text, nodes, base, client, isRecorded, files = {} }: Proposal): void {
     const { definition, model, next } = this.replica.state();
-    const text = withoutOtherSections(whole);
     const isWhole = client !== undefined && base === undefined;
     const source = { file, text, digest: digestOf(text), nodes: mayUseAllNodes(text) ? nodes : undefined, isWhole };
     const isEdit = client === undefined && !isRecorded && Boolean(definition.record?.digest);
@@ -146,8 +145,8 @@ export class Configurator {
       ownDigest: () => this.storage.ownFile.current?.digest ?? '',
       announce: (checked) => this.replica.command(Operations.checked, checked),
       prepare: (configuration) => this.replica.state().prepare(configuration, this.replica.effects()),
-      configure: (configuration, proposal) => {
-        if (this.replica.rules.has('storedDefinition')) this.define(proposal);
+      configure: ({ configuration, section }, proposal) => {
+        if (this.replica.rules.has('storedDefinition')) this.define({ ...proposal, text: section ?? proposal.text });
         this.configure(configuration);
         this.replica.settle();
       },

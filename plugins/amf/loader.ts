@@ -3,7 +3,7 @@ import type { Logger, OrderedContext, OwnerId, ReplyTo, Steps, TurnQueue, Worker
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
 import parseTask from './configuration/parse-task.js';
-import type { Parsed } from './configuration/parse-task.js';
+import type { Accepted, Parsed } from './configuration/parse-task.js';
 import { isPlain } from './configuration/sections.js';
 import { formatOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
@@ -42,7 +42,7 @@ interface Dependencies {
   /** Called on this node, before a configuration is decided. */
   prepare(configuration: ClusterConfiguration): Steps;
   /** Called on all members at the same point of the message order. */
-  configure(configuration: ClusterConfiguration, proposal: Proposal): void;
+  configure(accepted: Accepted, proposal: Proposal): void;
   /** A node's proposal is invalid. */
   rejected(problem: string): void;
   /** A proposal has been used or dropped. */
@@ -59,7 +59,7 @@ interface Dependencies {
  */
 export class Loader {
   /** The proposal that this node is parsing, or has parsed. */
-  private current: { readonly proposal: Proposal; isDone?: true; configuration?: ClusterConfiguration } | undefined;
+  private current: { readonly proposal: Proposal; isDone?: true; accepted?: Accepted } | undefined;
   /** A file is often parsed twice in a row: for a preview or at the start, and then as a proposal. */
   private last: (ConfigurationText & { readonly parsed: Parsed }) | undefined;
   private running = 0;
@@ -87,8 +87,8 @@ export class Loader {
     };
   }
 
-  private *answerPreview(result: ClusterConfiguration | SaError, to: ReplyTo): Steps {
-    this.dependencies.answer(to, result instanceof SaError ? result : yield* this.planFor(result));
+  private *answerPreview(result: Accepted | SaError, to: ReplyTo): Steps {
+    this.dependencies.answer(to, result instanceof SaError ? result : yield* this.planFor(result.configuration));
   }
 
   delivered(sent: ConfigurationText, context: OrderedContext): void {
@@ -109,7 +109,7 @@ export class Loader {
     return base === undefined ? client === undefined && configuration !== undefined : base !== definition.version;
   }
 
-  private loaded(proposal: Proposal, parsed: ClusterConfiguration | SaError): void {
+  private loaded(proposal: Proposal, parsed: Accepted | SaError): void {
     const { dependencies } = this;
     const { client } = proposal;
     const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
@@ -121,7 +121,7 @@ export class Loader {
       else if (!isVoid) dependencies.rejected(result.advice);
     } else {
       const isLocal = client !== undefined && dependencies.isLocal(client.owner);
-      const lines = isLocal ? (plan ?? finishSteps(this.planFor(result))) : [];
+      const lines = isLocal ? (plan ?? finishSteps(this.planFor(result.configuration))) : [];
       dependencies.configure(result, proposal);
       if (isLocal) dependencies.answerLoad(client, lines);
     }
@@ -144,7 +144,7 @@ export class Loader {
     return model === undefined ? firstPlanOf(configuration) : yield* planOf(model, configuration);
   }
 
-  private parse(source: ConfigurationText, done: (result: ClusterConfiguration | SaError) => void): void {
+  private parse(source: ConfigurationText, done: (result: Accepted | SaError) => void): void {
     const { file, text, nodes } = source;
     const input = { file, text, ...(nodes !== undefined && { nodes }) };
     const cached = this.cached(input);
@@ -158,17 +158,19 @@ export class Loader {
     });
   }
 
-  private parseNow(source: ConfigurationText): ClusterConfiguration | SaError {
+  private parseNow(source: ConfigurationText): Accepted | SaError {
     return resultOf(this.cached(source) ?? parseTask.run(source));
   }
 
   /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered, and know no agents. */
-  private parseAsEarlierRelease(source: ConfigurationText): ClusterConfiguration | SaError {
+  private parseAsEarlierRelease(source: ConfigurationText): Accepted | SaError {
     const result = this.parseNow(source);
     if (result instanceof SaError) return result;
     if (formatOf(source.text) === 'sections' && !isPlain(source.text))
       return needsUpgrade(source, 'punctuation or invisible characters in a name');
-    return usesAgents(result) ? needsUpgrade(source, 'components with an agent') : (this.objection(source) ?? result);
+    return usesAgents(result.configuration)
+      ? needsUpgrade(source, 'components with an agent')
+      : (this.objection(source) ?? result);
   }
 
   /** An earlier release ignores `base`, also of a proposal from before it joined, and takes `*` for the name of a node. */
@@ -215,7 +217,7 @@ export class Loader {
     if (proposal === undefined || !this.dependencies.members().every((node) => proposal.checkedBy.includes(node)))
       return;
     // It is missing only if a result from before a synchronization has overtaken this node's second check.
-    this.decide(this.current?.configuration ?? this.parseNow(proposal));
+    this.decide(this.current?.accepted ?? this.parseNow(proposal));
   }
 
   private cached({ file, text, nodes }: ConfigurationText): Parsed | undefined {
@@ -223,7 +225,7 @@ export class Loader {
     return last?.file === file && last.text === text && last.nodes === nodes ? last.parsed : undefined;
   }
 
-  private decide(result: ClusterConfiguration | SaError): void {
+  private decide(result: Accepted | SaError): void {
     const proposal = this.dependencies.state().proposals.shift()!;
     this.current = this.last = undefined;
     this.loaded(proposal, result);
@@ -237,13 +239,14 @@ export class Loader {
     this.parse(proposal, (result) => this.dependencies.queue.add(this.finishCheck(current, result)));
   }
 
-  private *finishCheck(current: NonNullable<Loader['current']>, result: ClusterConfiguration | SaError): Steps {
+  private *finishCheck(current: NonNullable<Loader['current']>, result: Accepted | SaError): Steps {
     const { id, client } = current.proposal;
     if (this.current === current && !(result instanceof SaError)) {
-      current.configuration = result;
+      current.accepted = result;
       // The handler that applies the configuration would do these in one step.
-      yield* this.dependencies.prepare(result);
-      for (const call of this.loading) if (isSameCall(call, client)) call.plan = yield* this.planFor(result);
+      yield* this.dependencies.prepare(result.configuration);
+      for (const call of this.loading)
+        if (isSameCall(call, client)) call.plan = yield* this.planFor(result.configuration);
     }
     if (this.current !== current) return;
     current.isDone = true;
@@ -254,8 +257,8 @@ export class Loader {
   }
 }
 
-function resultOf(parsed: Parsed): ClusterConfiguration | SaError {
-  return 'problem' in parsed ? new SaError('ERR_INVALID_PARAM', parsed.problem) : parsed.configuration;
+function resultOf(parsed: Parsed): Accepted | SaError {
+  return 'problem' in parsed ? new SaError('ERR_INVALID_PARAM', parsed.problem) : parsed;
 }
 
 function changedMeanwhile(): SaError {

@@ -17,9 +17,9 @@ import { addService } from '../../plugins/amf/cli/service.js';
 import { checkConfiguration, readConfiguration } from '../../plugins/amf/configuration/index.js';
 import { readInitial } from '../../plugins/amf/configuration/initial.js';
 import { nodeReferences } from '../../plugins/amf/configuration/node-references.js';
-import { isPlain } from '../../plugins/amf/configuration/sections.js';
+import { isPlain, parsed } from '../../plugins/amf/configuration/sections.js';
 import { digestOf, withoutOtherSections } from '../../plugins/amf/configuration/text.js';
-import { versionOnDisk } from '../../plugins/amf/storage/own-file.js';
+import { OwnFile, versionOnDisk } from '../../plugins/amf/storage/own-file.js';
 import { FencingText } from '../../plugins/fence/cli/fencing-text.js';
 import { RUN_SEED } from '../support/effort.js';
 import { failure, load } from './host.js';
@@ -121,6 +121,9 @@ describe('the readers of corosync.conf', () => {
     forEachSpelling((bytes) => {
       const sent = sentByAmf(filesOf(bytes));
       expect(sent).not.to.include(PASSWORD);
+      expect(withoutOtherSections(sent)).to.equal(sent);
+      const [live, replay] = [filesOf(bytes), filesOf(bytes, true)];
+      expect(replay.isTranscoded(live.configuration)).to.equal(live.isTranscoded(live.configuration));
       for (const line of sent.split('\n')) expect(line.trim()).to.match(/^(|#.*|\w+\s*\{|\w+\s*:[^{]*|\})$/);
       expect(sentByAmf(filesOf(bytes, true))).to.equal(sent);
     }));
@@ -155,6 +158,15 @@ describe('the readers of corosync.conf', () => {
     const section = Buffer.from('amf{ \r\n\t# Größe\r\n\r\n  name : a\t\r\n }\r\n', 'latin1');
     const sent = sentByAmf(filesOf(Buffer.concat([Buffer.from('totem {\r\n}\r\n'), section])));
     expect(digestOf(sent)).to.equal(digestOf(`${section}`.replaceAll('\r', '')));
+  });
+
+  it('AMF parses corosync.conf once for each reading, which blocks the ring', () => {
+    const files = filesOf(`# once\n${spelled(FILE)}`);
+    const before = parsed(files.read(files.configuration)!);
+    versionOnDisk(files);
+    const own = new OwnFile({ settings: {}, capability: () => files } as never, {} as never);
+    expect(own.current?.text).to.include('shop');
+    expect(parsed(files.read(files.configuration)!) === before).to.equal(true);
   });
 
   for (const [what, broken] of Object.entries({

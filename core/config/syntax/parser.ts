@@ -11,7 +11,8 @@ export const MAX_LINE_BYTES = 510;
 /** Parsing stops after this many problems, because the file is probably not a configuration. */
 const MAX_PROBLEMS = 50;
 
-const PLAIN_ASSIGNMENT = /^[ \t]*(\w+): ([!-z](?:[ -z]*[!-z])?)\r?$/;
+/** `key: value`, `name {` or `}`. */
+const PLAIN_LINE = /^[ \t]*(?:(\w+)(?:: ([^\s{\0](?:[^{\0\r]*[^\s{\0])?)| \{)|\})\r?$/;
 
 const trimEnd = (text: string): string => text.replace(/(?<![ \t])[ \t]+$/, '');
 const bytesOf = (text: string): number => Buffer.byteLength(text);
@@ -107,10 +108,21 @@ class Parser {
 
   /** A shortcut for most lines, because a plugin may parse a large section on the ring's thread. */
   private plainLine(raw: string, origin: Origin): boolean {
-    const found = raw.length <= MAX_LINE_BYTES && PLAIN_ASSIGNMENT.exec(raw);
-    if (!found || this.isTooLong(this.innermost.path, found[1]!)) return false;
+    const { anyLength, byteLines } = this.options;
+    const found = (anyLength || bytesOf(raw) <= MAX_LINE_BYTES) && PLAIN_LINE.exec(raw);
+    if (!found || byteLines?.has(origin.line)) return false;
+    const { section: parent, path } = this.innermost;
+    const name = found[1];
+    const value = found[2];
+    if (name === undefined) {
+      if (this.open.length === 1) return false;
+      this.open.pop()!.section.lastLine = origin.line;
+    } else if (this.isTooLong(path, name)) return false;
+    else if (value !== undefined) parent.items.push({ kind: 'assignment', key: name, value, origin });
+    // There, the name may be a malformed password.
+    else if (this.open[1]?.path === 'fencing') return false;
+    else this.openSection(name, origin);
     this.loneWord = undefined;
-    this.innermost.section.items.push({ kind: 'assignment', key: found[1]!, value: found[2]!, origin });
     return true;
   }
 
@@ -167,7 +179,7 @@ class Parser {
   }
 
   private sectionStart(before: string, after: string, origin: Origin, loneWord: Parser['loneWord']): void {
-    const { section: parent, path: parentPath } = this.innermost;
+    const { path: parentPath } = this.innermost;
     // Corosync strips trailing spaces, colons and braces from a name, but never its first character.
     let name = this.visibleName(before.replace(/(?<![ \t:])[ \t:]+$/, '') || before.slice(0, 1), origin);
     if (name === '' && after.trim() === '' && loneWord !== undefined) {
@@ -186,9 +198,14 @@ class Parser {
     if (this.isTooLong(parentPath, name)) {
       this.report.problem('parse', at(origin, path), `the path of this section is longer than ${MAX_PATH_BYTES} bytes`);
     }
+    this.openSection(name, origin);
+  }
+
+  private openSection(name: string, origin: Origin): void {
+    const { section: parent, path } = this.innermost;
     const section: Section = { kind: 'section', name, origin, items: [] };
     parent.items.push(section);
-    this.open.push({ section, path });
+    this.open.push({ section, path: joinPath(path, name) });
   }
 
   private assignment(before: string, after: string, origin: Origin): void {

@@ -54,8 +54,8 @@ export class MachineStore implements Store {
   /** A plugin that looks for its section reads the whole configuration file, with its passwords and its inline key. */
   withoutSecrets(key: string, bytes: Uint8Array): Uint8Array {
     if (!key.startsWith(FILE_PREFIX) || !this.isConfiguration(key.slice(FILE_PREFIX.length))) return bytes;
-    const { text } = JSON.parse(decoder.decode(bytes)) as FileReading;
-    return text === undefined ? bytes : encoder.encode(JSON.stringify({ text: fileWithoutPasswords(text) }));
+    const { text, ...rest } = JSON.parse(decoder.decode(bytes)) as FileReading;
+    return text === undefined ? bytes : encoder.encode(JSON.stringify({ text: fileWithoutPasswords(text), ...rest }));
   }
 
   private isConfiguration(name: string): boolean {
@@ -96,7 +96,9 @@ export class MachineStore implements Store {
     try {
       const bytes = readFileSync(path);
       const isDecoded = this.isConfiguration(name) || decodeText(bytes).oddities.includes('utf-16');
-      return { text: isDecoded ? decodeConfig(bytes) : bytes.toString() };
+      const utf8 = bytes.toString();
+      const text = isDecoded ? decodeConfig(bytes) : utf8;
+      return { text, ...(text !== utf8 && { isTranscoded: true }) };
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       return code === 'ENOENT' || code === 'ENOTDIR' ? {} : { problem: messageOf(error) };
@@ -106,6 +108,7 @@ export class MachineStore implements Store {
 
 interface FileReading {
   readonly text?: string;
+  readonly isTranscoded?: true;
   readonly problem?: string;
 }
 
@@ -123,6 +126,10 @@ export class StoredFiles implements Files {
 
   list(directory: string): readonly string[] {
     return readingOf<string[]>(this.store, `${DIRECTORY}${directory}`) ?? [];
+  }
+
+  isTranscoded(path: string): boolean {
+    return readingOf<FileReading>(this.store, `${FILE}${path}`)?.isTranscoded === true;
   }
 
   read(path: string): string | undefined {

@@ -3,10 +3,24 @@ import type { ParsedConfig, ParsedLine, ParsedSection } from 'chorale/sdk/engine
 import { AmfConfigurationError } from './tree.js';
 import type { Entry } from './tree.js';
 
-const MAY_BE_MISREAD = /[^\t -~]|:\s*\{/;
+const MAY_BE_MISREAD = /(?![\t ])[\p{Cc}\p{Cf}\p{Z}]|:\s*\{/u;
+/** Much faster, and matches those lines too. */
+const IS_UNUSUAL = /[^\t -~\u00c0-\u05ff]|:\s*\{/;
+
+/** Weak, because the tree is large and has the passwords of other sections. */
+let last: WeakRef<{ readonly text: string; readonly config: ParsedConfig }> | undefined;
+
+/** Several questions about one text share its tree, because they are asked on the ring's thread. */
+export function parsed(text: string): ParsedConfig {
+  const known = last?.deref();
+  if (known?.text === text) return known.config;
+  const config = parse(text);
+  last = new WeakRef({ text, config });
+  return config;
+}
 
 /** A text that the daemon would refuse may be a file of AMF's own, which can have braces in values and mixed line endings. */
-function parsed(text: string): ParsedConfig {
+function parse(text: string): ParsedConfig {
   const strict = parseConfig(text);
   if (strict.problems.length === 0) return strict;
   const own = parseConfig(text.replace(/\r\n?/g, '\n'), { bracesInValues: true });
@@ -69,10 +83,16 @@ export function isPlain(text: string): boolean {
   return hasPlainNames && plainLines(config).every((line, at) => line.trim() === config.lines[at]!.trim());
 }
 
+/** Whether those releases may have overlooked the section, or have taken other lines from this text. */
+export function mayHaveBeenMisread(text: string): boolean {
+  return /\r[^\n]/.test(text) || !/^[ \t]*amf[ \t]*\{/m.test(text) || !isPlain(text);
+}
+
 /** Rewrites the lines that those releases would misread. The others must stay, because stored digests cover them. */
 function plainLines({ root, lines, problems }: ParsedConfig): string[] {
   const written = lines.map((line) => (line.includes('\r') ? line.replace(/\r$/, '').replaceAll('\r', ' ') : line));
-  if (problems.length > 0 || !written.some((line) => MAY_BE_MISREAD.test(line))) return written;
+  if (problems.length > 0 || !written.some((line) => IS_UNUSUAL.test(line) && MAY_BE_MISREAD.test(line)))
+    return written;
   const canonical = new Map<number, string>();
   for (const item of itemsBelow(root)) {
     if (item.kind === 'assignment') canonical.set(item.origin.line, `${item.key}: ${item.value}`);

@@ -1,10 +1,12 @@
-import { directiveWord, parseConfig } from 'chorale/sdk/engine';
+import { directiveWord } from 'chorale/sdk/engine';
 import type { Files, PluginContext } from 'chorale/sdk/engine';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
-import { digestOf, withoutOtherSections } from '../configuration/text.js';
+import { mayHaveBeenMisread, parsed } from '../configuration/sections.js';
+import { digestOf, formatOf, withoutOtherSections } from '../configuration/text.js';
 import type { ConfigurationText } from '../messages.proto.js';
 import { configVersionOf, nodelistOf } from '../nodelist.js';
+import { UpgradedFile } from './upgraded-file.js';
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
@@ -24,6 +26,7 @@ export class OwnFile {
   isBeingRead = true;
   /** Set if a push or a reload has changed the section. */
   pushed: { readonly changesNodes: boolean } | undefined;
+  readonly upgraded: UpgradedFile;
   private readonly files: Files;
   private latest: OwnText | undefined;
   /** Of corosync.conf when the section was read. */
@@ -34,6 +37,7 @@ export class OwnFile {
     private readonly dependencies: Dependencies,
   ) {
     this.files = context.capability<Files>('files');
+    this.upgraded = new UpgradedFile(context);
   }
 
   /** The file as it is on the disk now. */
@@ -58,6 +62,7 @@ export class OwnFile {
     let found: OwnText | undefined;
     try {
       found = this.read();
+      this.upgraded.update(found?.digest, () => this.mayHaveBeenMisread(found!.file));
     } catch (error) {
       if (seen === undefined) this.dependencies.rejected((error as Error).message);
     }
@@ -81,18 +86,24 @@ export class OwnFile {
     });
   }
 
+  private mayHaveBeenMisread(file: string): boolean {
+    const text = this.files.read(file) ?? '';
+    return this.files.isTranscoded?.(file) === true || (formatOf(text) === 'sections' && mayHaveBeenMisread(text));
+  }
+
   private read(): OwnText | undefined {
     const found = readInitial(this.files, this.context.settings);
     if (found === undefined) return undefined;
-    const text = found.file === this.files.configuration ? withoutOtherSections(found.text) : found.text;
-    return { file: found.file, text, digest: digestOf(withoutOtherSections(text)) };
+    const own = withoutOtherSections(found.text);
+    const text = found.file === this.files.configuration ? own : found.text;
+    return { file: found.file, text, digest: digestOf(own) };
   }
 }
 
 /** Undefined if corosync.conf has no version or cannot be read. Such a file is not being pushed. */
 export function versionOnDisk(files: Files): bigint | undefined {
   try {
-    const version = directiveWord(parseConfig(files.read(files.configuration) ?? '').root, 'totem.config_version');
+    const version = directiveWord(parsed(files.read(files.configuration) ?? '').root, 'totem.config_version');
     return version ? BigInt(version) : undefined;
   } catch {
     return undefined;

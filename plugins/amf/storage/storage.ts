@@ -184,7 +184,8 @@ export class Storage {
     if (!record?.digest && !hasConfiguration) return true;
     if (!this.dependencies.rules.has('storedDefinition') || !this.definition.isEdited(this.context.nodeId, digest))
       return false;
-    const { pushed, valid } = this.ownFile;
+    const { pushed, valid, upgraded } = this.ownFile;
+    if (upgraded.isUnchanged(digest)) return false;
     // The removal of a node edits the section too, which must not undo a later load.
     if (pushed !== undefined) return !pushed.changesNodes || source?.file === valid!.file;
     return this.isAtStart && record !== undefined && record.digest !== '';
@@ -207,8 +208,11 @@ export class Storage {
     const { ownFile, definition, context } = this;
     const own = ownFile.valid;
     if (own !== undefined && definition.record?.digest && definition.isEdited(context.nodeId, own.digest)) {
-      const remedy = 'it takes effect with "chorale amf load", or when all nodes start';
-      context.log.log('warning', `${own.file} has been edited, but the cluster is running: ${remedy}`);
+      const remedy = 'it takes effect with "chorale amf load"';
+      const text = ownFile.upgraded.isUnchanged(own.digest)
+        ? `may have been misread by an earlier release, so AMF keeps its stored configuration: ${remedy}, or after an edit`
+        : `has been edited, but the cluster is running: ${remedy}, or when all nodes start`;
+      context.log.log('warning', `${own.file} ${text}`);
     }
     if (this.store !== undefined) this.dependencies.becameReady();
   }
