@@ -383,6 +383,8 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       const { name } = record.policy;
       for (const nodeId of nodesIn(record.copies)) {
         if (record.copies[nodeId] !== 'failed' || cluster.has(record, 'frozen')) continue;
+        // A node that has returned may have rebooted, and its probe will tell.
+        if (record.tasks[nodeId]?.kind === 'probe') continue;
         if (configurations.definitionOf(name)?.fencesOnStopFailure) failures.set(nodeId, name);
       }
     }
