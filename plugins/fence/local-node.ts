@@ -258,7 +258,7 @@ export class LocalNode {
     const { mayTakeOver, absentFencedBy } = this;
     if (this.isPrepared) this.unfencing.update({ state, mayUnfence, mayTakeOver, absentFencedBy });
     const mayReenter = state === 'fenced' && !wasRequested && mayUnfence && this.domain!.rules.has('memberLists');
-    if (!mayReenter || this.isReentering || !this.unfencing.isClosed || !this.work.isIdle) return;
+    if (!mayReenter || this.isReentering || !this.unfencing.hasStatus || !this.work.isIdle) return;
     this.isReentering = true;
     this.replica.command(NodeOperations.readmit, {});
   }

@@ -90,6 +90,11 @@ export class Unfencing {
     return this.port === 'closed' || this.port === 'fenced';
   }
 
+  /** A node that counts as fenced can find its port open: a merge may bring back a record from before its unfencing. */
+  get hasStatus(): boolean {
+    return this.isClosed || (this.isNeeded && this.port === 'open');
+  }
+
   /** The ring or quorum has changed, so an earlier answer proves nothing. */
   doubt(continuity: Continuity): void {
     if (!this.isNeeded) return;
@@ -134,7 +139,7 @@ export class Unfencing {
       return this.run('status', ownPortStatus(node, inventory), (status) => this.checked(node, status));
     }
     // The end of the work has no notice.
-    if (this.needsOn && mayUnfence) this.poll.start(POLL_MS);
+    if ((this.needsOn || state === 'fenced') && mayUnfence) this.poll.start(POLL_MS);
   }
 
   private readLines(node: ConfiguredNode): void {
