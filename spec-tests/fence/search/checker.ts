@@ -96,7 +96,7 @@ export class Checker implements Observer {
   leaving(host: Host): void {
     const daemon = host.daemon!;
     if (host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim') return;
-    const members = host.ring.filter((other) => other.isPortOpen && other.daemon!.stateOf(other.id) === 'member');
+    const members = host.ring.filter((other) => other.isPortOpen && other.daemon!.mayStartWork);
     this.stops.set(host, { daemon, witnesses: new Set(members.map((other) => other.daemon!)) });
   }
 

@@ -64,6 +64,15 @@ export const REGRESSIONS: readonly Regression[] = [
     history: 'lms 2 off rgmanager 20 1: stop 2 3000, jam 1 5, stop 1 3000, start 1 5, start 2 5',
     violated: Property.WORK_RETURNS,
   },
+  {
+    name: 'a node that was reset after a failed stop is not fenced again',
+    history: 'lms 2 watchdog rgmanager 5000 1: jam 1 5, drain 1 settle',
+  },
+  {
+    name: 'a node with an open port enters again after a merge has brought back its fencing',
+    history:
+      'lms 3 fabric amf 5000 1050: drain 2 4, kill 3 15561, kill 1 10000, stop 2 60, start 1 10000, hang 1 15393, start 3 12385',
+  },
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,

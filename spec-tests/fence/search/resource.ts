@@ -13,10 +13,11 @@ const NOT_RUNNING = 7;
 export class Resource extends AgentMachine {
   /** Every stop fails, until the host reboots. */
   isJammed = false;
-  /** In any boot. */
+  /** Under the resource manager, in any boot. */
   hasFailedToStop = false;
   /** A stop has begun since the last start. Such a copy may still write, but serves nobody. */
   isStopping = false;
+  private isHalfStopped = false;
 
   constructor(world: World, host: Host) {
     super(host.id, () => world.cluster, amfFileOf(world.setting));
@@ -27,7 +28,6 @@ export class Resource extends AgentMachine {
       if (action === 'start' || action === 'stop') {
         world.note(`the agent on n${host.id} runs "${action}"`);
         this.isStopping = action === 'stop';
-        this.hasFailedToStop ||= this.failsToStop;
       }
       host.after(this.delayMs(action), () => this.advance());
     };
@@ -43,7 +43,7 @@ export class Resource extends AgentMachine {
 
   override powerOff(): void {
     super.powerOff();
-    this.isJammed = false;
+    this.isJammed = this.isHalfStopped = false;
   }
 
   /** For the resource manager. Its agents end with the daemon's clock. */
@@ -55,11 +55,8 @@ export class Resource extends AgentMachine {
           this.active.add(RESOURCE);
           this.activated(RESOURCE);
         }
-        const fault = action === 'stop' && this.isJammed ? FAILED : undefined;
         let isKilled = false;
-        const timer = clock.timer(() =>
-          done({ code: isKilled ? undefined : (fault ?? this.complete(action)), text: '' }),
-        );
+        const timer = clock.timer(() => done({ code: isKilled ? undefined : this.complete(action), text: '' }));
         timer.start(this.delayMs(action));
         return () => {
           isKilled = true;
@@ -70,7 +67,13 @@ export class Resource extends AgentMachine {
   }
 
   private complete(action: string): number {
+    if (action === 'stop' && this.isJammed) {
+      this.hasFailedToStop = this.isHalfStopped = true;
+      return FAILED;
+    }
     if (action === 'stop') this.active.clear();
+    // A daemon adopts a copy whose stop was interrupted before it had any effect.
+    if (action === 'status') this.isStopping = this.isHalfStopped;
     return action === 'status' && !this.isActive ? NOT_RUNNING : 0;
   }
 }
