@@ -1,46 +1,87 @@
-// @simulation
-// @minutes 1
-import { pathToFileURL } from 'node:url';
+// @minutes 6
 import { expect } from 'chai';
-import type { FenceEngine } from '../../plugins/fence/engine.js';
 import { needsReleases, releasedDaemon } from '../long/releases.js';
-import { FenceCluster } from './cluster.js';
+import { releasesFrom } from '../released/releases.js';
+import { NODES, PoweredCluster } from './powered-cluster.js';
 
-const COMMITS = { '0.4.0': '2106772f', '0.5.0': 'd0e71a93' } as const;
-const OLD = 5;
+/** The work can run on the nodes 1 and 2. */
+const otherThan = (node: number): number => 3 - node;
 
-async function mixedCluster(commit: string): Promise<FenceCluster> {
-  const file = new URL('../../plugins/fence/engine.js', pathToFileURL(releasedDaemon(commit)));
-  const released = (await import(file.href)) as { FenceEngine: typeof FenceEngine };
-  return FenceCluster.started({ nodes: 5, engine: (nodeId) => (nodeId === OLD ? released.FenceEngine : undefined) });
-}
+for (const { version, commit } of releasesFrom('0.5.0')) {
+  describe(`fence: real daemons beside release ${version} (${commit})`, function () {
+    this.timeout(600_000);
+    needsReleases(commit);
+    let cluster: PoweredCluster;
+    let old: Set<number>;
 
-describe('fence: beside the engine of a release', () => {
-  needsReleases(...Object.values(COMMITS));
+    async function start(...nodes: number[]): Promise<void> {
+      for (const node of nodes) cluster.start(node, old.has(node) ? releasedDaemon(commit) : undefined);
+      await cluster.agreesOn(() => 'member');
+    }
 
-  for (const [release, commit] of Object.entries(COMMITS)) {
-    it(`restarted nodes agree with an outdated node of ${release}, and fence an absent node or warn`, async () => {
-      const world = await mixedCluster(commit);
-      const { cluster } = world;
-      const restarted = [2, 3, 4];
-      await world.shutDown(1);
-      world.behaviour = ({ target }) => (target === OLD ? 'fails' : 'works');
-      cluster.partition([1, ...restarted], [OLD]);
-      world.start(1);
-      await cluster.run(20_000);
-      world.freeze(1);
-      for (const node of restarted) world.powerOff(node);
-      world.start(...restarted);
-      await world.until(() => world.engine(2).history.some(({ kind }) => kind === 'pending'), 'startup fencing');
-      cluster.partition([1], [...restarted, OLD]);
-      await cluster.run(20_000);
+    async function begin(oldNodes: readonly number[]): Promise<void> {
+      cluster = await PoweredCluster.make();
+      old = new Set(oldNodes);
+      await start(...NODES);
+      await cluster.command(1, 'rgmanager', 'enable', 'web', 'n1');
+      await cluster.runsOn(1);
+    }
 
-      const isSkipped = release === '0.4.0';
-      for (const node of [...restarted, OLD]) {
-        const states = world.ids.map((other) => world.engine(node).stateOf(other));
-        expect(states).to.deep.equal([isSkipped ? 'outside' : 'fenced', 'member', 'member', 'member', 'member']);
-      }
-      expect(world.log.some((line) => line.includes('run "chorale fence node n1"'))).to.equal(isSkipped);
+    async function failOver(owner: number): Promise<void> {
+      await cluster.hangUntilFenced(owner);
+      await cluster.runsOn(otherThan(owner));
+      await cluster.agreesOn((node) => (node === owner ? 'fenced' : 'member'));
+    }
+
+    async function expectWaitingFeatures(node: number): Promise<void> {
+      const { waitingFeatures } = JSON.parse(await cluster.command(node, 'status', '--json')) as {
+        waitingFeatures: { nodes: number[] }[];
+      };
+      expect([...new Set(waitingFeatures.flatMap(({ nodes }) => nodes))]).to.deep.equal([...old]);
+    }
+
+    afterEach(function () {
+      if (this.currentTest?.state === 'failed') console.log(cluster.events, cluster.logs);
+      return cluster.close();
     });
-  }
-});
+
+    // The lowest node runs the agents, so each release has that role in one of the cases.
+    for (const drains of [true, false]) {
+      const order = drains ? NODES : NODES.toReversed();
+      it(`a rolling upgrade of ${order.join(', ')} ${drains ? 'with' : 'without'} drains fences nobody, and keeps one copy`, async () => {
+        await begin(NODES);
+        let owner = 1;
+        for (const node of order) {
+          if (drains) await cluster.command(node, 'node', 'drain');
+          await cluster.stop(node);
+          if (node === owner) owner = otherThan(node);
+          await cluster.runsOn(owner);
+          await cluster.agreesOn((each) => (each === node ? 'outside' : 'member'));
+          old.delete(node);
+          await start(node);
+          await expectWaitingFeatures(node);
+        }
+        await cluster.runsOn(owner);
+        expect(cluster.events).to.deep.equal([]);
+
+        await failOver(owner);
+        expect(cluster.events).to.deep.equal([`fenced n${owner}`]);
+      });
+    }
+
+    for (const oldNodes of [[1], [2, 3]]) {
+      it(`the work fails over in each direction after the fencing, with the release on ${oldNodes.join(' and ')}`, async () => {
+        await begin(oldNodes);
+        for (const owner of [1, 2]) {
+          await cluster.runsOn(owner);
+          await failOver(owner);
+          await start(owner);
+        }
+        await cluster.stop(1);
+        await cluster.runsOn(2);
+        await cluster.agreesOn((node) => (node === 1 ? 'outside' : 'member'));
+        expect(cluster.events).to.deep.equal(['fenced n1', 'fenced n2']);
+      });
+    }
+  });
+}
