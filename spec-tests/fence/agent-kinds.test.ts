@@ -15,6 +15,8 @@ import { UNKNOWN, keyOf } from '../../plugins/fence/evidence/table.js';
 const ACTIONS: Record<string, string> = {
   pdu: 'on off reboot status',
   disk: 'on! off status',
+  san: 'on! off reboot status',
+  switch: 'on+ off status',
   heuristic: 'on off reboot',
   kdump: 'off',
   reset: 'reboot',
@@ -22,7 +24,9 @@ const ACTIONS: Record<string, string> = {
 const agentOf = (device: string): string => device.replace(/\d/, '');
 
 function xmlOf(agent: string): string {
-  const actions = ACTIONS[agent]!.replace(/\S+/g, '<action name="$&"/>').replace('!', '" on_target="1" automatic="1');
+  const actions = ACTIONS[agent]!.replace(/\S+/g, '<action name="$&"/>')
+    .replace('!', '" on_target="1+')
+    .replace('+', '" automatic="1');
   return `<resource-agent name="fence_${agent}"><actions>${actions}</actions></resource-agent>`;
 }
 
@@ -77,7 +81,10 @@ describe('fence: the methods that "fence add" and "fence remove" write', () => {
     ['pdu1, pdu2 instead, pdu2 also', 'method pdu1:off pdu2:off pdu1:on pdu2:on'],
     ['pdu1, pdu2 also, pdu1 remove', 'method pdu2'],
     ['pdu, heuristic also, pdu remove', ''],
-    ['pdu unfence', 'method pdu; unfence pdu:on'],
+    ['pdu unfence', 'method pdu:off; unfence pdu:on'],
+    ['pdu, pdu unfence', 'method pdu:off; unfence pdu:on'],
+    ['pdu1, pdu2 also, pdu1 unfence, pdu2 unfence', 'method pdu1:off pdu2:off; unfence pdu1:on pdu2:on'],
+    ['san', 'method san:off; unfence san:on'],
   ] as const)
     it(`"${commands}" gives "${shape}"`, () => expect(shapeOf(edited(commands.split(', ')))).to.equal(shape));
 
@@ -90,6 +97,12 @@ describe('fence: the methods that "fence add" and "fence remove" write', () => {
     ['pdu1, pdu2 also, pdu2 instead', /shares a method/],
   ] as const)
     it(`"${commands}" is refused`, () => expect(() => edited(commands.split(', '))).to.throw(error));
+
+  it('a device that unfences one node also unfences a node that is added later', () => {
+    const file = edited(['pdu unfence']);
+    new FencingText(file, agents).setPlug('pdu', { nodeId: 2, name: 'n2' }, '2');
+    expect(shapeOf(file)).to.equal('method pdu:off; method pdu:off; unfence pdu:on; unfence pdu:on');
+  });
 
   for (const key of ['nodeid: 01', 'name: 10.0.0.1']) {
     it(`finds the node's section by "${key}"`, () => {
@@ -130,6 +143,26 @@ describe('fence: the calls for each kind of agent', () => {
 
   it("unfencing follows from the metadata, whatever the device's own action is", () => {
     expect(callsOf(unfenceNode, ['pdu', 'disk'], [['action', 'off']])).to.deep.equal(['disk on', '']);
+  });
+
+  it('a fabric port is not rebooted, which would open it again', () => {
+    const withUnfenceLine: Work = (node, inventory) =>
+      fenceNode({ ...node, unfence: node.methods[0]!.uses }, inventory);
+    const vouched = ['vouched', 'yes'] as const;
+    expect(callsOf(withUnfenceLine, ['pdu'], [vouched])).to.deep.equal(['pdu off', 'method m']);
+    expect(callsOf(fenceNode, ['san'], [vouched])).to.deep.equal(['san off', 'method m']);
+    expect(callsOf(fenceNode, ['san'], [vouched, ['action', 'reboot']])).to.deep.equal(['san off', 'method m']);
+    // Some files have an unfence line for a power switch.
+    expect(callsOf(withUnfenceLine, ['pdu'], [vouched, ['action', 'reboot']])[0]).to.equal('pdu reboot');
+  });
+
+  it('a method does not open the fabric port that it has closed', () => {
+    const offAndOn: Work = (node, inventory) => {
+      const { device } = node.methods[0]!.uses[0]!;
+      const uses = ['off', 'on'].map((action) => ({ device, parameters: [['action', action] as const] }));
+      return fenceNode({ ...node, methods: [{ name: 'm', uses }] }, inventory);
+    };
+    expect(callsOf(offAndOn, ['switch'], [['vouched', 'yes']])).to.deep.equal(['switch off', 'method m']);
   });
 
   it('a node asks only for its fabric ports', () => {

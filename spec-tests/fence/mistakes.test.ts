@@ -105,7 +105,7 @@ describe('fence: monitoring', () => {
   });
 });
 
-describe('fence: the check of dual power supplies', () => {
+describe('fence: the check of the actions in a method', () => {
   let directory: string;
   before(() => {
     directory = mkdtempSync(join(tmpdir(), 'chorale-fence-'));
@@ -117,6 +117,25 @@ describe('fence: the check of dual power supplies', () => {
   });
   after(() => rmSync(directory, { recursive: true }));
 
+  async function warningsFor(lines: string, unfence: ClusterElement[] = []): Promise<string> {
+    const uses = lines.split(', ').map((line) => {
+      const [name = '', action] = line.split(' ');
+      return device(name, action === undefined ? {} : { action });
+    });
+    const devices = ['power', 'fabric'].map((name) => ['fencedevice', { name, agent: join(directory, name) }, []]);
+    const nodes = [['clusternode', { name: 'n1', nodeid: '1' }, [methods(uses), ['unfence', {}, unfence]]]];
+    const children = [
+      ['clusternodes', {}, nodes],
+      ['fencedevices', {}, devices],
+    ];
+    const text = JSON.stringify(['cluster', {}, children]);
+    const { warnings } = await hostCheck({
+      get: (key) => (key === CLUSTER_DOCUMENT_KEY ? text : undefined),
+      keys: () => [],
+    });
+    return warnings.join();
+  }
+
   for (const [lines, isSafe] of [
     ['power off, power off, power on, power on', true],
     ['power off, power reboot, power on', true],
@@ -126,22 +145,14 @@ describe('fence: the check of dual power supplies', () => {
     ['power off, power on, power off, power on', false],
   ] as const) {
     it(`${isSafe ? 'accepts' : 'warns of'} the method "${lines}"`, async () => {
-      const uses = lines.split(', ').map((line) => {
-        const [name = '', action] = line.split(' ');
-        return device(name, action === undefined ? {} : { action });
-      });
-      const devices = ['power', 'fabric'].map((name) => ['fencedevice', { name, agent: join(directory, name) }, []]);
-      const nodes = [['clusternode', { name: 'n1', nodeid: '1' }, [methods(uses)]]];
-      const children = [
-        ['clusternodes', {}, nodes],
-        ['fencedevices', {}, devices],
-      ];
-      const text = JSON.stringify(['cluster', {}, children]);
-      const { warnings } = await hostCheck({
-        get: (key) => (key === CLUSTER_DOCUMENT_KEY ? text : undefined),
-        keys: () => [],
-      });
-      expect(warnings.join().includes('never loses power')).to.equal(!isSafe);
+      expect((await warningsFor(lines)).includes('never loses power')).to.equal(!isSafe);
     });
   }
+
+  it('warns of a method that opens a port which its node unfences', async () => {
+    const unfence = [device('power', {})];
+    for (const lines of ['power reboot', 'power off, power on'])
+      expect(await warningsFor(lines, unfence)).to.contain('would open a fabric port');
+    expect(await warningsFor('power, power', unfence)).not.to.match(/would open|never loses power/);
+  });
 });

@@ -3,7 +3,7 @@ import { admitMethod, verifyOff } from '../evidence/checks.js';
 import type { MethodGate } from '../evidence/checks.js';
 import type { AgentWork } from './agents.js';
 import { actionOf, switchesOff } from './arguments.js';
-import { unfenceUsesOf } from './fabric.js';
+import { methodActionOf, unfenceUsesOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, missingAction } from './metadata.js';
 
@@ -27,14 +27,15 @@ export function* fenceNode(node: ConfiguredNode, inventory: Inventory, gate?: Me
 
 function* switchAll(
   uses: readonly DeviceUse[],
-  { name: nodeName, unfence }: ConfiguredNode,
+  node: ConfiguredNode,
   inventory: Inventory,
 ): AgentWork<string | undefined> {
+  const nodeName = node.name;
   for (const use of uses) {
     const metadata = yield* inventory.metadataOf(use.device);
-    // A device that unfences the node is a fabric switch, whose `reboot` could enable the port again.
-    const isFabric = !metadata?.actions.length && unfence.some(({ device }) => device === use.device);
-    const action = actionFor(actionOf(use) || (isFabric ? 'off' : ''), metadata);
+    const wanted = methodActionOf(use, node, metadata);
+    if (wanted === undefined) continue;
+    const action = actionFor(wanted, metadata);
     if (action === undefined) return missingAction(use.device, actionOf(use));
     if (metadata?.targetActions.includes(action) === true) {
       if (switchesOff(use)) return onlyOnTarget(use, action, nodeName);

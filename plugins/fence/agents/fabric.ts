@@ -1,6 +1,6 @@
 import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
-import { fencingUsesOf, withoutAction } from './arguments.js';
+import { actionOf, fencingUsesOf, withoutAction } from './arguments.js';
 import type { Inventory } from './inventory.js';
 import { hasStatus } from './metadata.js';
 import type { AgentMetadata } from './metadata.js';
@@ -16,6 +16,24 @@ export interface OwnPortStatus {
 /** Whether the line cuts the node off from its storage, and leaves it running. */
 export function isFabric(use: DeviceUse, node: ConfiguredNode, metadata: AgentMetadata | undefined): boolean {
   return metadata?.needsUnfencing === true || hasUnfenceLine(use, node);
+}
+
+/** The actions after which a port is on. */
+export const OPENING_ACTIONS = ['reboot', 'on', 'enable'];
+
+/**
+ * The action of a method's line: empty for the agent's default, and undefined to skip the line. A fabric port must stay closed, because
+ * its node keeps running. Only the metadata overrides a written action, because some files have an unfence line for a power switch.
+ */
+export function methodActionOf(
+  use: DeviceUse,
+  node: ConfiguredNode,
+  metadata: AgentMetadata | undefined,
+): string | undefined {
+  const written = actionOf(use);
+  if (written === '') return isFabric(use, node, metadata) ? 'off' : '';
+  if (metadata?.needsUnfencing !== true || !OPENING_ACTIONS.includes(written)) return written;
+  return written === 'reboot' ? 'off' : undefined;
 }
 
 /** A file may define one switch twice, with the actions `off` and `on`. */

@@ -5,7 +5,7 @@ import type { ConfigSection } from 'chorale/sdk/engine';
 import { VOUCHED, isTrue } from '../agents/arguments.js';
 import type { AgentMetadata } from '../agents/metadata.js';
 import type { Device, DeviceUse, Parameters } from '../configuration/types.js';
-import { withDevice, withoutDevice } from './method-shapes.js';
+import { withClosedPort, withDevice, withoutDevice } from './method-shapes.js';
 import type { MetadataOf } from './method-shapes.js';
 
 const SERVICE = 'chorale/fence';
@@ -76,8 +76,15 @@ export class FencingText {
     const use: DeviceUse = line
       ? this.useOf(line)
       : { device, parameters: plug ? [[this.plugKeyOf(device), plug]] : [] };
-    if (options.unfence || this.agents.get(device.agent)?.kind === 'fabric') this.addUnfencing(use, node);
+    // The plug of a node that has joined later needs no second --unfence.
+    const unfencesOthers =
+      line === undefined && linesOf(this.file.root, 'fencing.node.unfence.device', name).length > 0;
+    const isFabric = options.unfence === true || unfencesOthers || this.agents.get(device.agent)?.kind === 'fabric';
+    if (isFabric) this.addUnfencing(use, node);
     this.place(use, node, label, options);
+    if (!isFabric) return;
+    for (const method of sectionsAt(node, 'method').filter((one) => linesOf(one, 'device', name).length > 0))
+      this.write(method, withClosedPort(this.usesOf(method), name, this.metadataIn(node)));
   }
 
   /** Takes a device from these nodes, or removes it altogether. Returns whether the service is still loaded. */

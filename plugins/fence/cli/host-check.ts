@@ -2,6 +2,7 @@ import { messageOf } from 'chorale/sdk/cli';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { withoutSecrets } from 'chorale/sdk/engine';
 import { actionOf, argumentsOf, inputOf, isVouched, secretsOf, switchesOff } from '../agents/arguments.js';
+import { OPENING_ACTIONS, isFabric, methodActionOf } from '../agents/fabric.js';
 import { actionFor, hasAction, hasStatus, missingAction } from '../agents/metadata.js';
 import type { AgentMetadata, AgentParameter } from '../agents/metadata.js';
 import { messagesOf } from '../agents/output.js';
@@ -62,7 +63,7 @@ export default hostCheck;
 function checkNode(node: ConfiguredNode, found: Findings): void {
   const { name, methods, unfence } = node;
   for (const method of methods) checkEvidence(method, node, found);
-  for (const method of methods.filter((one) => restoresPowerEarly(one, found.agents)))
+  for (const method of methods.filter((one) => restoresPowerEarly(one, node, found.agents)))
     found.warnings.add(
       `method "${method.name}" of node ${name} switches one port on before the next is off, so a node with dual power supplies ` +
         'never loses power: give its devices the actions off, off, on, on',
@@ -102,6 +103,15 @@ function checkAction(
     (switchesOff(use) ? errors : warnings).add(
       `${here}: the action "${action}" works only on the node itself, so a method cannot run it: remove the line`,
     );
+  else if (
+    !isUnfencing &&
+    isFabric(use, node, metadata) &&
+    OPENING_ACTIONS.includes(methodActionOf(use, node, metadata) ?? '')
+  )
+    warnings.add(
+      `${here}: the action "${action}" would open a fabric port while the fenced node still runs: use only "off", ` +
+        'or remove the unfence line of a power switch',
+    );
 }
 
 /** Lets the agents check their own parameters. That reaches no device. */
@@ -127,9 +137,15 @@ async function validateNode(node: ConfiguredNode, agents: Findings['agents']): P
 }
 
 /** The default action of a power agent is `reboot`. */
-function restoresPowerEarly({ uses }: Method, agents: ReadonlyMap<string, AgentMetadata>): boolean {
+function restoresPowerEarly(
+  { uses }: Method,
+  node: ConfiguredNode,
+  agents: ReadonlyMap<string, AgentMetadata>,
+): boolean {
   const reboots = (metadata?: AgentMetadata) => metadata?.kind === 'power' && metadata.actions.includes('reboot');
-  const actions = uses.filter(({ device }) => reboots(agents.get(device.agent))).map(actionOf);
+  const actions = uses
+    .filter(({ device }) => reboots(agents.get(device.agent)))
+    .map((use) => methodActionOf(use, node, agents.get(use.device.agent)));
   const restored = actions.findIndex((action) => action !== 'off');
   return restored >= 0 && actions.slice(restored + 1).some((action) => action !== 'on');
 }

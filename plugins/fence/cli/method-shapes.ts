@@ -1,5 +1,5 @@
 import { actionOf, switchesOff, withoutAction } from '../agents/arguments.js';
-import { hasAction } from '../agents/metadata.js';
+import { actionFor, hasAction } from '../agents/metadata.js';
 import type { AgentMetadata } from '../agents/metadata.js';
 import type { Device, DeviceUse } from '../configuration/types.js';
 
@@ -47,6 +47,16 @@ export function withoutDevice(uses: readonly DeviceUse[], name: string, metadata
   const on = rest.find((use) => use.device.name === last.device.name && !switchesOff(use));
   if (on === undefined && hasAction(metadataOf(last.device).metadata, 'on')) return rest;
   return rest.filter((use) => use !== on).map((use) => (use === last ? withoutAction(use) : use));
+}
+
+/** The lines with which this fabric device leaves its port closed. Earlier releases would send the agent's default, `reboot`. */
+export function withClosedPort(uses: readonly DeviceUse[], name: string, metadataOf: MetadataOf): DeviceUse[] {
+  return uses.flatMap((use) => {
+    if (use.device.name !== name) return use;
+    if (!switchesOff(use)) return [];
+    const { metadata } = metadataOf(use.device);
+    return actionFor(actionOf(use), metadata) === 'reboot' ? withAction(use, 'off') : use;
+  });
 }
 
 /** An agent that declares no actions may switch power too. */
