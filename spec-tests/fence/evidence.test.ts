@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import { firstAnswerWarnings } from '../../plugins/fence/cli/first-answers.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 import { HISTORIES, runEvidence } from './evidence-run.js';
@@ -14,6 +15,16 @@ describe('fence: evidence', () => {
     world.freeze(3);
     await world.until(() => world.engine(1).stateOf(3) === 'fenced', 'the fencing');
     expect(world.runs.filter(({ action }) => action === 'status').map(({ target }) => target)).to.deep.equal([1, 2, 3]);
+  });
+
+  it('lets "fence add" tell that a new fabric device keeps the node from taking work', async () => {
+    const world = await FenceCluster.started({ parameters: QUICK_RING });
+    const lines = (id: number) => [device('fabric', { port: `${id}` })];
+    world.behaviour = () => 'fails';
+    world.reload({ fence: (id) => [methods(lines(id)), ['unfence', {}, lines(id)]] });
+    await world.cluster.run(500);
+    const [first] = await firstAnswerWarnings('fabric', () => Promise.resolve(world.engine(1).status), 0);
+    expect(first).to.match(/takes no work.*denied/);
   });
 
   it('keeps the commands of two nodes apart when a slow device gives it only during their race', async () => {

@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
 import { text as readText } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CommandError,
   CommandExit,
@@ -20,10 +19,8 @@ import type { AgentMetadata } from '../agents/metadata.js';
 import { openFence } from '../client.js';
 import { FencingText } from './fencing-text.js';
 import type { FencedNode, PlugOptions } from './fencing-text.js';
+import { firstAnswerWarnings } from './first-answers.js';
 import { findAgent, readMetadata } from './metadata.js';
-
-const EVIDENCE_POLLS = 50;
-const POLL_MS = 200;
 
 interface PushOptions extends JsonOption {
   readonly allowDown?: true;
@@ -138,7 +135,9 @@ async function add(
     // With --also, the method's other device can give the evidence.
     if (needsEvidence && (isFirst || !options.also) && !file.isVouched(name)) assertStatus(known ?? agent!, agents);
   });
-  const warnings = await evidenceWarnings(context, name).catch((error: unknown) => [messageOf(error)]);
+  // The command's timeout applies to each request, because it may be shorter than the whole wait.
+  const readStatus = () => withService(context.daemon(), openFence, (client) => client.status());
+  const warnings = await firstAnswerWarnings(name, readStatus).catch((error: unknown) => [messageOf(error)]);
   for (const text of warnings) context.io.err(`Warning: ${printable(text)}`);
   done(context.io, options, `${name} is configured on all nodes; test it with "chorale fence check"`);
 }
@@ -151,21 +150,6 @@ function assertStatus(agent: string, agents: ReadonlyMap<string, AgentMetadata>)
     `${agent} ${metadata === undefined ? 'gives no metadata' : 'has no action "status"'}, so the cluster cannot tell ` +
       'whether it reaches a node: test that its success means that the node is cut off, and then give --vouch',
   );
-}
-
-/** Waits for the device's first answers, so that the operator learns of a wrong plug now. */
-function evidenceWarnings({ daemon }: CommandContext, device: string): Promise<string[]> {
-  return withService(daemon(), openFence, async (client) => {
-    for (let polls = 1; ; polls++) {
-      await sleep(POLL_MS);
-      const { nodes, problems } = await client.status();
-      const pending = nodes.filter(({ methods }) =>
-        methods.some(({ devices, evidence }) => devices.includes(device) && evidence === 'pending'),
-      );
-      if (polls < EVIDENCE_POLLS && pending.some(({ isOnRing }) => isOnRing)) continue;
-      return [...problems, ...pending.map(({ name }) => `${device} counts for ${name} once it has reported it as on`)];
-    }
-  });
 }
 
 /** The metadata of the file's agents and of a new one. It is read ahead, because an edit cannot wait. */
