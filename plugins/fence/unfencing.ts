@@ -4,6 +4,7 @@ import type { Outcome } from './agents/actions.js';
 import type { AgentWork } from './agents/agents.js';
 import { ownPortStatus, unfenceUsesOf } from './agents/fabric.js';
 import type { OwnPortStatus } from './agents/fabric.js';
+import { addressOf, plugsOf } from './agents/plugs.js';
 import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
 import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
@@ -154,7 +155,8 @@ export class Unfencing {
   }
 
   private useLines(uses: readonly DeviceUse[], problem: string): void {
-    const lines = JSON.stringify([uses, problem]);
+    // Without the passwords, which a replay lacks.
+    const lines = JSON.stringify([uses.map((use) => [addressOf(use), plugsOf(use)]), problem]);
     if (lines === this.lines) return;
     const { quorum, isMember } = this.dependencies;
     if (this.lines !== undefined) this.hasNewLines = this.port === 'open' && quorum.quorate && isMember();
@@ -183,7 +185,7 @@ export class Unfencing {
         log.log('error', `${name} cannot tell whether it is fenced, so it takes no work: ${text}`);
       this.port = 'unknown';
       this.needsOn ||= !isMember();
-      return this.retry(text);
+      return this.retry(`its port has no status: ${text}`);
     }
     // Without a status, work that has never lost quorum goes on, but the member's list no longer counts.
     const keepsWork = state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !isIdle();
