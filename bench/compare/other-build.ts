@@ -25,6 +25,7 @@ export function programsIn(checkout: string): Programs {
 export function otherBuildIn(folder: string): OtherBuild {
   const checkout = resolve(folder);
   const missing = Object.values(programsIn(checkout)).find((program) => !existsSync(program));
-  if (missing !== undefined) throw new Error(`${missing} is missing: run "npm ci" in a checkout of 0.4.0 or later`);
+  if (missing !== undefined)
+    throw new Error(`${missing} is missing: run "npm ci && npm run build:ts" in a checkout of 0.4.0 or later`);
   return { checkout, version: versionIn(checkout) };
 }

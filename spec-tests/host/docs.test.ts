@@ -62,8 +62,11 @@ function install(folder: string): void {
 /** What the compiler prints. */
 function typescript(cwd: string, ...args: string[]): Promise<string> {
   return new Promise((done) => {
-    execFile(process.execPath, [join(ROOT, 'node_modules/typescript/bin/tsc'), ...args], { cwd }, (_error, stdout) =>
-      done(stdout),
+    execFile(
+      process.execPath,
+      [join(ROOT, 'node_modules/typescript-native/bin/tsc'), ...args],
+      { cwd },
+      (_error, stdout) => done(stdout),
     );
   });
 }

@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
 import { hasEnded } from '../../core/platform/child-end.js';
+import { builtFrom, contentsOf } from '../long/build-cache.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { configurationText } from './lab-configuration.js';
@@ -425,16 +426,15 @@ export class Lab {
     return join(this.directory, name);
   }
 
-  /** The libcpg program, built once per laboratory. */
+  /** The libcpg program, built once for all laboratories. */
   get cpgClient(): string {
-    const program = join(this.directory, 'cpg-client');
-    try {
-      accessSync(program);
-    } catch {
-      const source = join(CHECKOUT, 'spec-tests/interop/cpg-client.c');
+    const source = join(CHECKOUT, 'spec-tests/interop/cpg-client.c');
+    const built = builtFrom('cpg-client', contentsOf(source), (folder) => {
+      const program = join(folder, 'cpg-client');
       execFileSync('cc', ['-O2', '-Wall', '-Wextra', '-Werror', '-o', program, source, '-lcpg'], { stdio: 'inherit' });
-    }
-    return program;
+      return folder;
+    });
+    return join(built, 'cpg-client');
   }
 
   /** Creates a daemon on `host` without starting it. `name` names its directory if several share the host. */

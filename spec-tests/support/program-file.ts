@@ -8,7 +8,14 @@ const CHECKOUT = [new URL('../../', import.meta.url), new URL('../../../', impor
   .map((url) => fileURLToPath(url))
   .find((folder) => existsSync(join(folder, 'package.json')))!;
 const SOURCES = pathToFileURL(join(CHECKOUT, 'spec-tests/support/sources.mjs')).href;
-const stamp = createRequire(CHECKOUT)('./packaging/build/stamp.cjs') as { isBuildCurrent(root: string): boolean };
+
+// Mocha's configuration uses these two modules too, so they are CommonJS and not part of the build.
+const require = createRequire(CHECKOUT);
+export const { COMPILER_OPTIONS, HEAP_OPTIONS } = require('./spec-tests/support/v8-options.cjs') as {
+  COMPILER_OPTIONS: string[];
+  HEAP_OPTIONS: string[];
+};
+const stamp = require('./packaging/build/stamp.cjs') as { isBuildCurrent(root: string): boolean };
 
 let isBuilt: boolean | undefined;
 

@@ -44,9 +44,13 @@ class Reporter extends Mocha.reporters.Base {
     runner.on(EVENT_TEST_PENDING, (test) =>
       skipped.add(/.*\(skipped: .*?\)+/.exec(test.fullTitle())?.[0] ?? test.fullTitle()),
     );
+    const incomplete = new Set<string>();
+    runner.on(EVENT_TEST_PENDING, (test) => incomplete.add(relative('.', test.file!)));
     runner.on(EVENT_RUN_END, () => {
       console.log(`${times}\n`);
       if (LONG) for (const title of skipped) console.log(`SKIPPED: ${title}`);
+      // .ci/run reads these lines, and repeats the files as root.
+      for (const file of incomplete) console.log(`Skipped tests in ${file}`);
       if (rows.ran) console.log(`${rows}\n`);
       const slow = passed.filter(({ duration }) => duration! >= SLOW_MS);
       const slowest = slow.sort((a, b) => b.duration! - a.duration!).slice(0, SLOWEST);

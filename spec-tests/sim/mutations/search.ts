@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { limitCpu } from '../harness/command/cpu-limit.js';
-import { programFile } from '../../support/program-file.js';
+import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/program-file.js';
 import { knownSeeds } from './known-seeds.js';
 import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
@@ -62,7 +62,7 @@ class Worker {
 
   private start(): ChildProcess {
     const command = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
-    const child = fork(command.pop()!, { execArgv: command });
+    const child = fork(command.pop()!, { execArgv: [...COMPILER_OPTIONS, ...HEAP_OPTIONS, ...command] });
     // The search shares its CPUs with other work.
     setPriority(child.pid!, Math.max(10, getPriority()));
     const start: WorkerStart = { patched: this.patched };

@@ -1,0 +1,67 @@
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { execFileSync } from './commands.js';
+import { cpuSeconds } from './file-times.js';
+
+const { beginBuild, isBuildCurrent } = createRequire(import.meta.url)('../../packaging/build/stamp.cjs') as {
+  beginBuild(root: string): () => void;
+  isBuildCurrent(root: string): boolean;
+};
+
+describe('a build', () => {
+  const inputs = [
+    'core/a.ts',
+    'plugins/a.proto',
+    'esbuild.config.js',
+    'package.json',
+    'package-lock.json',
+    'tsconfig.json',
+    'dist/tsconfig.tsbuildinfo',
+  ];
+  let root: string;
+  const change = (file: string): void => appendFileSync(join(root, file), 'x');
+
+  beforeEach(() => {
+    root = mkdtempSync(join(tmpdir(), 'chorale-stamp-'));
+    for (const folder of ['bench', 'core', 'dist', 'examples', 'packaging', 'plugins', 'spec-tests'])
+      mkdirSync(join(root, folder));
+    inputs.forEach(change);
+    beginBuild(root)();
+  });
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  it('stays current when a source is touched, or a test writes a temporary program', () => {
+    utimesSync(join(root, 'core/a.ts'), 2e9, 2e9);
+    writeFileSync(join(root, 'spec-tests/.program.ts'), '');
+    expect(isBuildCurrent(root)).to.equal(true);
+  });
+
+  it('is outdated by a changed, new or deleted input', () => {
+    for (const file of [...inputs, 'core/new.ts']) {
+      change(file);
+      expect(isBuildCurrent(root), file).to.equal(false);
+      beginBuild(root)();
+    }
+    rmSync(join(root, 'core/a.ts'));
+    expect(isBuildCurrent(root)).to.equal(false);
+  });
+
+  it('is outdated if it was interrupted, or a source changed meanwhile', () => {
+    const markComplete = beginBuild(root);
+    expect(isBuildCurrent(root)).to.equal(false);
+    change('core/a.ts');
+    markComplete();
+    expect(isBuildCurrent(root)).to.equal(false);
+  });
+});
+
+describe('the CPU time of a test file', () => {
+  it('includes its child processes', () => {
+    const before = cpuSeconds();
+    execFileSync(process.execPath, ['-e', 'while (process.cpuUsage().user < 150_000);']);
+    expect(cpuSeconds() - before).to.be.above(0.12);
+  });
+});
