@@ -139,7 +139,7 @@ const INSTALL = `cd /usr/local/bin
   ln -sf '${CHECKOUT}/packaging/dlm/dlm_chorale' .`;
 
 /** A corosync.conf with the fence service. `votes` has those of each node. */
-export function corosyncConf(votes: readonly number[], fencing: string): string {
+export function corosyncConf(votes: readonly number[], fencing: string, quorum = ''): string {
   const nodes = votes.map(
     (count, at) =>
       `node {\nnodeid: ${at + 1}\nname: n${at + 1}\nring0_addr: 10.79.0.${at + 1}\nquorum_votes: ${count}\n}`,
@@ -147,7 +147,7 @@ export function corosyncConf(votes: readonly number[], fencing: string): string 
   return `totem {\nversion: 2\ncluster_name: san\ntoken: ${TOKEN_MS}\ntoken_coefficient: 0\nconsensus: ${CONSENSUS_MS}\nhost_timeout: 0\n}
 system {\nrehearsal: no\nsched_rr: no\n}
 logging {\nto_stderr: yes\nto_syslog: no\ntimestamp: on\n}
-quorum {\nprovider: corosync_votequorum\n}
+quorum {\nprovider: corosync_votequorum\n${quorum}\n}
 nodelist {\n${nodes.join('\n')}\n}
 service {\nname: chorale/fence\n}
 fencing {\n${fencing}\n}
