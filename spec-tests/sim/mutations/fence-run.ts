@@ -31,6 +31,8 @@ class FenceRun extends ClusterRun {
   private readonly usesFabric: boolean;
   private readonly failDelayMs: number;
   private isCalm = true;
+  /** The behaviours of the next agents that switch a node off. */
+  private script: AgentBehaviour[] = [];
   /** By node: how often agents have switched it, and the times of its reported fencings. */
   private readonly switched = new Map<number, number>();
   private readonly reported = new Map<number, Set<number>>();
@@ -126,6 +128,8 @@ class FenceRun extends ClusterRun {
     // The first failure of a settled cluster has the whole of post_fail_delay.
     const next = world.active[0]!;
     this.notBefore.set(next, [this.cluster.now + this.failDelayMs, DELAYS]);
+    // A victim that returns is spared, so only one that stays away shows that attempts are repeated.
+    this.script = ['fails', 'hangs'];
     world.freeze(next);
     await world.until(() => world.active.some((one) => one !== next), 'a takeover');
     await this.repair();
@@ -232,6 +236,7 @@ class FenceRun extends ClusterRun {
         other.at > cluster.now - 1000 &&
         cluster.node(other.executor).status.ringId === status.ringId;
       if (world.switches.some(isRival)) this.violate(ONE_EXECUTOR, text);
+      if (this.script.length > 0) return this.script.shift()!;
     }
     // A node's first attempts outlast startup fencing, so that only unfencing holds its work back.
     const unfencings = world.runs.filter((one) => one.action === 'on' && one.executor === executor).length;
