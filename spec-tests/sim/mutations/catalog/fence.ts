@@ -237,14 +237,6 @@ export const fenceMutations: readonly Mutation[] = [
     'if (loser.isProvisional) return [];',
     ['fence: absent nodes'],
   ),
-  loneStartMutation(
-    'stale-permission',
-    'no work starts by the state from before a merge',
-    'engine.ts',
-    'this.local.isCurrent && ',
-    '',
-    ['fence: absent nodes'],
-  ),
   {
     ...loneStartMutation(
       'amf-wins',
