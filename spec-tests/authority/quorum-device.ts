@@ -83,7 +83,8 @@ export class QuorumDevice {
     const votequorum = new VotequorumClient(await program.connect('votequorum'), { clock: program.clock });
     const device = await votequorum.registerQdevice('Qdevice');
     const client: Client = {
-      ...{ ring: undefined, quorate: false, session: undefined, connectsAt: 0, vote: undefined, polledAt: 0 },
+      ...{ ring: undefined, quorate: false, session: undefined, vote: undefined, polledAt: 0 },
+      connectsAt: this.cluster.now,
       pausedUntil: 0,
       poll: () => {
         client.polledAt = this.cluster.now;
@@ -154,6 +155,9 @@ export class QuorumDevice {
     if (ring === undefined) return;
     if (now >= client.polledAt + DEVICE_TIMEOUT_MS / 2) client.poll();
     if (session === undefined) {
+      // An attempt to connect that times out ends like a lost connection.
+      const hasTimedOut = !isReachable && now >= client.connectsAt + HEARTBEAT_MS;
+      if (hasTimedOut && client.vote === undefined && !keepsVote) cast(client, false);
       if (!isReachable || now < client.connectsAt || this.sessions.has(node)) return;
       this.sessions.set(node, (client.session = { ring, heartbeatAt: now, answer: undefined, asksAt: now }));
     } else if (isReachable && this.sessions.get(node) === session) {

@@ -72,8 +72,9 @@ export class Resource extends AgentMachine {
       return FAILED;
     }
     if (action === 'stop') this.active.clear();
+    if (action === 'status' && this.isHalfStopped) return FAILED;
     // A daemon adopts a copy whose stop was interrupted before it had any effect.
-    if (action === 'status') this.isStopping = this.isHalfStopped;
+    if (action === 'status') this.isStopping = false;
     return action === 'status' && !this.isActive ? NOT_RUNNING : 0;
   }
 }
