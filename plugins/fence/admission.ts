@@ -10,6 +10,8 @@ export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'qu
   readonly unfencing: Unfencing;
   /** Startup fencing takes the node for reset, and its memory for erased, so it must have any configured watchdog. */
   isFenceable(): boolean;
+  /** See `Report`. */
+  hasUnfencedWork(): boolean;
   rules(): QuorumRules | undefined;
   send(domain: Domain, report: Report): void;
 }
@@ -71,7 +73,7 @@ export class Admission {
 
   /** Whether every absent member is fenced. */
   mayTakeOver(domain: Domain): boolean {
-    return this.hasCompleteList(domain) && domain.awaited.length === 0;
+    return this.hasCompleteList(domain) && domain.awaited.length === 0 && !domain.reports.haveUnfencedWork;
   }
 
   /** `isCurrent`: the ring has not begun to change, so all its nodes have each safe message that this one has delivered. */
@@ -103,9 +105,15 @@ export class Admission {
   }
 
   private report(domain: Domain): void {
-    const { quorum, unfencing, send } = this.dependencies;
+    const { quorum, unfencing, hasUnfencedWork, send } = this.dependencies;
     const { isMember, listState: list } = this;
-    const report = { quorate: quorum.quorate, list, isMember, isFenced: unfencing.port === 'fenced' };
+    const report = {
+      quorate: quorum.quorate,
+      list,
+      isMember,
+      isFenced: unfencing.port === 'fenced',
+      hasUnfencedWork: hasUnfencedWork(),
+    };
     const text = JSON.stringify(report);
     if (text === this.sent) return;
     this.sent = text;

@@ -29,6 +29,8 @@ export class Domain {
   readonly ring: string;
   readonly reports: Reports;
   private hasAppliedLists = false;
+  /** A node with a new disk does not know that the absent ones use their watchdogs, so the word of any node counts. */
+  private startupWatchdogMs = 0;
   /** The nodes that this ring has fenced. Reports that were sent earlier still list them. */
   readonly fencedHere = new Set<number>();
 
@@ -122,9 +124,10 @@ export class Domain {
   /** `startup`: the nodes that may have work if no member knows better. `watchdogMs`: their configured time. */
   confirm(startup: readonly number[], watchdogMs: number, cause: Cause): void {
     const { state } = this;
+    this.startupWatchdogMs = Math.max(watchdogMs, this.rules.has('memberLists') ? this.startupWatchdogMs : 0);
     if (!this.allowsFencing) return;
     if (this.reports.hasList) this.applyLists(cause);
-    else if (!this.isComplete && this.mayComplete) this.beginStartup(startup, watchdogMs);
+    else if (!this.isComplete && this.mayComplete) this.beginStartup(startup, this.startupWatchdogMs);
     for (const [nodeId, one] of state.cases) {
       if (one.isConfirmed) continue;
       one.isConfirmed = true;
@@ -237,6 +240,7 @@ export class Domain {
     if (this.members.includes(nodeId)) return;
     const record = this.recordOf(nodeId);
     const known = record.case;
+    if (run === 0 && record.run === 0) record.watchdogMs ||= watchdogMs;
     if (isFromMixedRing) record.isFromMixedRing = true;
     if (known !== undefined && isListed(known) && (run === 0 || record.run !== 0)) return;
     // An attempt that began under another record may have hit an earlier run.

@@ -126,6 +126,18 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return this.stateOf(nodeId) === 'outside' && this.state.records.get(nodeId)?.hasStopped === true;
   }
 
+  /** @internal */
+  keepsWatchdog(nodeId: number): boolean {
+    const { run = 0, watchdogMs = 0, isFromMixedRing } = this.state.records.get(nodeId) ?? {};
+    return (
+      this.rules.has('memberLists') &&
+      this.local.domain?.isComplete === true &&
+      run !== 0 &&
+      watchdogMs > 0 &&
+      !isFromMixedRing
+    );
+  }
+
   get mayStartWork(): boolean {
     // Quorum returns earlier in a synchronization than the state that may make this node wait.
     return !this.isIsolated && this.local.isCurrent && this.local.mayStartWork;

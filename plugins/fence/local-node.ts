@@ -29,6 +29,7 @@ import { SelfFencing } from './watchdog.js';
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SETTLING_POLL_MS = 10;
+const WORK_POLL_MS = 100;
 
 /** The engine, as its local part sees it. */
 export interface Replica extends Pick<OperationServer, 'command'> {
@@ -96,6 +97,7 @@ export class LocalNode {
     this.unfencing = new Unfencing({
       ...common,
       isIdle: () => this.work.isIdle,
+      isActive: () => this.work.isActive,
       hasLeftovers: () => this.work.hasLeftovers,
       isLoadedByReload: source.isLoadedByReload === true,
       isMember: () => this.admission.isMember,
@@ -106,6 +108,7 @@ export class LocalNode {
       unfencing: this.unfencing,
       rules: () => context.cluster?.rules(),
       isFenceable: () => this.watchdog.allowsWork,
+      hasUnfencedWork: () => this.hasUnfencedWork,
       send: (domain, report) => this.executor.confirm(domain, report),
     });
     this.monitor = new DeviceMonitor({ ...common, errorOf: (name) => replica.state().deviceErrors.get(name) ?? '' });
@@ -248,6 +251,7 @@ export class LocalNode {
     if (this.isCurrent) this.declare(state);
     // Other services may still be synchronizing, and the end of that has no notice.
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
+    else if (this.hasUnfencedWork) this.settling.start(WORK_POLL_MS);
     this.replica.updated();
   }
 
@@ -283,6 +287,13 @@ export class LocalNode {
   private readConfiguration(): void {
     this.configuration = this.source.read();
     for (const problem of this.configuration.problems) this.context.log.log('error', problem);
+  }
+
+  private get hasUnfencedWork(): boolean {
+    const { state, run } = this.replica.state().records.get(this.context.nodeId) ?? {};
+    // Startup fencing knows no run, so it may have hit an earlier one.
+    const mayBeOutdated = !this.unfencing.isNeeded && state === 'fenced' && run === 0;
+    return (mayBeOutdated || this.unfencing.isFencingInDoubt) && this.work.isActive;
   }
 
   private get absentFencedBy(): Situation['absentFencedBy'] {

@@ -16,6 +16,10 @@ export class OwnWork {
     return (this.context.localWork?.() ?? []).every(({ work }) => work === 'none') && !this.hasKernelState;
   }
 
+  get isActive(): boolean {
+    return this.context.localWork?.().some(({ work }) => work === 'active' || work === 'leftover') === true;
+  }
+
   get hasLeftovers(): boolean {
     return this.context.localWork?.().some(({ work }) => work === 'leftover') === true;
   }

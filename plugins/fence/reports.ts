@@ -15,6 +15,8 @@ export interface Report {
   readonly isMember: boolean;
   /** It was fenced, and its fabric port is still closed. */
   readonly isFenced: boolean;
+  /** It is recorded as fenced, but has work that may not be cut off: a merge can bring back a record from before its last entry. */
+  readonly hasUnfencedWork: boolean;
   /** Of a complete list: the absent nodes. One without an entry has never been a member. */
   readonly entries: readonly (readonly [nodeId: number, ListEntry])[];
 }
@@ -44,6 +46,11 @@ export class Reports {
   get allowFencing(): boolean {
     const { all } = this;
     return this.hasQuorum && all.length === this.nodes.size && all.every(({ list }) => list !== 'checking');
+  }
+
+  /** The managers may have written their work off. */
+  get haveUnfencedWork(): boolean {
+    return this.all.some(({ hasUnfencedWork }) => hasUnfencedWork);
   }
 
   get hasList(): boolean {

@@ -18,6 +18,8 @@ const REPEAT_MS = 30_000;
 export interface UnfencingDependencies extends Dependencies {
   /** This node has no start record, lockspace or mount. */
   isIdle(): boolean;
+  /** It has work that is not frozen. */
+  isActive(): boolean;
   /** It has work that its manager does not want here. */
   hasLeftovers(): boolean;
   readonly isLoadedByReload: boolean;
@@ -85,6 +87,11 @@ export class Unfencing {
 
   get allowsWork(): boolean {
     return !this.needsOn && !this.isClosed;
+  }
+
+  /** The domain has recorded a fencing that the port does not confirm. */
+  get isFencingInDoubt(): boolean {
+    return this.wasFenced && this.port !== 'fenced';
   }
 
   get isClosed(): boolean {
@@ -179,7 +186,9 @@ export class Unfencing {
       this.presumeOpen();
       return this.pause.start(REPEAT_MS);
     }
-    if (isUnanswered ? wasOpen : state !== 'off') return this.opened();
+    // The managers may have written its work off, so that stops even with an open port.
+    const isWrittenOff = state === 'on' && this.wasFenced && this.dependencies.isActive();
+    if (!isWrittenOff && (isUnanswered ? wasOpen : state !== 'off')) return this.opened();
     if (state === 'error' && !this.wasFenced && !this.isClosed) {
       if (this.port !== 'unknown' && isMember())
         log.log('error', `${name} cannot tell whether it is fenced, so it takes no work: ${text}`);
@@ -192,8 +201,11 @@ export class Unfencing {
     resign();
     if (keepsWork) return this.opened();
     if (!this.isClosed && !isIdle())
-      log.log('warning', `${name} unfences itself only when none of its work, lockspaces or mounts is left: ${text}`);
-    this.port = this.wasFenced ? 'fenced' : 'closed';
+      log.log(
+        'warning',
+        `${name} unfences itself only when none of its work, lockspaces or mounts is left: ${text || 'it counts as fenced'}`,
+      );
+    this.port = this.wasFenced && !isWrittenOff ? 'fenced' : 'closed';
     this.needsOn = true;
     this.unchecked = undefined;
   }

@@ -26,8 +26,9 @@ export interface DerivedFlagsDependencies {
 }
 
 /**
- * The flags that follow from fencing and from the start records: `fenced NODE`, `owner SERVICE` for a frozen service, and the end of
- * `failed`. They travel in introductions, which release 0.3 merges and stores in the same way, so a mixed ring keeps one state.
+ * The flags that follow from fencing and from the start records: `fenced NODE`, `owner SERVICE` for a frozen service, the end of
+ * `failed`, and `armed SERVICE` if the node of that failure keeps its watchdog.
+ * They travel in introductions, which release 0.3 merges and stores in the same way, so a mixed ring keeps one state.
  */
 export class DerivedFlags {
   /** By node that is fenced: its stamp before. */
@@ -52,6 +53,8 @@ export class DerivedFlags {
       // The stamp rises by the least amount, and a tie goes to the higher value: a stop that fails meanwhile keeps its flag.
       if (this.hasFailureEnded(cluster, record))
         set(`failed ${name}`, nodesIn(record.copies).find((nodeId) => record.copies[nodeId] === 'failed') ?? 0);
+      const armed = this.armedNodeOf(cluster, record);
+      if (armed !== entryOf(cluster, `armed ${name}`)[0]) set(`armed ${name}`, armed, cluster.timeMs);
       const owner = this.ownerToStore(cluster, record);
       if (owner !== undefined && (owner !== entryOf(cluster, `owner ${name}`)[0] || hasUnknownOwner(cluster, name)))
         set(`owner ${name}`, owner, Math.max(cluster.timeMs, entryOf(cluster, `frozen ${name}`)[1]));
@@ -80,13 +83,22 @@ export class DerivedFlags {
     return mayRun ? undefined : 0;
   }
 
+  /** The node that has failed to stop the service, if even a presumed reset of it is real; otherwise 0. */
+  private armedNodeOf(cluster: Cluster, record: ServiceRecord): number {
+    const failedOn = cluster.flag(record, 'failed');
+    if (failedOn === 0 || cluster.has(record, 'frozen')) return 0;
+    const isStored = !cluster.isPresent(failedOn) && entryOf(cluster, `armed ${record.policy.name}`)[0] === failedOn;
+    return isStored || this.dependencies.fencing()?.keepsWatchdog?.(failedOn) === true ? failedOn : 0;
+  }
+
   private hasFailureEnded(cluster: Cluster, record: ServiceRecord): boolean {
     const { nodeId, isClear, fencing } = this.dependencies;
     const failedOn = cluster.flag(record, 'failed');
     if (failedOn === 0 || failedOn in record.copies || cluster.isProbing(record)) return false;
     if (failedOn === nodeId) return isClear(record.policy.name);
     // A fenced node on the ring withdraws its copy when its fabric port is closed.
-    return cluster.isPresent(failedOn) ? fencing()?.stateOf(failedOn) === 'fenced' : this.isFenced(cluster, failedOn);
+    const isCertain = cluster.isPresent(failedOn) || this.armedNodeOf(cluster, record) !== 0;
+    return isCertain ? fencing()?.stateOf(failedOn) === 'fenced' : this.isFenced(cluster, failedOn);
   }
 
   private isFenced(cluster: Cluster, nodeId: number): boolean {

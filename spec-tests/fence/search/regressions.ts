@@ -73,6 +73,21 @@ export const REGRESSIONS: readonly Regression[] = [
     history:
       'lms 3 fabric amf 5000 1050: drain 2 4, kill 3 15561, kill 1 10000, stop 2 60, start 1 10000, hang 1 15393, start 3 12385',
   },
+  {
+    name: 'work waits for a running node that a merge calls fenced',
+    history:
+      'lms 3 fabric amf 5000 4408: stop 2 settle, cut 3 10000, start 2 46, stop 1 10000, hang 2 10000, mend 3 10000',
+  },
+  {
+    name: 'startup fencing relies on the watchdogs that any node knows',
+    history:
+      'ffsplit 4 watchdog amf 20 4452: stop 2 5, stop 4 settle, cut 1 3731, wipe 2 42, start 2 10731, kill 2 296, kill 3 5, kill 2 15457, kill 4 5, kill 1 1092, stop 3 6, start 2 4, start 1 1933, start 4 358, start 1 10000',
+  },
+  {
+    name: 'a watchdog ends a failed stop also after all daemons have restarted',
+    history:
+      'majority 3 watchdog rgmanager 20 1: jam 1 5, stop 1 2000, cut 1 5, power 2 5, power 3 5, start 2 5, start 3 settle',
+  },
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,

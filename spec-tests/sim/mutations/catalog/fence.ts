@@ -1,3 +1,4 @@
+import { CLEARS_VICTIMS } from '../cleared-victims.js';
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
@@ -5,12 +6,6 @@ const mutation = mutationsOf('fence', 'plugins', 'fence');
 const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);
 const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
-
-/** A manager asks twice, before it releases a node and before it starts work, so both answers have to be wrong. */
-export const CLEARS_VICTIMS = `return fencing && Object.create(fencing, {
-  mayTakeOver: { value: true },
-  stateOf: { value: (node: number) => fencing.stateOf(node).replace('victim', 'fenced') },
-});`;
 
 /** Bugs in fencing (docs/operating/fencing.md). */
 export const fenceMutations: readonly Mutation[] = [

@@ -1,6 +1,6 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
-import { CLEARS_VICTIMS } from './fence.js';
+import { CLEARS_VICTIMS } from '../cleared-victims.js';
 
 const ONE = ['rgmanager: no resource runs on two'];
 const mutation = mutationsOf('rgmanager', 'plugins/rgmanager', 'rgmanager', ONE);
