@@ -57,7 +57,7 @@ describe("fence: dlm_controld's agent", () => {
 
   it('repeats its request for a member whose dlm_controld has died', async () => {
     const world = await FenceCluster.started();
-    world.behaviour = () => 'fails';
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'fails' : 'works');
     const agent = await startAgent(world);
     await world.cluster.run(7000);
     expect([world.switches.length, agent.hasEnded]).to.deep.equal([3, false]);

@@ -87,6 +87,7 @@ const NARROWER: Readonly<Record<string, string>> = {
     '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
   [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
   [`${SERVICE_TIMERS} }`]: `${CHECKED_TIMERS} list(prefix?: string, options?: { after?: string; limit?: number; }): ServiceTimer[]; }`,
+  'readonly { readonly name: string; readonly devices: readonly string[]; }[]': 'readonly MethodStatus[]',
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
   '{ readonly isSated: boolean; }': 'SendQueue',

@@ -3,4 +3,3 @@ export const CLEARS_VICTIMS = `return fencing && Object.create(fencing, {
   mayTakeOver: { value: true },
   stateOf: { value: (node: number) => fencing.stateOf(node).replace('victim', 'fenced') },
 });`;
-
