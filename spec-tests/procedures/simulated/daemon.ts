@@ -98,7 +98,12 @@ export class Daemon {
   get warnings(): string[] {
     const { services } = this.node.host;
     const stopped = services.filter(({ running }) => !running).map(({ name }) => `service ${name} does not run`);
-    return [...stopped, ...this.release.pluginViews(services).flatMap(({ warnings }) => warnings)];
+    const all = this.release.pluginViews(services).flatMap(({ warnings }) => warnings);
+    // These rules do not suit fencing in larger clusters, which no procedure changes.
+    const isWarnedOf = /^(lms|last_man_standing|allow_downscale|auto_tie_breaker)$/.test(
+      this.cluster.setting.rule.name,
+    );
+    return [...stopped, ...all.filter((text) => !(isWarnedOf && text.startsWith('two partitions can stay quorate')))];
   }
 
   async lacksDeviceVote(): Promise<boolean> {
