@@ -197,8 +197,8 @@ export class Executor {
     if (this.orphans.isStopping(name)) return true;
     if (kind === 'start' && !this.takeovers.allows(name)) return true;
     if (kind === 'probe') {
-      // Agents may take a service behind a closed port for stopped, and its record would be lost.
-      if (this.port === 'checking' && this.holdings.inherited.has(name)) return true;
+      // Behind a closed port, a leftover must not count as a copy.
+      if (this.port === 'checking' && this.holdings.holds(name) && !this.instances.has(name)) return true;
       if (this.port === 'fenced' && this.instances.has(name)) return true;
       if (this.holdings.definitionOf(name) !== undefined || cluster.isLeaving(this.dependencies.nodeId)) return false;
       // It may be an orphan's new name.

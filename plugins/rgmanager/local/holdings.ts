@@ -1,6 +1,6 @@
 import { StartRecords } from 'chorale/sdk/agents';
 import type { RecordDisk } from 'chorale/sdk/agents';
-import type { PluginContext } from 'chorale/sdk/engine';
+import type { Fencing, PluginContext } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { resourceIdsOf } from './configurations.js';
@@ -98,7 +98,9 @@ export class Holdings {
     return this.isOverridden(name) || this.wasFenced(name);
   }
 
+  /** Fabric fencing ends no hold: the port opens when the last record is gone, so only a stop may remove one. */
   wasFenced(name: string): boolean {
+    if ((this.context.service?.<Fencing>('fence')?.fabricPort ?? 'open') !== 'open') return false;
     return (this.held.get(name)?.sinceMs ?? Infinity) < fencedAt(this.cluster(), this.context.nodeId);
   }
 

@@ -88,6 +88,10 @@ export const REGRESSIONS: readonly Regression[] = [
     history:
       'majority 3 watchdog rgmanager 20 1: jam 1 5, stop 1 2000, cut 1 5, power 2 5, power 3 5, start 2 5, start 3 settle',
   },
+  {
+    name: 'a probe after fabric fencing does not end the record of a failed stop',
+    history: 'majority 3 fabric rgmanager 5000 2555: jam 1 5, split 1 settle, start 1 4298, mend 1 settle',
+  },
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,
