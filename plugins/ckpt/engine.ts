@@ -4,7 +4,9 @@ import {
   ReplicatedEngine,
   first,
   formatRingId,
+  latestGeneration,
   nodeOfOwner,
+  rulesOf,
   runOfOwner,
   turnsOf,
   finishSteps,
@@ -34,20 +36,11 @@ import type { Vector } from './long-vector.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import type * as proto from './messages.proto.js';
-import {
-  ANY_TOTAL,
-  OpenFlags,
-  Operations,
-  SERVICE,
-  STAMPS_IN_ORDER,
-  UNITES,
-  WAITS_FOR_ACTIVE,
-  changed,
-  replaced,
-} from './operations.js';
+import { OpenFlags, Operations, SERVICE, changed, replaced } from './operations.js';
 import { Queries } from './queries.js';
 import { ReadRouting } from './read-routing.js';
 import { RecordLoader, fromWire, recordsOf, stableRecordsOf } from './records.js';
+import { SINCE } from './rules.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
 
@@ -61,6 +54,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'ckpt'>;
+  private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
   private readonly routing = new ReadRouting(this.ring.extensions?.readBarrier);
   /** Earlier releases know `synchronize`, and refuse it without any effect, since it comes from no client. */
@@ -74,14 +68,14 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private merged: MergedSpace | undefined;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: WAITS_FOR_ACTIVE }, new CheckpointSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new CheckpointSpace());
     this.turns = turnsOf(context);
     this.queries = new Queries({
       nodeId: this.nodeId,
       turns: this.turns,
       routing: this.routing,
       state: () => this.state,
-      generation: () => this.generation,
+      rules: this.rules,
       isLocal: (owner) => this.isLocal(owner),
       reply: (to, operation, reply) => this.reply(to, operation, reply),
       refuse: (to, error, cause) => this.refuse(to, error, cause),
@@ -155,7 +149,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.adoptState();
-    this.turns.inOrder(this.state.ownersGone(isGone, this.generation >= STAMPS_IN_ORDER));
+    this.turns.inOrder(this.state.ownersGone(isGone, this.rules.has('stampsInOrder')));
   }
 
   protected override activated(activation: Activation): void {
@@ -167,9 +161,9 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.state.ring = formatRingId(ringId);
     // A new ring may have abandoned a merge after its last step.
     const merge = merged ? this.merged : undefined;
-    if (this.generation < UNITES) this.state.forgetMade();
+    if (!this.rules.has('unites')) this.state.forgetMade();
     else for (const { checkpoint, sections } of merge?.united ?? []) checkpoint.unite(this.state.ring, sections);
-    if (this.generation < ANY_TOTAL) this.state.forgetAnyTotal();
+    if (!this.rules.has('anyTotal')) this.state.forgetAnyTotal();
     // The partitions' timers may refer to content that the merge discarded.
     if (merged) yield* this.state.restartTimers(this.expiries, this.machine.epochNs());
     for (const { owner, handle } of merge?.replaced ?? []) this.notify(owner, replaced, { handle });
@@ -205,7 +199,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     to: OrderedContext,
     reply: R,
   ): R | typeof LATER {
-    if (to.node !== this.nodeId || this.generation < WAITS_FOR_ACTIVE) return reply;
+    if (to.node !== this.nodeId || !this.rules.has('waitsForActive')) return reply;
     const checkpoint = this.state.at(to.owner, handle);
     if (checkpoint.active === undefined || checkpoint.isActiveOn(this.nodeId)) return reply;
     this.held.hold(() => this.reply(to, operation, reply));
@@ -247,7 +241,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private serveCheckpoints(): void {
     this.serve(Operations.open, ({ handle, name, flags, attributes, track }, { owner }) => {
       const open = { owner, handle, flags };
-      const known = attributes && { ...attributes, anyTotal: attributes.anyTotal && this.generation >= ANY_TOTAL };
+      const known = attributes && { ...attributes, anyTotal: attributes.anyTotal && this.rules.has('anyTotal') };
       const checkpoint = this.state.open(open, name, known && fromWire(known));
       const isTracked = track && (flags & OpenFlags.READ) !== 0 && this.isLocal(owner);
       if (isTracked) this.followers.start(owner, handle, false, checkpoint);
@@ -319,7 +313,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       if (!isTime(expiration)) throw invalid('invalid expiration time');
       const section = checkpoint.createSection(idKey(id), data, expiration, time);
       checkpoint.history.changed(this.state.ring, node);
-      if (this.generation >= UNITES) section.made = checkpoint.history.last!.count;
+      if (this.rules.has('unites')) section.made = checkpoint.history.last!.count;
       this.state.setExpiration(checkpoint, section, expiration, time);
       if (this.followers.has(checkpoint)) this.followers.sectionChanged(checkpoint, section.id, { owner, handle });
       return { id: keyBytes(section.id) };

@@ -32,18 +32,6 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.ckpt, name: 'ckpt' } as const;
 
-/** The first service generation in which a merge keeps the sections of all partitions. */
-export const UNITES = 1;
-
-/** The first generation in which a checkpoint's sections may exceed its checkpointSize. */
-export const ANY_TOTAL = 2;
-
-/** The first generation in which retention timers that start together are stamped in checkpoint id order. */
-export const STAMPS_IN_ORDER = 3;
-
-/** The first generation in which a write to a collocated checkpoint returns only when its active replica has it. */
-export const WAITS_FOR_ACTIVE = 4;
-
 const safe = { safe: true };
 
 /**

@@ -7,9 +7,10 @@ import type { Checkpoint } from './checkpoint.js';
 import type { Follower } from './follower.js';
 import { LocalReads } from './local-reads.js';
 import type * as proto from './messages.proto.js';
-import { OpenFlags, Operations, PART_BYTES, SectionsChosen, WAITS_FOR_ACTIVE } from './operations.js';
+import { OpenFlags, Operations, PART_BYTES, SectionsChosen } from './operations.js';
 import type { ReadRouting, Writers } from './read-routing.js';
 import { toWire } from './records.js';
+import type { CkptRules } from './rules.js';
 import type { CheckpointSpace, Opened } from './space.js';
 
 /** The estimated memory of a read that waits, without its request. */
@@ -23,7 +24,7 @@ export interface QueryHost {
   readonly turns: Turns;
   readonly routing: ReadRouting;
   state(): CheckpointSpace;
-  generation(): number;
+  readonly rules: CkptRules;
   isLocal(owner: OwnerId): boolean;
   reply<R>(to: ReplyTo, operation: Operation<unknown, R>, reply: R): void;
   refuse(to: ReplyTo, error: SaErrorName, cause: string): void;
@@ -112,7 +113,7 @@ export class Queries {
   private writersOf(checkpoint: Checkpoint): Writers {
     if (checkpoint.writesAll) return 'safe';
     const { host } = this;
-    return host.generation() >= WAITS_FOR_ACTIVE && checkpoint.isActiveOn(host.nodeId) ? 'safe while active' : 'agreed';
+    return host.rules.has('waitsForActive') && checkpoint.isActiveOn(host.nodeId) ? 'safe while active' : 'agreed';
   }
 
   /** Answers the common read, of one short element, without steps or a copy. Returns false for any other. */

@@ -44,7 +44,7 @@ export class Section {
     this.updatedAt = time;
   }
 
-  /** The number of the checkpoint change that created the section (see `History`); 0 unless all members support UNITES. */
+  /** The number of the checkpoint change that created the section (see `History`); 0 unless all members support `unites`. */
   get made(): number {
     return this.madeBy;
   }

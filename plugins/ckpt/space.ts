@@ -131,7 +131,7 @@ export class CheckpointSpace {
     } else if (bar < 0 && checkpoint?.opens.size === 0) this.remove(checkpoint);
   }
 
-  /** Closes the handles of departed clients or nodes. `inOrder`: all members support STAMPS_IN_ORDER. */
+  /** Closes the handles of departed clients or nodes. `inOrder`: all members support `stampsInOrder`. */
   *ownersGone(isGone: (owner: OwnerId) => boolean, inOrder: boolean): Steps {
     const touched = new Set<Checkpoint>();
     for (const [key, { open, checkpoint }] of this.opens) {
@@ -152,7 +152,7 @@ export class CheckpointSpace {
     this.transfers.ownersGone(isGone);
   }
 
-  /** Members that do not support UNITES do not record which change created a section. */
+  /** Members that do not support `unites` do not record which change created a section. */
   forgetMade(): void {
     for (const { sections } of this.checkpoints.values()) for (const section of sections.values()) section.made = 0;
   }

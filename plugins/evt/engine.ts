@@ -3,7 +3,9 @@ import {
   ReplicatedEngine,
   collectRecords,
   first,
+  latestGeneration,
   nodeOfOwner,
+  rulesOf,
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
@@ -16,6 +18,7 @@ import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
 import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';
 import { recordListsOf } from './records.js';
+import { SINCE } from './rules.js';
 import { Subscribers } from './subscribers.js';
 
 /** An event's expiry is never rescheduled, so one stamp serves all. */
@@ -26,6 +29,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'evt'>;
+  readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
   private readonly effects: RetentionEffects = {
     retained: (id, milliseconds) => this.expiries.start(String(id), milliseconds, STAMP),
@@ -44,7 +48,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   );
 
   constructor(context: PluginContext) {
-    super(context, SERVICE, new EventSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new EventSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'evt', () => this.participants);
     this.state.effects = this.effects;

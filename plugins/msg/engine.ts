@@ -4,7 +4,9 @@ import {
   ReplicatedEngine,
   collectRecords,
   first,
+  latestGeneration,
   nodeOfOwner,
+  rulesOf,
   turnsOf,
   oneStep,
 } from 'chorale/sdk/engine';
@@ -26,34 +28,23 @@ import { mergeSpaces } from './merge.js';
 import type { LostHandle } from './merge.js';
 import { Record as StateRecord } from './messages.proto.js';
 import type { GroupRecord, MessageId, OpenRequest } from './messages.proto.js';
-import {
-  DELIVERS,
-  KEEPS_TAKEN,
-  MARKS_RETURNED,
-  OpenFlags,
-  Operations,
-  RETURNS_UNCONFIRMED,
-  SERVICE,
-  SETS_RETENTION,
-  groupChanged,
-  lost,
-  received,
-} from './operations.js';
+import { OpenFlags, Operations, SERVICE, groupChanged, lost, received } from './operations.js';
 import type { GroupPolicy } from './operations.js';
 import { Queue } from './queue.js';
 import { Readers } from './readers.js';
 import type { Waiter } from './readers.js';
 import { recordListsOf } from './records.js';
+import { SINCE } from './rules.js';
 import { MsgSpace, checkedMessage } from './space.js';
 import type { MsgEffects } from './space.js';
 
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const CONFIRMATION_DELAY_MS = 10;
 
-/** The service generation required by operations that older nodes lack. */
-const SINCE = new Map<number, number>([
-  [Operations.retentionSet.id, SETS_RETENTION],
-  [Operations.deliver.id, DELIVERS],
+/** The rules required by operations that older nodes lack. */
+const REQUIRED = new Map<number, keyof typeof SINCE>([
+  [Operations.retentionSet.id, 'setsRetention'],
+  [Operations.deliver.id, 'delivers'],
 ]);
 
 /** The Message Service engine: applies client requests to the replicated queues and queue groups. */
@@ -61,6 +52,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'msg'>;
+  private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
   private readonly readers = new Readers({
     ready: (queue, waiter) => {
@@ -91,7 +83,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   };
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: RETURNS_UNCONFIRMED }, new MsgSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new MsgSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'msg', () => this.participants);
     this.state.effects = this.effects;
@@ -113,7 +105,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.serve(Operations.deliver, ({ queue: handle, capacity, read }, { owner }) => {
       const queue = this.state.opened(owner, handle);
       // A node that has joined since does not support this operation.
-      if (this.generation < DELIVERS) {
+      if (!this.rules.has('delivers')) {
         for (const message of read) this.got(queue, message);
         return { ready: true };
       }
@@ -128,7 +120,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       // Later messages would precede it, and the queue would no longer be sorted.
       if ((message?.sequence ?? 0) >= sequence) throw invalid('the returned message has not been sent');
       if (exited === undefined) this.state.giveBack(owner, request);
-      else if (this.generation >= RETURNS_UNCONFIRMED) this.turns.inOrder(this.state.readerExited(exited));
+      else if (this.rules.has('returnsUnconfirmed')) this.turns.inOrder(this.state.readerExited(exited));
     });
     this.serve(Operations.sendReceive, ({ destination, content, ...about }, to) => {
       this.state.request(to, destination, content!, about);
@@ -177,7 +169,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   /** Refuses an operation that an older node would not apply. */
   protected override allow(_client: unknown, operation: number): void {
-    if (this.generation >= (SINCE.get(operation) ?? 0)) return;
+    const rule = REQUIRED.get(operation);
+    if (rule === undefined || this.rules.has(rule)) return;
     throw new SaError('ERR_NOT_SUPPORTED', 'not all nodes of the ring support this operation; upgrade them');
   }
 
@@ -260,7 +253,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   private *adoptMerged(branches: readonly Branch<MsgSpace>[]): Steps {
     if (!this.keepsTaken) for (const { state } of branches) state.forgetTaken();
-    const merged = yield* mergeSpaces(branches, this.generation >= MARKS_RETURNED);
+    const merged = yield* mergeSpaces(branches, this.rules.has('marksReturned'));
     this.lost = merged.lost;
     this.state = merged.space;
   }
@@ -273,7 +266,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     this.state.limits = this.limits;
     this.state.effects = this.effects;
     if (!this.keepsTaken) this.state.forgetTaken();
-    yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.generation >= MARKS_RETURNED);
+    yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.rules.has('marksReturned'));
     yield* this.flush();
     // The nodes' clocks differ, so the first member supplies the close time for all.
     const [lowest] = this.participants.keys();
@@ -283,7 +276,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   protected override clientGone(owner: OwnerId): void {
     this.trackers.gone(owner);
     const queues = [...this.state.queuesOf(owner).values()];
-    if (queues.length === 0 || this.generation < RETURNS_UNCONFIRMED) return;
+    if (queues.length === 0 || !this.rules.has('returnsUnconfirmed')) return;
     const got = queues.flatMap((queue) =>
       this.readers.takeConfirmations(queue).map((read) => ({ queue: queue.handle, read })),
     );
@@ -319,7 +312,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   /** Dequeues the next message on behalf of a waiting call, which receives it in the reply. */
   private deliver(queue: Queue, { to, takes, capacity }: Waiter): boolean {
-    if (!takes || this.generation < DELIVERS) return false;
+    if (!takes || !this.rules.has('delivers')) return false;
     const read = this.readers.takeConfirmations(queue);
     const limit = capacity === undefined ? {} : { capacity };
     if (this.askFor(Operations.deliver, { queue: queue.handle, read, ...limit }, to.owner, to.call)) return true;
@@ -351,7 +344,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   private get keepsTaken(): boolean {
-    return this.generation >= KEEPS_TAKEN;
+    return this.rules.has('keepsTaken');
   }
 
   private serveCommand<Q>(

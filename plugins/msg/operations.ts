@@ -29,21 +29,6 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.msg, name: 'msg' } as const;
 
-/** The first service generation in which a queue retains a taken message until its reader confirms it. */
-export const KEEPS_TAKEN = 1;
-
-/** The first generation in which a queue's retention time can be set. */
-export const SETS_RETENTION = 2;
-
-/** The first generation in which a node dequeues messages on behalf of its waiting clients. */
-export const DELIVERS = 3;
-
-/** The first generation that marks a message `redelivered` when it is requeued without its reader having returned it. */
-export const MARKS_RETURNED = 4;
-
-/** The first generation that requeues all unconfirmed messages of a reader that has exited. */
-export const RETURNS_UNCONFIRMED = 5;
-
 const safe = { safe: true };
 
 /** Operations that other clients rely on use safe delivery: once answered, a node failure cannot undo them. */

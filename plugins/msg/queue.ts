@@ -31,7 +31,7 @@ export class Queue {
   readonly areas: readonly Area[] = Array.from({ length: PRIORITIES }, () => new Area());
   /** The last message taken per sender and priority, by `markKey`, most recent last. */
   readonly consumed = new Map<string, Place>();
-  /** The owner's unconfirmed messages, oldest first, retained for `takeBack`. Empty unless all members support KEEPS_TAKEN. */
+  /** The owner's unconfirmed messages, oldest first, retained for `takeBack`. Empty unless all members support `keepsTaken`. */
   taken: readonly TakenMessage[] = [];
   /** An unreachable previous reader, which may have read the messages that were queued when it was lost. */
   doubt: Doubt | undefined;

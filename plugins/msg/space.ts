@@ -198,7 +198,7 @@ export class MsgSpace {
     return this.handles.get(owner) ?? new Map();
   }
 
-  /** Treats all taken messages as read, confirmed or not, as members before KEEPS_TAKEN do. */
+  /** Treats all taken messages as read, confirmed or not, as members before `keepsTaken` do. */
   forgetTaken(): void {
     for (const queue of this.queues.values()) Object.assign(queue, { taken: [], doubt: undefined, away: [] });
   }

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import ckptPlugin from '../../../plugins/ckpt/index.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
-import { STAMPS_IN_ORDER } from '../../../plugins/ckpt/operations.js';
+import { SINCE } from '../../../plugins/ckpt/rules.js';
 import { runCheckpoints } from '../../sim/mutations/ckpt-run.js';
 import { LONG, RUN_SEED, range } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
@@ -61,7 +61,7 @@ describe('CKPT: local reads', () => {
   });
 
   it('orders the reads of the active replica beside a node whose writes do not wait for it', async () => {
-    const older = olderPlugin(ckptPlugin, STAMPS_IN_ORDER, 21);
+    const older = olderPlugin(ckptPlugin, SINCE.stampsInOrder, 21);
     expect([await (await opened(A3, older)).cost(1), await (await opened(A1, older)).cost(1)]).to.deep.equal([1, 0]);
   });
 

@@ -3,7 +3,8 @@ import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin from '../../../plugins/msg/index.js';
 import type { MessageGetResult } from '../../../plugins/msg/index.js';
-import { MARKS_RETURNED, Operations } from '../../../plugins/msg/operations.js';
+import { Operations } from '../../../plugins/msg/operations.js';
+import { SINCE } from '../../../plugins/msg/rules.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { MsgCluster, ms, text, textOf } from './cluster.js';
 import { olderPlugin } from '../older.js';
@@ -73,7 +74,7 @@ describe('MSG: a message that comes with the answer to who waits', () => {
   }
 
   it('leaves all nodes with one state when its reader is killed beside an older node', async () => {
-    const older = olderPlugin(msgPlugin, MARKS_RETURNED, Object.keys(Operations).length);
+    const older = olderPlugin(msgPlugin, SINCE.marksReturned, Object.keys(Operations).length);
     const all = MsgCluster.with(await AisCluster.of([1, 2], (node) => [node === 1 ? older : msgPlugin]));
     const reader = await all.process(2);
     const queue = await reader.open();
