@@ -3,6 +3,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { Operation } from 'chorale/sdk/library';
 import type { ReplyTo, Workers } from 'chorale/sdk/engine';
 import { withoutAdvice } from './configuration/agents.js';
+import { withoutEscalationMarks } from './configuration/escalation.js';
 import { digestOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Inspection } from './inspection.js';
@@ -70,6 +71,7 @@ export class Configurator {
 
   private configure(parsed: ClusterConfiguration): void {
     const state = this.replica.state();
+    if (!this.replica.rules.has('commonPolicy')) parsed = withoutEscalationMarks(parsed);
     const configuration = this.replica.rules.has('advisedTimeouts') ? parsed : withoutAdvice(parsed);
     if (state.model !== undefined) {
       state.next = configuration;

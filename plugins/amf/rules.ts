@@ -43,6 +43,10 @@ export const SINCE = {
   retries: 4,
   /** The levels above a failed resource stop before its cleanup. */
   stopsAboveFailure: 4,
+
+  // After release 0.5.0
+  /** SGs of agents recover by the policy of `core/supervision`, and can be frozen. The members share a history. */
+  commonPolicy: 5,
 } as const;
 
 export type AmfRules = Rules<keyof typeof SINCE>;

@@ -1,6 +1,7 @@
 import { AGENT_KEYS, agentSettings } from './agents.js';
 import { ARGUMENTS, CLUSTER } from './directives.js';
 import type { Directive, EntityClass } from './directives.js';
+import { ESCALATION_KEYS } from './escalation.js';
 import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
 import type { Entry, Value } from './tree.js';
 import type { AgentConfiguration, ClusterConfiguration } from './types.js';
@@ -25,6 +26,7 @@ export class Builder {
   /** After a daemon's death its agents need up to this long to stop their resources. */
   private longestAgentCleanup = 0;
   private hasAdvisedCleanup = false;
+  private readonly escalating: Entity[] = [];
 
   constructor(
     private readonly file: string,
@@ -37,6 +39,8 @@ export class Builder {
       cluster['takeoverDelay'] = this.longestAgentCleanup;
       if (this.hasAdvisedCleanup) cluster['extendsTakeoverDelay'] = true;
     }
+    if ([...this.components.values()].some((one) => 'agent' in one))
+      for (const entity of this.escalating) entity['escalates'] = true;
     return cluster as unknown as ClusterConfiguration;
   }
 
@@ -76,6 +80,7 @@ export class Builder {
     const used: Entity = {};
     for (const key in entity)
       if (!WITHOUT_EFFECT.has(key) && (entity[key] || !OPTIONAL_FLAGS.has(key))) used[key] = entity[key];
+    if (ESCALATION_KEYS.some((key) => given.has(key))) this.escalating.push(used);
     if (of.name !== 'component') return used;
     Object.assign(
       used,

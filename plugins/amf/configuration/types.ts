@@ -51,6 +51,8 @@ export interface NodeConfiguration {
   readonly autoRepair: boolean;
   readonly rebootOnTerminationFailure: boolean;
   readonly rebootOnInstantiationFailure: boolean;
+  /** @internal A file with agents writes one of its limits of escalation. */
+  readonly escalates?: true;
 }
 
 export interface ApplicationConfiguration {
@@ -78,6 +80,8 @@ export interface GroupConfiguration {
   /** These two are missing unless they are on, so that the JSON of other SGs is that of earlier releases. */
   readonly retry?: true;
   readonly fenceOnStopFailure?: true;
+  /** @internal A file with agents writes one of its limits of escalation. */
+  readonly escalates?: true;
   readonly units: readonly UnitConfiguration[];
 }
 

@@ -10,6 +10,7 @@ import type {
   WorkConfiguration,
 } from '../configuration/types.js';
 import { outlastsProcesses, timeoutIn } from '../configuration/agents.js';
+import { asksForEscalation, hasOnlyAgents } from '../configuration/escalation.js';
 import { levelsOf } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
@@ -210,16 +211,23 @@ export class Group implements Administered {
   readonly instances: Instance[] = [];
   /** The longest chain of sponsors below one of its SIs. */
   depth = 0;
+  private readonly isPlainStack: boolean;
 
   constructor(
     readonly application: Application,
-    cluster: Cluster,
+    private readonly cluster: Cluster,
     readonly configuration: GroupConfiguration,
   ) {
     this.name = `safSg=${configuration.name},${application.name}`;
     this.above = [application];
     const units = configuration.units.map((unit, order) => new Unit(this, cluster, unit, order));
     this.units = units.sort((a, b) => a.order - b.order);
+    this.isPlainStack = hasOnlyAgents(configuration) && !asksForEscalation(configuration);
+  }
+
+  /** It recovers by the common policy instead of the specification's escalation, as all that `amf add` has ever written. */
+  get isIndependent(): boolean {
+    return this.isPlainStack && this.cluster.rules.has('commonPolicy');
   }
 }
 
