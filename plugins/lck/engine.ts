@@ -4,7 +4,9 @@ import {
   ReplicatedEngine,
   collectRecords,
   first,
+  latestGeneration,
   nodeOfOwner,
+  rulesOf,
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
@@ -15,10 +17,11 @@ import type { LockEffects } from './lock-space.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
-import { Operations, PATIENT_REQUESTS, SERVICE, stripped, waiter } from './operations.js';
+import { Operations, SERVICE, stripped, waiter } from './operations.js';
 import { recordListsOf } from './records.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
+import { SINCE } from './rules.js';
 import { WaiterNotices } from './waiter-notices.js';
 
 type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
@@ -28,6 +31,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   readonly grantedRequests = 'all';
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'lck'>;
+  private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
   private readonly effects: LockEffects = {
     decided: (request, status) => this.reply(request, Operations.lock, { status }),
@@ -42,7 +46,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   private merged: Merge | undefined;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: PATIENT_REQUESTS }, new LockSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new LockSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'lck', () => this.participants);
     this.waiterNotices = new WaiterNotices({
@@ -62,7 +66,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       return {};
     });
     this.serve(Operations.lock, (request, to) => {
-      const patient = request.patient && this.generation >= PATIENT_REQUESTS;
+      const patient = request.patient && this.rules.has('patientRequests');
       const status = this.state.lock(to, patient === request.patient ? request : { ...request, patient });
       return status === undefined ? LATER : { status };
     });
@@ -152,7 +156,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
       yield;
     }
-    yield* this.state.settleAll(this.generation >= PATIENT_REQUESTS);
+    yield* this.state.settleAll(this.rules.has('patientRequests'));
     // A holder has not yet been notified of waiters from another partition.
     const sideOf = ({ owner }: Lock): number | undefined => merge.branchOf.get(nodeOfOwner(owner));
     for (const { granted, queue } of this.state.resources.values()) {

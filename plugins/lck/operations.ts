@@ -12,9 +12,6 @@ import {
 
 export const SERVICE = { id: SERVICE_IDS.lck, name: 'lck' } as const;
 
-/** The first service generation that supports patient requests, which skip deadlock and DUPLICATE_EX detection. */
-export const PATIENT_REQUESTS = 1;
-
 export const Operations = {
   open: ordered(0, OpenRequest, Nothing),
   close: ordered(1, ResourceRequest, Nothing),

@@ -1,0 +1,5 @@
+/** The first generation of each rule. Beside an earlier release, all nodes keep its rules, so that their states stay the same. */
+export const SINCE = {
+  /** A patient request skips deadlock and DUPLICATE_EX detection. */
+  patientRequests: 1,
+} as const;
