@@ -40,6 +40,8 @@ export interface Fencing {
   readonly mayTakeOver?: boolean;
   /** @internal Nothing may start here, not even a restart in place: this node may be fenced, or has left the domain. */
   readonly holdsStarts?: boolean;
+  /** @internal The time for which work may run here without quorum. Undefined unless each takeover waits for this node's fencing. */
+  readonly quorumLossDelayMs?: number | undefined;
   /** @internal It changes when a member fails, or when this node may have missed a quorate ring. */
   readonly failures?: number;
   /** @internal */

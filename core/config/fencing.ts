@@ -22,6 +22,7 @@ const SETTINGS: Readonly<Record<string, Form>> = {
   post_fail_delay: DELAY,
   post_join_delay: DELAY,
   startup_wait: DELAY,
+  quorum_loss_delay: SECONDS,
   clean_start: FLAG,
   skip_undefined: FLAG,
   override_time: SECONDS,

@@ -21,6 +21,8 @@ export interface QuorumGateOptions {
   isMember(): boolean;
   /** Kills all programs of this node, and calls `gone` when the last process has exited. */
   killAll(gone: () => void): void;
+  /** @internal `killAll` has spared work that fencing protects, so the node must not announce that it runs nothing. */
+  retainsWork?(): boolean;
   /** Stops the programs gracefully for `retire`, as `ProgramSupervisor.stopAll` does. `killAll` follows it, or a loss of quorum. */
   stopAll?(done: () => void): void;
   /** Multicasts that this node runs nothing, and whether it may start programs. Pass both values to `announced` on delivery. */
@@ -94,6 +96,7 @@ export class QuorumGate {
       this.announce();
       // Until the others know, they would fence this node when it leaves, or wait for it.
       const { options } = this;
+      if (options.retainsWork?.() === true) return;
       if (this.isAnnouncing && (options.fencing?.() !== undefined || options.delaysTakeover?.() === true)) return;
       this.whenGone?.();
       this.whenGone = undefined;
@@ -114,6 +117,7 @@ export class QuorumGate {
     const mayStart = options.fencing?.()?.mayStartWork !== false && options.isExclusive?.() !== false;
     const serving = options.quorum.quorate && !this.isRetired && mayStart;
     if (this.isAnnouncing || !options.isMember() || (!serving && !options.isServing())) return;
+    if (!serving && options.retainsWork?.() === true) return;
     this.isAnnouncing = true;
     options.announce(serving, this.generation);
   }

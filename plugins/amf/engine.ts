@@ -42,7 +42,7 @@ import type { FailedLeftovers } from './leftovers.js';
 import { LostNodes, hasDiverged } from './lost-nodes.js';
 import { Callback, ConfigurationText } from './messages.proto.js';
 import type { Effects } from './model/effects.js';
-import type { AmfNode } from './model/entities.js';
+import type { AmfNode, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { treeOf } from './model/tree.js';
 import { serveNodes } from './node-operations.js';
@@ -73,7 +73,7 @@ const decoder = new TextDecoder();
 /**
  * The Availability Management Framework. The replicated state is the model: the SI assignments, and the next action of each component.
  * A component's node carries that action out and multicasts the result. A node runs components only while it is quorate; when it loses
- * quorum it kills them at once, before other nodes may start them.
+ * quorum it kills them at once, before other nodes may start them. `RetainedUnits` is the exception.
  */
 export class AmfEngine extends ReplicatedEngine<AmfState> {
   readonly defersMessages = true;
@@ -134,9 +134,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     serveNodes(replica, {
       duty: this.duty,
       lostNodes: this.lostNodes,
-      announced: (on, life) => {
+      announced: (on, life, retained) => {
         for (const client of this.exited.splice(0)) super.clientDisconnected(client);
-        this.duty.gate.announced(on, life);
+        this.duty.announced(on, life, retained);
       },
     });
     const { loader, storage, inspection } = this.configurator;
@@ -438,9 +438,8 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     throw new SaError('ERR_TRY_AGAIN', `AMF has no configuration yet: ${advice}`);
   }
 
-  /** `fresh` is a node that runs nothing, whatever the model records for it. */
-  private membersChanged(fresh: number | undefined): void {
-    this.state.model?.members(this.servingNodes, (node) => node === fresh);
+  private membersChanged(fresh: number | undefined, retained?: ReadonlySet<Unit>): void {
+    this.state.model?.members(this.servingNodes, (node) => node === fresh, retained);
     this.settle();
   }
 
@@ -489,7 +488,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       isTransferring: () => this.isTransferring,
       isLocal: (owner) => this.isLocal(owner),
       settle: () => this.settle(),
-      membersChanged: (fresh) => this.membersChanged(fresh),
+      membersChanged: (fresh, retained) => this.membersChanged(fresh, retained),
       command: (operation, request) => this.command(operation, request),
       serve: (operation, handle) => this.serve(operation, handle),
       fromNodes: (operation, handle) => this.fromNodes(operation, handle),

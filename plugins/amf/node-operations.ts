@@ -1,5 +1,9 @@
 import { runOfOwner } from 'chorale/sdk/engine';
+import type { OrderedContext } from 'chorale/sdk/engine';
 import type { LostNodes } from './lost-nodes.js';
+import type { Resumption, Serving } from './messages.proto.js';
+import type { Unit } from './model/entities.js';
+import { steadyLifeOf } from './model/retention.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './operations.js';
 import type { Replica } from './replica.js';
@@ -7,33 +11,47 @@ import type { Replica } from './replica.js';
 interface Dependencies {
   readonly duty: NodeDuty;
   readonly lostNodes: LostNodes;
-  /** This node's own announcement that it serves, or no longer does, has been delivered. */
-  announced(on: boolean, life: number): void;
+  /** This node's own announcement that it serves, or no longer does, has been delivered. `retained` counts its SUs. */
+  announced(on: boolean, life: number, retained: number): void;
 }
 
 /** Serves what nodes report of themselves and their components. */
 export function serveNodes(replica: Replica, { duty, lostNodes, announced }: Dependencies): void {
   const { fromNodes, state, rules } = replica;
-  fromNodes(Operations.serving, ({ on, life }, { node, owner }) => {
+  const serve = ({ on, life }: Serving, { node, owner }: OrderedContext, units = new Set<Unit>()): void => {
     const { serving } = state();
-    const isSame = on && serving.get(node)?.life === life;
+    const known = serving.get(node);
+    // A repeated announcement can only have fewer SUs.
+    const isSame = on && known?.life === life && (known.retained ?? 0) === units.size;
     if (!isSame) {
       const name = replica.hostOf(node);
-      if (on) serving.set(node, { run: runOfOwner(owner), life, name });
+      if (on) serving.set(node, { run: runOfOwner(owner), life, name, ...(units.size > 0 && { retained: units.size }) });
       else serving.delete(node);
       // An earlier fencing says nothing about what it starts from now on.
       if (on && state().leftovers.nodes.get(node)?.isFenced) state().leftovers.nodes.delete(node);
     }
-    if (node === replica.context.nodeId) announced(on, life);
-    if (!isSame) replica.membersChanged(node);
-  });
+    if (node === replica.context.nodeId) announced(on, life, units.size);
+    if (!isSame) replica.membersChanged(node, units);
+  };
+  const resume = ({ life, units }: Resumption, context: OrderedContext): void => {
+    const lives = new Map(units.map((one) => [one.name, one.life]));
+    const isSteady = (unit: Unit): boolean =>
+      lives.has(unit.name) && lives.get(unit.name) === steadyLifeOf(unit, context.node);
+    const steady = new Set(state().model?.cluster.units.filter(isSteady));
+    if (rules.has('retention') && steady.size === lives.size) serve({ on: true, life }, context, steady);
+    // The node stops the SUs that have changed meanwhile, and announces again.
+    else if (context.node === replica.context.nodeId) announced(false, life, 0);
+  };
+  fromNodes(Operations.serving, (request, context) => serve(request, context));
   fromNodes(Operations.departing, ({ on }, { node, owner }) => {
     if (!rules.has('handovers')) return;
     if (on) state().departing.set(node, runOfOwner(owner));
     else state().departing.delete(node);
     state().model?.reconsider();
   });
-  fromNodes(Operations.reported, ({ reports, leftovers }, { node }) => {
+  fromNodes(Operations.reported, ({ reports, leftovers, resumption }, context) => {
+    if (resumption !== undefined) return resume(resumption, context);
+    const { node } = context;
     for (const report of reports)
       for (const model of [state().model, duty.privateModel])
         model?.ordered(report.component, report.order, report.ok, report);

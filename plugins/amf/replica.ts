@@ -10,6 +10,7 @@ import type {
 } from 'chorale/sdk/engine';
 import type { Nothing, Operation, SaError } from 'chorale/sdk/library';
 import type { Effects } from './model/effects.js';
+import type { Unit } from './model/entities.js';
 import type { AmfState } from './replicated-state.js';
 import type { AmfRules } from './rules.js';
 
@@ -31,8 +32,8 @@ export interface Replica {
   isLocal(owner: OwnerId): boolean;
   /** Brings the model to a fixed point, then carries out this node's part. */
   settle(): void;
-  /** Gives the model the serving nodes, and settles it. `fresh` is a node that runs nothing, whatever the model records for it. */
-  membersChanged(fresh: number | undefined): void;
+  /** Gives the model the serving nodes, and settles it. `fresh` is a node that runs nothing but `retained`, whatever the model records for it. */
+  membersChanged(fresh: number | undefined, retained?: ReadonlySet<Unit>): void;
   /** Multicasts an operation of this node. */
   command<Q>(operation: Operation<Q, unknown>, request: Q): void;
   serve<Q, R>(operation: Operation<Q, R>, handle: (request: Q, context: OrderedContext) => R | typeof LATER): void;

@@ -15,6 +15,8 @@ export interface Serving {
   /** Changes each time the node starts over with nothing running. */
   readonly life: number;
   readonly name: string;
+  /** The number of SUs that had outlasted a loss of quorum when it began to serve. */
+  readonly retained?: number;
 }
 
 /** AMF's replicated state. */

@@ -47,6 +47,8 @@ export const SINCE = {
   // After release 0.5.0
   /** SGs of agents recover by the policy of `core/supervision`, and can be frozen. The members share a history. */
   commonPolicy: 5,
+  /** With fencing, an application outlasts a brief loss of quorum. */
+  retention: 5,
 } as const;
 
 export type AmfRules = Rules<keyof typeof SINCE>;

@@ -27,6 +27,8 @@ export class Admission {
   private readonly list = new MemberList();
   /** It has had the complete list of a quorate ring, and no other ring can have been quorate since. */
   private isUpToDate = false;
+  /** All nodes of the last quorate ring, and of each ring since, keep member lists. */
+  private doAllKeepLists = false;
   private wasQuorate = false;
   private before: readonly number[] = [];
   private survivors: readonly number[] = [];
@@ -36,6 +38,11 @@ export class Admission {
   private unreportedLosses = 0;
 
   constructor(private readonly dependencies: AdmissionDependencies) {}
+
+  /** It is a member, and no node that it has seen would take over without fencing it. */
+  get isKnownToAll(): boolean {
+    return this.isMember && this.doAllKeepLists;
+  }
 
   configurationChanged({ members }: Configuration): void {
     this.survivors = this.survivors.filter((nodeId) => members.includes(nodeId));
@@ -88,6 +95,8 @@ export class Admission {
     this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
     const isReady = wantsToJoin && state === 'member' && unfencing.isDone && this.dependencies.isFenceable();
     if (isReady && this.mayTakeOver(domain)) this.isMember = this.allowsWork = true;
+    if (!hasLists || domain.members.some((member) => !domain.nodes.has(member))) this.doAllKeepLists = false;
+    else this.doAllKeepLists ||= this.mayTakeOver(domain);
     if (hasLists) this.report(domain);
   }
 

@@ -112,6 +112,14 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   /** @internal */
+  get quorumLossDelayMs(): number | undefined {
+    const { admission, configuration } = this.local;
+    // With `clean_start`, nodes that restart take over without fencing.
+    const isAwaited = admission.isKnownToAll && !configuration.cleanStart && !this.isIsolated && !this.isExcluded;
+    return isAwaited && this.canFence(this.nodeId) ? configuration.quorumLossDelayMs : undefined;
+  }
+
+  /** @internal */
   get failures(): number {
     return this.local.admission.failures;
   }

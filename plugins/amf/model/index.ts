@@ -65,8 +65,8 @@ export class AmfModel {
     if (!this.cluster.state.started) this.effects.timer('start', this.cluster.configuration.startupTimeout);
   }
 
-  /** `members` maps the serving nodes' ids to their names. `fresh` selects those that have announced that they run nothing. */
-  members(members: ReadonlyMap<number, string>, fresh: (member: number) => boolean): void {
+  /** `members` maps the serving nodes' ids to their names. `fresh` selects those that have announced that they run nothing but `retained`. */
+  members(members: ReadonlyMap<number, string>, fresh: (member: number) => boolean, retained?: ReadonlySet<Unit>): void {
     this.touched = 'all';
     const wasAlive = this.cluster.nodes.some(({ isUp }) => isUp);
     for (const node of this.cluster.nodes) {
@@ -75,7 +75,7 @@ export class AmfModel {
       const isSame = state.member === member && (member === undefined || !fresh(member));
       if (isSame) continue;
       const isSilent = state.member !== undefined && member === undefined && !fresh(state.member);
-      this.nodeLost(node);
+      this.nodeLost(node, retained);
       if (isSilent) this.linger(node);
       else delete state.lingers;
       if (member === undefined) delete state.member;
@@ -154,12 +154,12 @@ export class AmfModel {
   }
 
   /** Resets a node whose components are gone. */
-  nodeLost(node: AmfNode): void {
+  nodeLost(node: AmfNode, retained?: ReadonlySet<Unit>): void {
     const { state } = node;
     delete state.disabled;
     delete state.reboots;
     state.failovers = 0;
-    for (const unit of node.units) this.renew(unit);
+    for (const unit of node.units) if (!retained?.has(unit)) this.renew(unit);
   }
 
   /** Applies the result of an order, unless the order is stale. */

@@ -16,7 +16,7 @@ import type {
 import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';
 import type { Callback, LeftoverReport } from '../messages.proto.js';
-import type { Application, Cluster, Component } from '../model/entities.js';
+import type { Application, Cluster, Component, Unit } from '../model/entities.js';
 import type { AmfModel } from '../model/index.js';
 import { Operations } from '../operations.js';
 import { isAdded, isSameJson } from '../reconfiguration.js';
@@ -30,6 +30,7 @@ import { Monitors } from './monitors.js';
 import { privateModelOf } from './private-model.js';
 import { Reports } from './reports.js';
 import type { Resources } from './resources.js';
+import { RetainedUnits } from './retained-units.js';
 import { Supervisor } from './supervisor.js';
 import type { AmfRules } from '../rules.js';
 import { awaitsFencing, instancesOn } from './takeovers.js';
@@ -68,7 +69,7 @@ export interface DutyDependencies {
 
 /**
  * Runs this node's components, but only while the node is quorate and the cluster has recorded it as serving. As soon as that ends it
- * kills them, before other nodes may start them.
+ * kills them, before other nodes may start them, except for the `RetainedUnits`.
  */
 export class NodeDuty {
   readonly healthChecks: HealthChecks;
@@ -83,6 +84,7 @@ export class NodeDuty {
   private readonly callbacks: Callbacks;
   private readonly backoff: Backoff;
   private readonly takeovers: TakeoverGate;
+  private readonly retained: RetainedUnits;
   private cluster: Cluster | undefined;
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
@@ -146,8 +148,15 @@ export class NodeDuty {
     this.resources = this.supervisor.resources;
     const late = (invocation: number): void => command(Operations.late, { invocation, ok: false });
     this.callbacks = new Callbacks(clock, this.backoff, isLocal, ask, late, () => this.areCallsDelayed);
+    this.retained = new RetainedUnits({
+      ...common,
+      resources: this.resources,
+      units: () => (this.cluster === undefined ? [] : this.ownUnits(this.cluster)),
+      isWithdrawn: () => this.isWithdrawn,
+    });
     this.gate = new QuorumGate({
       ...common,
+      retainsWork: () => this.resources.retainsWork,
       followQuorum: (listener) => context.cluster?.followQuorum(listener),
       isExclusive: () =>
         !this.isWithdrawn && dependencies.isReady() && this.isExclusive && this.isClean() && !this.awaitsServices,
@@ -155,12 +164,15 @@ export class NodeDuty {
       announce: (on, life) => {
         this.reportLeftovers();
         this.hasAnnounced = true;
-        command(Operations.serving, { on, life });
+        const units = this.retained.all;
+        if (units.length === 0) command(Operations.serving, { on, life });
+        else command(Operations.reported, { reports: [], resumption: { life, units } });
       },
       killAll: (gone) => {
         this.callbacks.clear();
         this.backoff.clear();
         this.privateModel = undefined;
+        this.retained.gateClosed();
         this.supervisor.stop(gone, this.isWithdrawn && dependencies.quorum.quorate);
       },
     });
@@ -169,7 +181,18 @@ export class NodeDuty {
     });
   }
 
+  /** This node's announcement has been delivered, with this number of retained SUs. */
+  announced(on: boolean, life: number, retained: number): void {
+    const wasOpen = this.gate.isOpen;
+    this.gate.announced(on, life);
+    if (wasOpen || !this.gate.isOpen) return;
+    // The model would count an SU as running that has been stopped since the announcement.
+    if (retained !== this.retained.all.length) this.gate.close();
+    else this.retained.gateOpened();
+  }
+
   synchronized(): void {
+    this.retained.review();
     // The merged state may expect a report, or lack the last one.
     if (this.dependencies.leftovers() || (this.reported && !isEmptyReport(this.reported))) this.reported = undefined;
     this.reportLeftovers();
@@ -287,9 +310,12 @@ export class NodeDuty {
     return areCallsDelayed && cluster !== undefined && this.ownComponents(cluster).some(({ isAware }) => isAware);
   }
 
-  private ownComponents({ nodes }: Cluster): Component[] {
-    const own = nodes.filter((node) => node.isOn(this.context.nodeId, this.context.machine.name));
-    return own.flatMap(({ units }) => units.flatMap(({ components }) => components));
+  private ownUnits({ nodes }: Cluster): Unit[] {
+    return nodes.flatMap((node) => (node.isOn(this.context.nodeId, this.context.machine.name) ? node.units : []));
+  }
+
+  private ownComponents(cluster: Cluster): Component[] {
+    return this.ownUnits(cluster).flatMap(({ components }) => components);
   }
 
   private mustWait(component: Component): boolean {

@@ -31,6 +31,8 @@ export abstract class Resource {
   isInherited = false;
   /** It is stopped without an order, until that succeeds. */
   isDraining = false;
+  /** It outlasts a loss of quorum, or stops in order after one. See `RetainedUnits`. */
+  retention: 'running' | 'stopping' | 'killed' | undefined;
   /** The reason why the last such stop has failed. */
   failure: string | undefined;
   /** Its agent has started it, and has found no fault since. */

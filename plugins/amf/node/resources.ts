@@ -3,7 +3,7 @@ import type { AdvisedTimeouts, RecordDisk } from 'chorale/sdk/agents';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';
-import type { Component } from '../model/entities.js';
+import type { Component, Unit } from '../model/entities.js';
 import type { Order } from '../model/records.js';
 import { isSameJson, needsRestart } from '../reconfiguration.js';
 import { AgentResource } from './agent-resource.js';
@@ -79,10 +79,19 @@ export class Resources {
     return Math.max(0, ...times.values());
   }
 
-  /** Nothing is active here, and a start can be recorded. */
+  /** Nothing is active here but the retained SUs, and a start can be recorded. */
   get isClean(): boolean {
     const { isLoaded, failure, names } = this.records;
-    return isLoaded && failure === undefined && this.resources.size + names.length === 0;
+    return isLoaded && failure === undefined && this.isDrained && names.every((name) => this.resources.has(name));
+  }
+
+  get retainsWork(): boolean {
+    return [...this.resources.values()].some(({ retention }) => retention !== undefined);
+  }
+
+  private get isDrained(): boolean {
+    for (const { retention } of this.resources.values()) if (retention !== 'running') return false;
+    return true;
   }
 
   get localWork(): LocalWork {
@@ -100,8 +109,9 @@ export class Resources {
   /** `isServing`: the model knows what this engine has started. */
   leftovers(isServing: boolean): Leftover[] {
     const found: Leftover[] = [];
-    for (const [name, { definition, evidence, isInherited, failure }] of this.resources) {
-      if (evidence !== 'none' && (isInherited || !isServing || failure !== undefined))
+    for (const [name, { definition, evidence, isInherited, failure, retention }] of this.resources) {
+      const isReleased = retention !== undefined && retention !== 'running';
+      if (evidence !== 'none' && (isInherited || isReleased || !isServing || failure !== undefined))
         found.push({ name, definition, failure });
     }
     for (const name of this.records.names) {
@@ -178,9 +188,37 @@ export class Resources {
     const ended = (): void => void (--left === 0 && gone());
     this.programs.killAll(ended);
     this.isGraceful = isGraceful;
-    if (this.resources.size === 0) return ended();
+    if (this.isDrained) return ended();
     this.whenDrained = ended;
-    this.drain([...this.resources.values()].filter(({ isDraining }) => !isDraining));
+    this.drain([...this.resources.values()].filter(({ isDraining, retention }) => !isDraining && !retention));
+  }
+
+  /** Exempts an SU from `stopAll`. Returns false if nothing of it is left to stop. */
+  retain({ components }: Unit): boolean {
+    const own = components.flatMap(({ name }) => this.resources.get(name) ?? []).filter((one) => !one.isDraining);
+    for (const resource of own) resource.retention = 'running';
+    return own.length > 0;
+  }
+
+  /** Whether each component runs since the start that the model has recorded. */
+  isHealthy({ components }: Unit): boolean {
+    return components.every(({ name, state }) => {
+      const resource = this.resources.get(name);
+      return resource?.isHealthy === true && resource.definition.life === state.life;
+    });
+  }
+
+  stopRetained(unit: string, isGentle: boolean): void {
+    const own = [...this.resources.values()].filter((one) => one.definition.unit === unit && !one.isDraining);
+    for (const resource of own) {
+      resource.retention = isGentle ? 'stopping' : 'killed';
+      resource.abortStart?.();
+    }
+    this.drain(own);
+  }
+
+  endRetention(): void {
+    for (const resource of this.resources.values()) resource.retention = undefined;
   }
 
   /** A graceful shutdown has lost quorum, and cannot wait for them. */
@@ -216,18 +254,22 @@ export class Resources {
     for (const resource of resources) {
       resource.isDraining = true;
       resource.interrupt();
-      if (!this.isGraceful) resource.kill?.();
+      if (!this.isGentle(resource)) resource.kill?.();
     }
     for (const resource of resources.toReversed()) {
       const { unit } = resource.definition;
       if (this.queues.get(unit)?.unshift(resource)) continue;
       this.queues.set(unit, [resource]);
-      this.drainOne(resource, this.isGraceful);
+      this.drainOne(resource);
     }
     this.dependencies.changed();
   }
 
-  private drainOne(resource: Resource, isGentle: boolean): void {
+  private isGentle({ retention }: Resource): boolean {
+    return this.isGraceful || retention === 'stopping';
+  }
+
+  private drainOne(resource: Resource, isGentle = this.isGentle(resource)): void {
     resource.interrupt();
     resource.drain(isGentle, (ok, cause = '') => {
       // If a precaution fails, the cleanup before the first start reports that, and the other components can run.
@@ -255,7 +297,7 @@ export class Resources {
     const at = queue.indexOf(resource);
     queue.splice(at, 1);
     if (queue.length === 0) this.queues.delete(unit);
-    else if (at === queue.length) this.drainOne(queue.at(-1)!, this.isGraceful);
+    else if (at === queue.length) this.drainOne(queue.at(-1)!);
   }
 
   private add(definition: Definition, evidence: Evidence): Resource {
@@ -285,7 +327,7 @@ export class Resources {
     this.records.remove(resource.definition.name);
     this.dequeue(resource);
     this.dependencies.changed();
-    if (this.resources.size > 0) return;
+    if (!this.isDrained) return;
     const { whenDrained } = this;
     this.whenDrained = undefined;
     whenDrained?.();

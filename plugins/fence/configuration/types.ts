@@ -40,6 +40,8 @@ export interface FenceSettings {
   readonly postFailDelayMs: number;
   /** The wait for absent nodes after a graceful stop of the cluster. */
   readonly startupWaitMs: number;
+  /** The time for which an application outlasts a loss of quorum. */
+  readonly quorumLossDelayMs: number;
   /** In a cluster of two, the time between the commands of the two nodes; see `Race`. */
   readonly twoNodeDelayMs: number;
   /** The pause after a failed attempt (`override_time`). */

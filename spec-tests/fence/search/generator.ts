@@ -98,7 +98,7 @@ export class StepGenerator {
 
   private *repairs(): Iterable<Step> {
     const { hosts } = this.world;
-    for (const action of ['mend', 'thaw', 'stop', 'start', 'resume'] as const) {
+    for (const action of ['heal', 'thaw', 'stop', 'start', 'resume'] as const) {
       const due = hosts.filter((host) => repairOf(host) === action);
       for (const host of due) yield step(action, host, host === due.at(-1) ? 'settle' : 5);
     }
@@ -121,18 +121,22 @@ export class StepGenerator {
       [step('jam', owner, 5), step(random.pick(['stop', 'drain', 'kill', 'split']), owner), step('start', owner)],
       // A node fails during a planned stop.
       [step('stop', owner, random.pick([5, 300, 1500])), fail(random.pick([owner, a]))],
+      // A node fails while the work outlasts a loss of quorum, or just afterwards.
+      [step('outage', a, random.between(500, 4000)), fail(random.pick([owner, b]))],
+      // The work is moving when quorum is lost.
+      [step('drain', owner, random.pick([5, 30, 50, 5030])), step('outage', a)],
       // A node misses another's return, and is then left alone.
       this.missedReturn(),
       // A node returns before it could be fenced, and is then needed.
-      [step('break', a, 5), isolate(a), step('mend', a, 5), step('break', a), fail(b), step('mend', a)],
+      [step('break', a, 5), isolate(a), step('heal', a, 5), step('break', a), fail(b), step('heal', a)],
       // All nodes that know of a fencing are gone when its victim returns.
-      [isolate(a), ...[b, ...rest].map(end), step('mend', a), ...all('start', rest)],
+      [isolate(a), ...[b, ...rest].map(end), step('heal', a), ...all('start', rest)],
       // A node gets a new disk while another is in maintenance.
       [step('stop', a), end(b), step('wipe', b, 5), step('start', b)],
       // The cluster stops, and a part of it starts.
       [...all(random.pick(['stop', 'power', 'kill']), hosts, 5), step('stop', a), ...all('start', [b, ...rest])],
       // A node restarts while a fencing is stuck.
-      [step('break', a, 5), fail(a), end(b), step('start', b), step(random.pick(['mend', 'ack']), a)],
+      [step('break', a, 5), fail(a), end(b), step('start', b), step(random.pick(['heal', 'ack']), a)],
     ]);
   }
 
@@ -145,7 +149,7 @@ export class StepGenerator {
       step('start', returning),
       ...others.map((host) => step('stop', host)),
       step(random.chance(0.5) ? 'hang' : random.pick(FAILURES), returning),
-      step('mend', absent),
+      step('heal', absent),
     ];
   }
 
@@ -174,11 +178,11 @@ export class StepGenerator {
     return {
       ...(host.daemon === undefined && { start: 16, wipe: 3 }),
       ...(host.isHung && { thaw: 6, kill: 1 }),
-      ...(host.isRunning && { stop: 4, drain: 1, kill: 2, power: 1, hang: 2 }),
+      ...(host.isRunning && { stop: 4, drain: 1, kill: 2, power: 1, hang: 2, outage: 2 }),
       ...(host.isRunning && host.isDrained && { resume: 4 }),
       ...(host.isRunning && !host.isPortOpen && { unfence: 4 }),
       ...(host.resource.isActive && { jam: 1 }),
-      ...(host.needsMending ? { mend: 10, ack: 2 } : { cut: 2, split: 2 }),
+      ...(host.isImpaired ? { heal: 10, ack: 2 } : { cut: 2, split: 2 }),
       ...((rule === 'ffsplit' || rule === 'lms') && { blind: 1 }),
       ...(method !== 'watchdog' && { break: 1 }),
     };

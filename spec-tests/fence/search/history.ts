@@ -4,8 +4,8 @@ export const METHODS = ['reboot', 'off', 'fabric', 'watchdog'] as const;
 export const MANAGERS = ['amf', 'rgmanager'] as const;
 /** steps.ts describes them. */
 export const ACTIONS = [
-  ...['start', 'stop', 'drain', 'resume', 'upgrade', 'wipe', 'ack', 'unfence', 'mend', 'thaw'],
-  ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam'],
+  ...['start', 'stop', 'drain', 'resume', 'upgrade', 'wipe', 'ack', 'unfence', 'heal', 'thaw'],
+  ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam', 'outage'],
 ] as const;
 
 export type Action = (typeof ACTIONS)[number];

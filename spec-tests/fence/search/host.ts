@@ -29,7 +29,7 @@ export class Host {
   /** The operator has asked for a drain, and has not resumed the node. */
   isDrained = false;
   hasNewDisk = false;
-  // The faults that `mend` ends.
+  // The faults that `heal` ends.
   isCut = false;
   isSplit = false;
   isBlind = false;
@@ -67,7 +67,7 @@ export class Host {
     return this.isRunning && !this.daemon!.isStopping && this.daemon!.node.hub.ready;
   }
 
-  get needsMending(): boolean {
+  get isImpaired(): boolean {
     return this.isCut || this.isSplit || this.isBlind || this.hasBrokenDevice;
   }
 

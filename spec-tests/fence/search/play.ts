@@ -16,6 +16,8 @@ export interface Outcome {
   readonly violation: Violation | undefined;
   /** The node that had the work after the last step. */
   readonly owner: number | undefined;
+  /** The number of times that the work was started, on any node. */
+  readonly starts: number;
 }
 
 export function replay({ setting, steps }: History, log?: Log): Promise<Outcome> {
@@ -64,15 +66,16 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
   } finally {
     world.cluster.close();
   }
-  return { history: { setting, steps }, violation: checker.violation, owner };
+  const starts = world.hosts.reduce((sum, { resource }) => sum + resource.starts, 0);
+  return { history: { setting, steps }, violation: checker.violation, owner, starts };
 }
 
-/** Looks for the work with all faults in place, then with the network and the devices mended, and then with all hosts. */
+/** Looks for the work with all faults in place, then with the network and the devices healed, and then with all hosts. */
 async function finish(world: World, checker: Checker): Promise<void> {
   await settle(world, checker);
   if (checker.violation !== undefined) return;
-  const impaired = world.hosts.filter((host) => host.needsMending);
-  for (const host of impaired) perform(world, 'mend', host);
+  const impaired = world.hosts.filter((host) => host.isImpaired);
+  for (const host of impaired) perform(world, 'heal', host);
   if (impaired.length > 0) await settle(world, checker);
   await recover(world, checker);
 }

@@ -9,6 +9,7 @@ export interface Regression {
   readonly violated?: Violation['property'];
   /** The node that has the work after the last step, before any repair. */
   readonly owner?: number;
+  readonly starts?: number;
 }
 
 export const FAULTY_RELEASE = 'e5bd3d22';
@@ -37,7 +38,7 @@ export const REGRESSIONS: readonly Regression[] = [
   },
   {
     name: 'a quorate survivor fences, although it was a victim before',
-    history: 'ffsplit 2 off amf 20 1: break 1 5, cut 1 10000, mend 1 5, break 1 10000, hang 2 10000',
+    history: 'ffsplit 2 off amf 20 1: break 1 5, cut 1 10000, heal 1 5, break 1 10000, hang 2 10000',
     violated: Property.WORK_RETURNS,
   },
   {
@@ -76,7 +77,7 @@ export const REGRESSIONS: readonly Regression[] = [
   {
     name: 'work waits for a running node that a merge calls fenced',
     history:
-      'lms 3 fabric amf 5000 4408: stop 2 settle, cut 3 10000, start 2 46, stop 1 10000, hang 2 10000, mend 3 10000',
+      'lms 3 fabric amf 5000 4408: stop 2 settle, cut 3 10000, start 2 46, stop 1 10000, hang 2 10000, heal 3 10000',
   },
   {
     name: 'startup fencing relies on the watchdogs that any node knows',
@@ -90,8 +91,13 @@ export const REGRESSIONS: readonly Regression[] = [
   },
   {
     name: 'a probe after fabric fencing does not end the record of a failed stop',
-    history: 'majority 3 fabric rgmanager 5000 2555: jam 1 5, split 1 settle, start 1 4298, mend 1 settle',
+    history: 'majority 3 fabric rgmanager 5000 2555: jam 1 5, split 1 settle, start 1 4298, heal 1 settle',
   },
+  ...['majority 3 off', 'majority 3 fabric', 'majority 3 watchdog', 'majority 5 reboot'].map((cluster) => ({
+    name: `an application outlasts the restart of a switch: ${cluster}`,
+    history: `${cluster} amf 20 1 leases: outage 1 5000, outage 2 5000`,
+    starts: 1,
+  })),
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,
@@ -104,6 +110,6 @@ export const MIXED_REGRESSIONS: readonly Regression[] = [
   {
     name: 'a released node that has entered unseen is fenced before its work moves',
     history:
-      'majority 3 off rgmanager 20 1 e5bd3d22=1: power 1 7000, cut 3 8000, start 1 12000, hang 1 5000, mend 3 15000',
+      'majority 3 off rgmanager 20 1 e5bd3d22=1: power 1 7000, cut 3 8000, start 1 12000, hang 1 5000, heal 3 15000',
   },
 ];

@@ -42,7 +42,7 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
     if (host.takesCommands && host.daemon!.stateOf(host.id) === 'fenced')
       command(world, host, (client) => client.unfence());
   },
-  mend: (host) => (host.isCut = host.isSplit = host.isBlind = host.hasBrokenDevice = false),
+  heal: (host) => (host.isCut = host.isSplit = host.isBlind = host.hasBrokenDevice = false),
   thaw: (host) => host.thaw(),
   /** Only the daemon dies. */
   kill: (host) => host.kill(),
@@ -51,6 +51,17 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
   hang: (host) => host.hang(),
   /** The host loses every network. */
   cut: (host) => (host.isCut = true),
+  /** The switch restarts: all hosts lose every network for 2 s, and this one for a little longer. */
+  outage: (last, world) => {
+    for (const host of world.hosts.filter(({ isCut }) => !isCut)) {
+      host.isCut = true;
+      const timer = world.clock.timer(() => {
+        host.isCut = false;
+        world.changed();
+      });
+      timer.start(host === last ? 2700 : 2000);
+    }
+  },
   /** The host moves to the other side of a partition. Both sides reach the devices. */
   split: (host) => (host.isSplit = true),
   /** The host cannot reach the quorum device's server. */
@@ -69,7 +80,7 @@ export function perform(world: World, action: Action, host: Host): void {
 
 /** The next step of an operator who puts the host back into service, by the manual. */
 export function repairOf(host: Host): Action | undefined {
-  if (host.needsMending) return 'mend';
+  if (host.isImpaired) return 'heal';
   if (host.isHung) return 'thaw';
   if (host.resource.failsToStop) return 'power';
   if (host.daemon === undefined) return 'start';

@@ -36,7 +36,7 @@ const RULES: readonly Mutation[] = [
     find: 'domain.awaited.length === 0',
     replace: '(this.isMember || domain.awaited.length === 0)',
     properties: [Property.ONE_COPY],
-    history: 'lms 3 off rgmanager 20 1: cut 3 10000, stop 1 10000, break 2 5, hang 2 10000, mend 3 5',
+    history: 'lms 3 off rgmanager 20 1: cut 3 10000, stop 1 10000, break 2 5, hang 2 10000, heal 3 5',
   },
   {
     id: 'leaves-with-work',
@@ -90,7 +90,7 @@ const RULES: readonly Mutation[] = [
     find: "if (hasLists && one.reason !== 'requested' && one.waiters.length === 0) return true;",
     replace: '',
     properties: [Property.NO_HEALTHY_VICTIM],
-    history: 'majority 3 off rgmanager 20 1: cut 3 10000, mend 3 0, break 3 10000',
+    history: 'majority 3 off rgmanager 20 1: cut 3 10000, heal 3 0, break 3 10000',
   },
 ];
 

@@ -1,0 +1,92 @@
+// @simulation
+import { expect } from 'chai';
+import { FencedAgents } from './fenced-agents.js';
+
+const stack = (names: string[], fenceOnStopFailure = true): object => ({
+  nodes: ['2', '1', '3'],
+  retry: true,
+  fenceOnStopFailure,
+  components: Object.fromEntries(
+    names.map((name, level) => [name, { agent: 'ocf:test:Address', level, parameters: { name }, monitorInterval: 500 }]),
+  ),
+});
+const FILE = JSON.stringify({
+  applications: { db: stack(['disk', 'db']), web: stack(['web']), other: stack(['other'], false) },
+});
+const ALL = ['db', 'disk', 'other', 'web'];
+
+describe('AMF: a fenced application at a loss of quorum', () => {
+  let agents: FencedAgents;
+  const running = (): string[] => [...agents.machine(2).active].sort();
+  const actions = (): string[] => agents.machine(2).calls.filter((call) => !call.startsWith('monitor'));
+  const cutAll = async (): Promise<void> => {
+    agents.world.cluster.partition([1], [2], [3]);
+    await agents.run(10_000, () => !running().includes('other'));
+  };
+  const heal = async (): Promise<void> => {
+    agents.world.cluster.partition([1, 2, 3]);
+    await agents.run(15_000);
+    expect(agents.active.map((one) => one.split(' ')[0])).to.have.members(ALL);
+    expect(agents.world.switches).to.deep.equal([]);
+  };
+
+  beforeEach(async () => {
+    agents = new FencedAgents(FILE);
+    agents.startAll();
+    await agents.run(3000);
+    expect(running()).to.deep.equal(ALL);
+    agents.machine(2).calls.length = 0;
+  });
+  afterEach(() => agents.world.cluster.close());
+
+  it('keeps running beside one that is killed, and is supervised afterwards', async () => {
+    await cutAll();
+    await agents.run(2000);
+    expect(running()).to.deep.equal(['db', 'disk', 'web']);
+    await heal();
+    expect(actions().filter((call) => !call.endsWith('other'))).to.deep.equal([]);
+    agents.machine(2).active.delete('web');
+    await agents.run(3000);
+    expect(running()).to.include('web');
+  });
+
+  it('stops in order after quorum_loss_delay', async () => {
+    await cutAll();
+    await agents.run(9000);
+    expect(running()).to.deep.equal(['db', 'disk', 'web']);
+    await agents.run(2000);
+    expect(running()).to.deep.equal([]);
+    expect(actions().filter((call) => / d/.test(call))).to.deep.equal(['stop db', 'stop disk']);
+    await heal();
+  });
+
+  it('is restarted alone if it fails meanwhile', async () => {
+    await cutAll();
+    agents.machine(2).active.delete('web');
+    await agents.run(2000);
+    await heal();
+    expect(actions().filter((call) => / d/.test(call))).to.deep.equal([]);
+  });
+
+  it('stops before its daemon does', async () => {
+    await cutAll();
+    agents.machine(2).hasGuards = false;
+    await agents.shutDown(2);
+    expect(running()).to.deep.equal([]);
+  });
+
+  it('goes on while the fencing of another node is stuck after quorum has returned', async () => {
+    await cutAll();
+    agents.world.behaviour = () => 'fails';
+    agents.world.cluster.partition([1, 2], [3]);
+    await agents.run(20_000);
+    expect(running()).to.deep.equal(['db', 'disk', 'web']);
+  });
+
+  it('is killed at once with clean_start', async () => {
+    agents.world.reload({ daemon: { clean_start: '1' } });
+    await cutAll();
+    await agents.run(300);
+    expect(running()).to.deep.equal([]);
+  });
+});
