@@ -96,9 +96,7 @@ export class LocalNode {
     this.work = new OwnWork(context);
     this.unfencing = new Unfencing({
       ...common,
-      isIdle: () => this.work.isIdle,
-      isActive: () => this.work.isActive,
-      hasLeftovers: () => this.work.hasLeftovers,
+      work: this.work,
       isLoadedByReload: source.isLoadedByReload === true,
       isMember: () => this.admission.isMember,
       resign: () => this.admission.resign(),

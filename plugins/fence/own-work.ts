@@ -12,14 +12,22 @@ export class OwnWork {
     return KERNEL_STATE.some((directory) => (files.list?.(directory) ?? []).length > 0);
   }
 
+  /** This node has no start record, lockspace or mount. */
   get isIdle(): boolean {
     return (this.context.localWork?.() ?? []).every(({ work }) => work === 'none') && !this.hasKernelState;
   }
 
+  /** It may have work that is not frozen. */
   get isActive(): boolean {
-    return this.context.localWork?.().some(({ work }) => work === 'active' || work === 'leftover') === true;
+    return this.context.localWork?.().some(({ work }) => work !== 'none' && work !== 'frozen') === true;
   }
 
+  /** All start records have been read. */
+  get isKnown(): boolean {
+    return this.context.localWork?.().some(({ work }) => work === 'unknown') !== true;
+  }
+
+  /** It has work that its manager does not want here. */
   get hasLeftovers(): boolean {
     return this.context.localWork?.().some(({ work }) => work === 'leftover') === true;
   }

@@ -2,12 +2,13 @@ import type { FabricPort, FenceState, Timer } from 'chorale/sdk/engine';
 import { unfenceNode } from './agents/actions.js';
 import type { Outcome } from './agents/actions.js';
 import type { AgentWork } from './agents/agents.js';
-import { ownPortStatus, unfenceUsesOf } from './agents/fabric.js';
+import { metadataTimeoutOf, ownPortStatus, unfenceUsesOf } from './agents/fabric.js';
 import type { OwnPortStatus } from './agents/fabric.js';
 import { addressOf, plugsOf } from './agents/plugs.js';
 import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
 import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
+import type { OwnWork } from './own-work.js';
 import type { FencedBy } from './state.js';
 
 /** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */
@@ -16,12 +17,7 @@ const POLL_MS = 100;
 const REPEAT_MS = 30_000;
 
 export interface UnfencingDependencies extends Dependencies {
-  /** This node has no start record, lockspace or mount. */
-  isIdle(): boolean;
-  /** It has work that is not frozen. */
-  isActive(): boolean;
-  /** It has work that its manager does not want here. */
-  hasLeftovers(): boolean;
+  readonly work: OwnWork;
   readonly isLoadedByReload: boolean;
   isMember(): boolean;
   /** The port is closed, or may have been. */
@@ -122,7 +118,7 @@ export class Unfencing {
   }
 
   update({ state, mayUnfence, mayTakeOver, absentFencedBy }: Situation): void {
-    const { configuration, inventory, nodeId, isIdle, isMember, hasLeftovers } = this.dependencies;
+    const { configuration, inventory, nodeId, isMember, work } = this.dependencies;
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
     // Even an attempt that has failed may have closed a port.
     if (state !== this.state && this.state === 'victim') this.doubt('broken');
@@ -131,13 +127,14 @@ export class Unfencing {
     if (!mayOpen && this.running?.action === 'on') this.cancel();
     if (node === undefined) return this.useLines([], '');
     if (node !== this.node) this.readLines(node);
-    if (this.isNeeded && this.needsOn && this.hasNewLines && hasLeftovers()) this.doubt('broken');
+    if (this.isNeeded && this.needsOn && this.hasNewLines && work.hasLeftovers) this.doubt('broken');
     if (this.port === 'unknown' && mayOpen && !this.needsOn && absentFencedBy?.length) {
       // No other copy can exist now, so a device that is down must not defeat a second method, or the operator.
       if (!this.hasLostQuorum || absentFencedBy.includes('operator')) this.presumeOpen();
     }
     if (!this.isNeeded || this.running !== undefined || this.pause.running) return;
-    const isHarmless = (): boolean => this.port === 'open' || this.hasNewLines || (!isMember() && isIdle());
+    if (this.hasNewLines && !work.isKnown) return this.poll.start(POLL_MS);
+    const isHarmless = (): boolean => this.port === 'open' || this.hasNewLines || (!isMember() && work.isIdle);
     if (this.needsOn && mayOpen && isHarmless())
       return this.run('on', unfenceNode(node, inventory), (outcome) => this.unfenced(node, outcome));
     if (this.hasNewLines) return;
@@ -155,9 +152,13 @@ export class Unfencing {
     this.cancel();
     this.run('metadata', unfenceUsesOf(node, this.dependencies.inventory), (uses) => {
       if (typeof uses !== 'string') return this.useLines(uses, '');
-      // Only the other nodes need the agent of this node's power switch.
-      if (node.unfenceProblem === undefined) this.reread.start(REPEAT_MS);
-      this.useLines(node.unfence, node.unfenceProblem ?? '');
+      const { inventory, isMember } = this.dependencies;
+      const timeout = metadataTimeoutOf(node, inventory);
+      if (node.unfenceProblem === undefined) this.reread.start(timeout === undefined || isMember() ? REPEAT_MS : POLL_MS);
+      // A member has been admitted with the earlier lines, and a new device counts only once it has evidence.
+      if (timeout !== undefined && isMember()) return;
+      // An agent that is not installed is no obstacle: only the other nodes need that of this node's power switch.
+      this.useLines(node.unfence, node.unfenceProblem ?? timeout ?? '');
     });
   }
 
@@ -177,7 +178,7 @@ export class Unfencing {
   }
 
   private checked({ name }: ConfiguredNode, { state, text }: OwnPortStatus): void {
-    const { isMember, isIdle, resign, log } = this.dependencies;
+    const { isMember, work, resign, log } = this.dependencies;
     const isUnanswered = state === 'error' || state === 'unsupported';
     const wasOpen = this.unchecked !== 'broken' && (this.port === 'open' || this.port === 'checking');
     if (!this.needsOn) this.error = '';
@@ -187,7 +188,7 @@ export class Unfencing {
       return this.pause.start(REPEAT_MS);
     }
     // The managers may have written its work off, so that stops even with an open port.
-    const isWrittenOff = state === 'on' && this.wasFenced && this.dependencies.isActive();
+    const isWrittenOff = state === 'on' && this.wasFenced && work.isActive;
     if (!isWrittenOff && (isUnanswered ? wasOpen : state !== 'off')) return this.opened();
     if (state === 'error' && !this.wasFenced && !this.isClosed) {
       if (this.port !== 'unknown' && isMember())
@@ -197,10 +198,10 @@ export class Unfencing {
       return this.retry(`its port has no status: ${text}`);
     }
     // Without a status, work that has never lost quorum goes on, but the member's list no longer counts.
-    const keepsWork = state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !isIdle();
+    const keepsWork = state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !work.isIdle;
     resign();
     if (keepsWork) return this.opened();
-    if (!this.isClosed && !isIdle())
+    if (!this.isClosed && !work.isIdle)
       log.log(
         'warning',
         `${name} unfences itself only when none of its work, lockspaces or mounts is left: ${text || 'it counts as fenced'}`,

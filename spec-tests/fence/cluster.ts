@@ -83,6 +83,7 @@ export class FenceCluster {
   behaviour: (run: AgentRun) => AgentBehaviour = () => 'works';
   /** Called when an agent has switched a node off or cut it off. */
   switched: (run: AgentRun) => void = () => undefined;
+  answersMetadata = true;
   workStarted: (nodeId: number) => void = () => undefined;
   private readonly boots = new Map<number, number>();
   private readonly frozen = new Set<number>();
@@ -317,7 +318,7 @@ export class FenceCluster {
     const reboot = process.command.program === 'fence_fabric' ? [] : ['reboot'];
     const { actions = ['on', 'off', ...reboot, 'status', 'list', 'monitor'] } = this.options;
     const elements = actions.map((name) => `<action name="${name.replace('!', '" on_target="1')}"/>`);
-    if (!process.running) return;
+    if (!process.running || !this.answersMetadata) return;
     if (actions.length > 0) process.print(`<resource-agent><actions>${elements.join('')}</actions></resource-agent>`);
     process.exit(actions.length > 0 ? 0 : 1);
   }

@@ -54,6 +54,29 @@ describe('fence: membership of the domain', () => {
     expect(victims()).to.deep.equal([5]);
   });
 
+  it('admits no node whose agent has not told whether it needs unfencing', async () => {
+    await begin();
+    await world.shutDown(3);
+    world.answersMetadata = false;
+    world.start(3);
+    await world.cluster.run(45_000);
+    expect(world.engine(3).mayStartWork).to.equal(false);
+    expect(world.engine(3).status.unfenceError).to.match(/"metadata" of fence_power .* times out/);
+    world.answersMetadata = true;
+    await serves(3);
+  });
+
+  it('opens a new fabric port only when the start records have been read', async () => {
+    await begin();
+    work.set(3, 'unknown');
+    world.cutOff.add(3);
+    world.reload({ fence: fabric });
+    await world.cluster.run(2000);
+    expect([...world.cutOff]).to.deep.equal([3]);
+    work.set(3, 'active');
+    await world.until(() => world.cutOff.size === 0, 'the unfencing');
+  });
+
   it('restarts and hands over work while a fencing is stuck', async () => {
     await begin({ nodes: 5, amf: true });
     const [owner] = world.active as [number];

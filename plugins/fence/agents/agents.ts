@@ -27,6 +27,7 @@ interface Pause {
 export interface AgentResult {
   /** Undefined if the agent could not start, was killed, or timed out. */
   readonly exitCode: number | undefined;
+  readonly hasTimedOut?: boolean;
   /** Standard output and error, without passwords. */
   readonly output: string;
   /** The way in which the agent ended, with its last line, for a log or a warning. */
@@ -123,7 +124,7 @@ export class Agents {
       timer.stop();
       const end = processEndText(event) + (event.failure === undefined ? '' : "; install it in the daemon's PATH");
       const how = hasTimedOut && event.exitCode === undefined ? `timed out after ${timeoutMs / 1000} s` : end;
-      this.ended(job, queue, resultOf(use, event.exitCode, how, withoutSecrets(output, secrets)));
+      this.ended(job, queue, { ...resultOf(use, event.exitCode, how, withoutSecrets(output, secrets)), hasTimedOut });
     });
   }
 

@@ -1,6 +1,6 @@
 import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
-import { actionOf, fencingUsesOf, withoutAction } from './arguments.js';
+import { actionOf, fencingUsesOf, isVouched, withoutAction } from './arguments.js';
 import type { Inventory } from './inventory.js';
 import { hasStatus } from './metadata.js';
 import type { AgentMetadata } from './metadata.js';
@@ -54,6 +54,14 @@ function* fabricUsesOf(node: ConfiguredNode, inventory: Inventory): AgentWork<De
     if (isFabric(use, node, yield* inventory.metadataOf(device))) found.push(use);
   }
   return found;
+}
+
+/** The error if an installed agent has not told in time whether the node needs unfencing. */
+export function metadataTimeoutOf(node: ConfiguredNode, inventory: Inventory): string | undefined {
+  const { device } = fencingUsesOf(node).find((use) => inventory.hasTimedOut(use.device) && !isVouched(use)) ?? {};
+  if (device === undefined) return undefined;
+  const remedy = 'repair the agent, or vouch for the device if it is a power switch';
+  return `the action "metadata" of ${device.agent} (device ${device.name}) times out: ${remedy}`;
 }
 
 /** The written unfence lines and those that follow from the agents' metadata, or the error. */

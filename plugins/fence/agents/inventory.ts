@@ -29,6 +29,8 @@ export class Inventory {
   metadataRead: () => void = () => undefined;
   /** By agent. `hasAnswered` without `metadata`: the agent has none. */
   private readonly agents = new Map<string, { metadata: AgentMetadata | undefined; hasAnswered: boolean }>();
+  /** The agents that have no metadata yet, because their last call timed out. */
+  private readonly timedOut = new Set<string>();
   /** By `addressOf`. */
   private readonly listings = new Map<string, Listing>();
   /** Kept until its inputs change, because it compares all pairs of nodes. */
@@ -46,6 +48,10 @@ export class Inventory {
 
   knownMetadata({ agent }: Device): AgentMetadata | undefined {
     return this.agents.get(agent)?.metadata;
+  }
+
+  hasTimedOut({ agent }: Device): boolean {
+    return this.timedOut.has(agent);
   }
 
   wasAsked({ agent }: Device): boolean {
@@ -67,9 +73,11 @@ export class Inventory {
   /** The agent gets no parameters, so it reaches no device and waits for none. */
   *readMetadata({ agent }: Device): AgentWork<void> {
     const use = { device: { name: `metadata of ${agent}`, agent, parameters: [] }, parameters: [] };
-    const { exitCode, output } = yield { use, action: 'metadata', timeoutMs: METADATA_TIMEOUT_MS };
+    const { exitCode, output, hasTimedOut } = yield { use, action: 'metadata', timeoutMs: METADATA_TIMEOUT_MS };
     const metadata = attempt(() => parseMetadata(agent, output)) ?? this.agents.get(agent)?.metadata;
     this.agents.set(agent, { metadata, hasAnswered: metadata !== undefined || exitCode !== undefined });
+    if (hasTimedOut === true && metadata === undefined) this.timedOut.add(agent);
+    else this.timedOut.delete(agent);
     this.checked = undefined;
     this.metadataRead();
   }

@@ -69,7 +69,7 @@ const RULES: readonly Mutation[] = [
     id: 'unfences-with-work',
     breaks: 'a node opens its port only when nothing of it runs',
     file: 'unfencing.ts',
-    find: '(!isMember() && isIdle())',
+    find: '(!isMember() && work.isIdle)',
     replace: '!isMember()',
     properties: [Property.ONE_COPY],
     history: 'majority 3 fabric rgmanager 5000 1: kill 1 10000, start 1 10000',
