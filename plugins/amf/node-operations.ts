@@ -25,7 +25,8 @@ export function serveNodes(replica: Replica, { duty, lostNodes, announced }: Dep
     const isSame = on && known?.life === life && (known.retained ?? 0) === units.size;
     if (!isSame) {
       const name = replica.hostOf(node);
-      if (on) serving.set(node, { run: runOfOwner(owner), life, name, ...(units.size > 0 && { retained: units.size }) });
+      if (on)
+        serving.set(node, { run: runOfOwner(owner), life, name, ...(units.size > 0 && { retained: units.size }) });
       else serving.delete(node);
       // An earlier fencing says nothing about what it starts from now on.
       if (on && state().leftovers.nodes.get(node)?.isFenced) state().leftovers.nodes.delete(node);

@@ -154,7 +154,8 @@ export class Unfencing {
       if (typeof uses !== 'string') return this.useLines(uses, '');
       const { inventory, isMember } = this.dependencies;
       const timeout = metadataTimeoutOf(node, inventory);
-      if (node.unfenceProblem === undefined) this.reread.start(timeout === undefined || isMember() ? REPEAT_MS : POLL_MS);
+      if (node.unfenceProblem === undefined)
+        this.reread.start(timeout === undefined || isMember() ? REPEAT_MS : POLL_MS);
       // A member has been admitted with the earlier lines, and a new device counts only once it has evidence.
       if (timeout !== undefined && isMember()) return;
       // An agent that is not installed is no obstacle: only the other nodes need that of this node's power switch.
@@ -198,7 +199,8 @@ export class Unfencing {
       return this.retry(`its port has no status: ${text}`);
     }
     // Without a status, work that has never lost quorum goes on, but the member's list no longer counts.
-    const keepsWork = state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !work.isIdle;
+    const keepsWork =
+      state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !work.isIdle;
     resign();
     if (keepsWork) return this.opened();
     if (!this.isClosed && !work.isIdle)

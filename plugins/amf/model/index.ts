@@ -66,7 +66,11 @@ export class AmfModel {
   }
 
   /** `members` maps the serving nodes' ids to their names. `fresh` selects those that have announced that they run nothing but `retained`. */
-  members(members: ReadonlyMap<number, string>, fresh: (member: number) => boolean, retained?: ReadonlySet<Unit>): void {
+  members(
+    members: ReadonlyMap<number, string>,
+    fresh: (member: number) => boolean,
+    retained?: ReadonlySet<Unit>,
+  ): void {
     this.touched = 'all';
     const wasAlive = this.cluster.nodes.some(({ isUp }) => isUp);
     for (const node of this.cluster.nodes) {

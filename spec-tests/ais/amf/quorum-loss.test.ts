@@ -7,7 +7,10 @@ const stack = (names: string[], fenceOnStopFailure = true): object => ({
   retry: true,
   fenceOnStopFailure,
   components: Object.fromEntries(
-    names.map((name, level) => [name, { agent: 'ocf:test:Address', level, parameters: { name }, monitorInterval: 500 }]),
+    names.map((name, level) => [
+      name,
+      { agent: 'ocf:test:Address', level, parameters: { name }, monitorInterval: 500 },
+    ]),
   ),
 });
 const FILE = JSON.stringify({
