@@ -122,7 +122,7 @@ export class StepGenerator {
       // A node fails during a planned stop.
       [step('stop', owner, random.pick([5, 300, 1500])), fail(random.pick([owner, a]))],
       // A node fails while the work outlasts a loss of quorum, or just afterwards.
-      [step('outage', a, random.between(500, 4000)), fail(random.pick([owner, b]))],
+      [step('outage', b, 'settle'), step('outage', a, random.between(500, 4000)), fail(random.pick([owner, b]))],
       // The work is moving when quorum is lost.
       [step('drain', owner, random.pick([5, 30, 50, 5030])), step('outage', a)],
       // A node misses another's return, and is then left alone.

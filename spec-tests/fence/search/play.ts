@@ -2,11 +2,12 @@ import { Checker } from './checker.js';
 import { StepGenerator } from './generator.js';
 import { onRelease, parseHistory } from './history.js';
 import type { History, Setting, Step } from './history.js';
+import type { Host } from './host.js';
 import { recover, settle } from './liveness.js';
 import { Property } from './properties.js';
 import type { Violation } from './properties.js';
 import { softwareOf } from './software.js';
-import { perform } from './steps.js';
+import { perform, repairOf } from './steps.js';
 import { World } from './world.js';
 import type { Log } from './world.js';
 
@@ -16,8 +17,6 @@ export interface Outcome {
   readonly violation: Violation | undefined;
   /** The node that had the work after the last step. */
   readonly owner: number | undefined;
-  /** The number of times that the work was started, on any node. */
-  readonly starts: number;
 }
 
 export function replay({ setting, steps }: History, log?: Log): Promise<Outcome> {
@@ -54,9 +53,14 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
     await recover(world, checker);
     for (const step of stepsOf(world)) {
       if (checker.violation !== undefined) break;
+      const isLoneOutage =
+        step.action === 'outage' && [step, ...steps.slice(-1)].every(({ wait }) => wait === 'settle');
+      const steady = isLoneOutage && toleratesOutage(world) ? world.copies[0] : undefined;
+      const changes = steady?.resource.changes;
       steps.push(step);
       perform(world, step.action, world.host(step.node));
       await (step.wait === 'settle' ? settle(world, checker) : world.cluster.run(step.wait));
+      if (steady?.resource.changes !== changes) checker.violate(Property.OUTLASTS, `n${steady!.id} restarts the work`);
     }
     owner = world.copies[0]?.id;
     await finish(world, checker);
@@ -66,8 +70,13 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
   } finally {
     world.cluster.close();
   }
-  const starts = world.hosts.reduce((sum, { resource }) => sum + resource.starts, 0);
-  return { history: { setting, steps }, violation: checker.violation, owner, starts };
+  return { history: { setting, steps }, violation: checker.violation, owner };
+}
+
+/** Under the other rules, a single node can keep or regain quorum, and then fences the others. */
+function toleratesOutage({ setting, hosts }: World): boolean {
+  const isSound = (host: Host): boolean => host.takesCommands && !host.isBesideRelease && !repairOf(host);
+  return setting.manager === 'amf' && setting.rule === 'majority' && hosts.every(isSound);
 }
 
 /** Looks for the work with all faults in place, then with the network and the devices healed, and then with all hosts. */

@@ -5,6 +5,7 @@ export const Property = {
   NO_HEALTHY_VICTIM: 'fencing: no healthy victim',
   NO_STOPPED_VICTIM: 'fencing: no cleanly stopped victim',
   WORK_RETURNS: 'fencing: the work returns',
+  OUTLASTS: 'a brief outage restarts nothing',
   RECOVERS: 'fencing: the repaired cluster recovers',
   NO_ERROR: 'fencing: no exception',
 } as const;

@@ -9,7 +9,6 @@ export interface Regression {
   readonly violated?: Violation['property'];
   /** The node that has the work after the last step, before any repair. */
   readonly owner?: number;
-  readonly starts?: number;
 }
 
 export const FAULTY_RELEASE = 'e5bd3d22';
@@ -95,8 +94,7 @@ export const REGRESSIONS: readonly Regression[] = [
   },
   ...['majority 3 off', 'majority 3 fabric', 'majority 3 watchdog', 'majority 5 reboot'].map((cluster) => ({
     name: `an application outlasts the restart of a switch: ${cluster}`,
-    history: `${cluster} amf 20 1 leases: outage 1 5000, outage 2 5000`,
-    starts: 1,
+    history: `${cluster} amf 20 1 leases: outage 1 settle, outage 2 settle`,
   })),
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,

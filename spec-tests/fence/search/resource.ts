@@ -17,20 +17,19 @@ export class Resource extends AgentMachine {
   hasFailedToStop = false;
   /** A stop has begun since the last start. Such a copy may still write, but serves nobody. */
   isStopping = false;
-  starts = 0;
+  /** The number of starts and stops that have begun. */
+  changes = 0;
   private isHalfStopped = false;
 
   constructor(world: World, host: Host) {
     super(host.id, () => world.cluster, amfFileOf(world.setting));
     this.delayMs = (action) => (action === 'stop' && this.isActive ? world.setting.stopMs : ACTION_MS);
     this.fault = (action) => (action === 'stop' && this.isJammed ? FAILED : undefined);
-    this.activated = () => {
-      this.starts++;
-      world.observer.started(host);
-    };
+    this.activated = () => world.observer.started(host);
     this.began = (action) => {
       if (action === 'start' || action === 'stop') {
         world.note(`the agent on n${host.id} runs "${action}"`);
+        this.changes++;
         this.isStopping = action === 'stop';
       }
       host.after(this.delayMs(action), () => this.advance());

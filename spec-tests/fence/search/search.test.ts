@@ -9,12 +9,11 @@ import { REGRESSIONS } from './regressions.js';
 const SEEDS = [1, 3, 7, 10, 12, 14, 15, 44];
 
 describe('fence: the promises', () => {
-  for (const { name, history, owner, starts } of REGRESSIONS) {
+  for (const { name, history, owner } of REGRESSIONS) {
     it(name, async () => {
       const outcome = await replay(parseHistory(history));
       expect(outcome.violation).to.equal(undefined);
       if (owner !== undefined) expect(outcome.owner).to.equal(owner);
-      if (starts !== undefined) expect(outcome.starts).to.equal(starts);
     });
   }
 

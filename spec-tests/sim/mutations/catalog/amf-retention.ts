@@ -8,8 +8,8 @@ export const amfRetentionMutations: readonly Mutation[] = [
     file: 'plugins/amf/model/index.ts',
     find: 'if (!retained?.has(unit)) this.renew(unit);',
     replace: 'this.renew(unit);',
-    properties: [Property.ONE_COPY],
+    properties: [Property.OUTLASTS],
     runs: 'fence-history',
-    history: 'majority 3 off amf 5000 1 leases: outage 1 5000',
+    history: 'majority 3 off amf 5000 1 leases: outage 2 settle',
   },
 ];
