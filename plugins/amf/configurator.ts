@@ -2,7 +2,7 @@ import { LATER, assertFromNode } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Operation } from 'chorale/sdk/library';
 import type { ReplyTo, Workers } from 'chorale/sdk/engine';
-import { withoutAdvice } from './configuration/agents.js';
+import { resourcesDigestOf, withoutAdvice } from './configuration/agents.js';
 import { withoutEscalationMarks } from './configuration/escalation.js';
 import { digestOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
@@ -20,12 +20,15 @@ import { candidatesOf } from './storage/candidates.js';
 import type { Candidates } from './storage/candidates.js';
 import type { DefinitionRecord } from './storage/definition.js';
 import { Storage } from './storage/storage.js';
+import { trialsAfter, withTrials } from './storage/trial-records.js';
+import { Trials } from './trials.js';
 
 /** Puts a loaded or restored configuration to use, and keeps the stored definition in step with it. */
 export class Configurator {
   readonly loader: Loader;
   readonly storage: Storage;
   readonly inspection: Inspection;
+  readonly trials: Trials;
 
   constructor(
     private readonly replica: Replica,
@@ -36,6 +39,7 @@ export class Configurator {
     this.loader = this.newLoader();
     this.storage = this.newStorage();
     this.inspection = this.newInspection();
+    this.trials = new Trials(replica, this.storage);
     replica.serve(Operations.checked, (checked, context) => {
       assertFromNode(context);
       this.loader.checked(context.node, checked);
@@ -86,14 +90,33 @@ export class Configurator {
   }
 
   /** Records the text that is about to be used. */
-  private define({ file, text, nodes, base, client, isRecorded, files = {} }: Proposal): void {
+  private define(proposal: Proposal, configuration: ClusterConfiguration): void {
+    const { file, text, nodes, base, client, isRecorded, verdict, files = {} } = proposal;
     const { definition, model, next } = this.replica.state();
     const isWhole = client !== undefined && base === undefined;
     const source = { file, text, digest: digestOf(text), nodes: mayUseAllNodes(text) ? nodes : undefined, isWhole };
-    const isEdit = client === undefined && !isRecorded && Boolean(definition.record?.digest);
+    const isEdit = client === undefined && !isRecorded && verdict === undefined && Boolean(definition.record?.digest);
     if (isEdit)
       this.replica.context.log.log('notice', `${file} has been edited since the last stored change, and replaces it`);
     definition.loaded(this.replica.ringId(), source, isRecorded ? undefined : files, next ? undefined : model?.cluster);
+    if (isRecorded) return;
+    const judged = definition.trials.find(({ id }) => id === verdict?.id);
+    if (judged !== undefined && verdict?.failure !== undefined)
+      this.replica
+        .effects()
+        .log('warning', undefined, `the change of ${judged.application} is rolled back: ${verdict.failure}`);
+    definition.annotate(
+      trialsAfter(definition.trials, proposal, configuration),
+      this.unprobedIn(configuration, proposal),
+    );
+  }
+
+  private unprobedIn({ applications }: ClusterConfiguration, { unprobed }: Proposal): string[] {
+    const [before, names] = [new Set(this.replica.state().definition.record?.unprobed), new Set(unprobed?.split(','))];
+    if (before.size + names.size === 0) return [];
+    return applications.flatMap(({ name, groups }) =>
+      groups.flatMap((group) => resourcesDigestOf(group) ?? []).filter((one) => names.has(name) || before.has(one)),
+    );
   }
 
   private restore(record: DefinitionRecord): void {
@@ -103,6 +126,7 @@ export class Configurator {
       this.storage.replaced();
     }
     this.storage.changed();
+    this.trials.wake();
     if (model === undefined) return;
     definition.applyLocks(model.cluster);
     model.reconsider();
@@ -148,8 +172,11 @@ export class Configurator {
       announce: (checked) => this.replica.command(Operations.checked, checked),
       prepare: (configuration) => this.replica.state().prepare(configuration, this.replica.effects()),
       configure: ({ configuration, section }, proposal) => {
-        if (this.replica.rules.has('storedDefinition')) this.define({ ...proposal, text: section ?? proposal.text });
-        this.configure(configuration);
+        if (this.replica.rules.has('storedDefinition'))
+          this.define({ ...proposal, text: section ?? proposal.text }, configuration);
+        const { trials } = this.replica.state().definition;
+        this.configure(this.replica.rules.has('trials') ? withTrials(configuration, trials) : configuration);
+        this.trials.wake();
         this.replica.settle();
       },
       rejected: (problem) => this.storage.rejected(problem),

@@ -54,6 +54,7 @@ import { Operations, SERVICE, callback, change, protectionGroup } from './operat
 import { serveOperators } from './operator-operations.js';
 import { outageOf } from './outages.js';
 import type { Circumstances } from './outages.js';
+import { OutsideProbes } from './outside-probes.js';
 import { ProtectionGroups } from './protection-groups.js';
 import { Readiness } from './readiness.js';
 import type { Replica } from './replica.js';
@@ -95,6 +96,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly followers = new Set<OwnerId>();
   private readonly lostNodes: LostNodes;
   private readonly configurator: Configurator;
+  private readonly outsideProbes: OutsideProbes;
   private readonly handover: Handover;
   /** Components that have exited under a private model. The cluster learns of it when this node no longer serves. */
   private readonly exited: Client[] = [];
@@ -118,6 +120,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.lostNodes = new LostNodes(replica);
     this.duty = this.newDuty();
     this.configurator = new Configurator(replica, this.lostNodes, this.duty, this.crashLoops);
+    this.outsideProbes = new OutsideProbes(replica);
     this.handover = this.newHandover();
     serveComponents({
       duty: this.duty,
@@ -145,6 +148,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       ...{ loader, storage, inspection },
       state: () => this.state,
       model: () => this.model,
+      canTry: () => this.rules.has('trials'),
       tree: () => this.tree(),
       candidates: () => this.configurator.candidates,
       isMember: (node) => this.participants.has(node),
@@ -326,6 +330,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.configurator.loader.resume();
       this.configurator.inspection.membersChanged();
       this.configurator.storage.synchronized();
+      this.configurator.trials.wake();
       this.duty.synchronized();
       this.handover.synchronized();
     });
@@ -472,6 +477,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     const { model } = state;
     if (model === undefined) return;
     this.groups.update(model);
+    this.outsideProbes.update(changed);
     this.duty.update(model.cluster, changed);
   }
 
@@ -537,6 +543,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       usesFencing: () => this.lostNodes.usesFencing(this.participants.keys()),
       isDeparting: (member) => state.departing.has(member),
       hasLeftovers: (group) => state.leftovers.blocks(group),
+      awaitsProbes: (group) => this.outsideProbes.blocks(group),
       nextId: () => ++state.lastId,
       timer: (key, milliseconds) => this.expiries.start(key, milliseconds, ++state.lastId),
       log: (severity, node, text) => this.publish(severity, node, text),

@@ -6,15 +6,16 @@ import {
   readAgentMetadata,
   resourceStateOf,
 } from 'chorale/sdk/agents';
-import type { AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
-import type { Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
+import type { ActionResult, AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
+import type { Clock, Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { AgentFindings, Check, Inspect, Inspected, NodeFindings } from './messages.proto.js';
 import { isRecording } from './nodelist.js';
+import { NOT_ISOLATED, withReadOnly } from './read-only.js';
 import type { OwnFile } from './storage/own-file.js';
 
 export const MAX_AGENTS = 64;
-const PROBE_MS = 20_000;
+export const PROBE_MS = 20_000;
 /** Above the timeouts of the agents. */
 const ANSWER_MS = 60_000;
 
@@ -24,6 +25,12 @@ interface Dependencies {
   isLocal(owner: string): boolean;
   announce(inspected: Inspected): void;
   answer(to: ReplyTo, result: NodeFindings[] | SaError): void;
+}
+
+/** See `NodeFindings.objections` and `doubts`. */
+export interface CheckResult {
+  readonly objection?: string;
+  readonly doubt?: string;
 }
 
 interface Pending extends ReplyTo {
@@ -51,10 +58,15 @@ export class Inspection {
     const inspected = agents.map(agentOf);
     const checked = checks.map(({ agent }) => agentOf(agent));
     if (this.dependencies.isLocal(owner)) this.await({ owner, call });
-    const found = { agents: new Array<AgentFindings>(agents.length), objections: checks.map(() => '') };
+    const found = { agents: new Array<AgentFindings>(agents.length), checks: new Array<CheckResult>(checks.length) };
     let left = agents.length + checks.length + 1;
     const announceIfComplete = (): void => {
-      if (--left === 0) this.dependencies.announce({ owner, call, findings: { ...this.ownFindings, ...found } });
+      if (--left === 0)
+        this.dependencies.announce({
+          owner,
+          call,
+          findings: { ...this.ownFindings, agents: found.agents, ...columnsOf(found.checks) },
+        });
     };
     const into =
       <T>(results: T[], at: number) =>
@@ -62,8 +74,8 @@ export class Inspection {
         results[at] = result;
         announceIfComplete();
       };
-    inspected.forEach((agent, at) => this.inspect(agent, into(found.agents, at)));
-    checked.forEach((agent, at) => this.check(agent, checks[at]!, into(found.objections, at)));
+    inspected.forEach((agent, at) => inspectAgent(this.runner, agent, into(found.agents, at)));
+    checked.forEach((agent, at) => this.check(agent, checks[at]!, into(found.checks, at)));
     announceIfComplete();
   }
 
@@ -96,36 +108,65 @@ export class Inspection {
     this.dependencies.answer(pending, result);
   }
 
-  private get ownFindings(): Omit<NodeFindings, 'agents' | 'objections'> {
+  private get ownFindings(): Omit<NodeFindings, 'agents' | 'objections' | 'doubts'> {
     const { context } = this;
     const file = this.dependencies.ownFile.current?.file;
     const hasSection = file === context.capability<Files>('files').configuration;
     return { node: context.machine.name, ...(file && { file }), hasSection, isRecording: isRecording(context) };
   }
 
-  /** Units and init scripts have no metadata. Their status tells whether they are installed. */
-  private inspect(agent: ResourceAgent, done: (findings: AgentFindings) => void): void {
-    if (agent.kind === 'ocf') return readAgentMetadata(this.runner, agent, (result) => done(findingsOf(result)));
-    this.runner.run({ agent, instance: 'inspection', action: 'monitor', timeoutMs: PROBE_MS }, ({ code, text }) =>
-      done({ ...(code === OcfCode.NotInstalled && { problem: text }), parameters: [], canValidate: false }),
-    );
-  }
-
-  private check(agent: ResourceAgent, check: Check, done: (objection: string) => void): void {
+  private check(agent: ResourceAgent, check: Check, done: (result: CheckResult) => void): void {
     const { machine, nodeId } = this.context;
     const { hosts, isProbe } = check;
     const isHost = hosts.includes(machine.name) || hosts.includes(`${nodeId}`);
-    if (isHost === isProbe) return done('');
-    const parameters = Object.fromEntries(check.parameters.map(({ name, value }) => [name, value]));
-    const action = isProbe ? 'monitor' : 'validate-all';
-    this.runner.run({ agent, instance: 'inspection', action, parameters, timeoutMs: PROBE_MS }, (result) => {
-      // A node that is not meant to run a resource often lacks its programs, so an error there counts for nothing.
-      const objects = isProbe
-        ? hasSucceeded(action, result) || resourceStateOf(result) === 'partial'
-        : result.code !== OcfCode.Success && result.code !== OcfCode.Unimplemented;
-      done(objects ? result.text : '');
-    });
+    if (isHost === isProbe) return done({});
+    runCheck(this.context.capability<Processes>('processes'), this.context.clock, agent, check, done);
   }
+}
+
+/** Units and init scripts have no metadata. Their status tells whether they are installed. */
+export function inspectAgent(runner: AgentRunner, agent: ResourceAgent, done: (findings: AgentFindings) => void): void {
+  if (agent.kind === 'ocf') return readAgentMetadata(runner, agent, (result) => done(findingsOf(result)));
+  runner.run({ agent, instance: 'inspection', action: 'monitor', timeoutMs: PROBE_MS }, ({ code, text }) =>
+    done({ ...(code === OcfCode.NotInstalled && { problem: text }), parameters: [], canValidate: false }),
+  );
+}
+
+export function runCheck(
+  processes: Processes,
+  clock: Clock,
+  agent: ResourceAgent,
+  check: Check,
+  done: (result: CheckResult) => void,
+): void {
+  const { isProbe, isReadOnly, instance } = check;
+  const runner = new AgentRunner(
+    isReadOnly && agent.kind === 'ocf' ? withReadOnly(agent.path, processes) : processes,
+    clock,
+  );
+  const parameters = Object.fromEntries(check.parameters.map(({ name, value }) => [name, value]));
+  const call = { agent, parameters, ...(instance && { environment: { OCF_RESOURCE_INSTANCE: instance } }) };
+  runner.run(
+    { ...call, instance: 'inspection', action: isProbe ? 'monitor' : 'validate-all', timeoutMs: PROBE_MS },
+    (result) => {
+      if (isProbe) done(resultOfProbe(result));
+      else
+        done(
+          result.code === OcfCode.Success || result.code === OcfCode.Unimplemented ? {} : { objection: result.text },
+        );
+    },
+  );
+}
+
+function resultOfProbe(result: ActionResult): CheckResult {
+  const state = resourceStateOf(result);
+  if (hasSucceeded('monitor', result) || state === 'partial') return { objection: result.text };
+  if (result.code === NOT_ISOLATED) return { doubt: 'a dry run needs the right to make a read-only mount namespace' };
+  return state === 'unknown' ? { doubt: result.text } : {};
+}
+
+export function columnsOf(results: readonly CheckResult[]): Pick<NodeFindings, 'objections' | 'doubts'> {
+  return { objections: results.map((one) => one.objection ?? ''), doubts: results.map((one) => one.doubt ?? '') };
 }
 
 function agentOf(name: string): ResourceAgent {
@@ -136,8 +177,11 @@ function agentOf(name: string): ResourceAgent {
   }
 }
 
-export function findingsOf(metadata: AgentMetadata | Error): AgentFindings {
-  if (metadata instanceof Error) return { problem: metadata.message, parameters: [], canValidate: false };
+function findingsOf(metadata: AgentMetadata | Error): AgentFindings {
+  if (metadata instanceof Error) {
+    const isInstalled = !metadata.message.includes('could not be started');
+    return { problem: metadata.message, isInstalled, parameters: [], canValidate: false };
+  }
   return {
     parameters: metadata.parameters.map((one) => ({
       ...one,
@@ -146,5 +190,6 @@ export function findingsOf(metadata: AgentMetadata | Error): AgentFindings {
       ...(one.default !== undefined && { defaultValue: one.default }),
     })),
     canValidate: metadata.actions.some(({ name }) => name === 'validate-all'),
+    canPromote: metadata.actions.some(({ name }) => name === 'promote'),
   };
 }

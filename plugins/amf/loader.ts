@@ -170,11 +170,15 @@ export class Loader {
       return needsUpgrade(source, 'punctuation or invisible characters in a name');
     return usesAgents(result.configuration)
       ? needsUpgrade(source, 'components with an agent')
-      : (this.objection(source) ?? result);
+      : (this.objection(source, result) ?? result);
   }
 
   /** An earlier release ignores `base`, also of a proposal from before it joined, and takes `*` for the name of a node. */
-  private objection(source: ConfigurationText): SaError | undefined {
+  private objection(source: ConfigurationText, accepted: Accepted): SaError | undefined {
+    if (accepted.hasParameterCalledName && !this.dependencies.rules.has('parametersCalledName'))
+      return needsUpgrade(source, 'a parameter or variable called "name" in a section');
+    if (source.trial !== undefined && !this.dependencies.rules.has('trials'))
+      return new SaError('ERR_NO_RESOURCES', 'a node of an earlier release has joined');
     if (this.dependencies.rules.has('storedDefinition')) return undefined;
     if (source.base !== undefined) return new SaError('ERR_NO_RESOURCES', 'a node of an earlier release has joined');
     return mayUseAllNodes(source.text) ? needsUpgrade(source, '"nodes": "*"') : undefined;
@@ -250,7 +254,7 @@ export class Loader {
     }
     if (this.current !== current) return;
     current.isDone = true;
-    const error = result instanceof SaError ? result : this.objection(current.proposal);
+    const error = result instanceof SaError ? result : this.objection(current.proposal, result);
     const isTemporary = error?.spec === 'SA_AIS_ERR_NO_RESOURCES';
     const own = this.dependencies.rules.has('storedDefinition') && { fileDigest: this.dependencies.ownDigest() };
     this.dependencies.announce({ id, problem: error?.advice ?? '', isTemporary, ...own });

@@ -20,6 +20,7 @@ import {
   Move,
   Outcome,
   Plan,
+  ProbeResults,
   Progress,
   ProtectionGroup,
   Registration,
@@ -30,6 +31,7 @@ import {
   StateRequest,
   TrackRequest,
   Tree,
+  TrialStates,
 } from './messages.proto.js';
 
 export const SERVICE = { id: SERVICE_IDS.amf, name: 'amf' } as const;
@@ -75,6 +77,10 @@ export const Operations = {
   inspect: ordered(31, Inspect, Findings),
   inspected: ordered(32, Inspected, Nothing),
   restore: ordered(33, Restore, Nothing),
+  // Only if `Editable.canTry`.
+  trials: local(34, Nothing, TrialStates),
+  // Sent only by nodes, under the rule `probesEverywhere`.
+  probed: ordered(35, ProbeResults, Nothing),
 } as const;
 
 export const callback = notice(1, Callback);

@@ -7,6 +7,7 @@ import type { Inspection } from './inspection.js';
 import type { Loader } from './loader.js';
 import type { Editable, Move } from './messages.proto.js';
 import { entityOf, whyUnstable } from './model/administration.js';
+import { displacerOf } from './model/apart.js';
 import { Instance, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import type { NodeDuty } from './node/duty.js';
@@ -35,6 +36,7 @@ interface Dependencies {
   /** Throws an SaError while AMF has no configuration. */
   model(): AmfModel;
   tree(): Steps<object>;
+  canTry(): boolean;
   candidates(): Candidates;
   isMember(node: number): boolean;
   /** The current ring, or undefined while a member does not know the rules for a definition. */
@@ -98,6 +100,11 @@ function serveQueries(dependencies: Dependencies): void {
     return {};
   });
   serveLocal(Operations.editable, () => editable(dependencies));
+  serveLocal(Operations.trials, () => {
+    if (!dependencies.storage.isCurrent)
+      throw new SaError('ERR_TRY_AGAIN', 'AMF does not have its latest configuration: see "chorale status"');
+    return { trials: [...dependencies.state().definition.trials], isBeingStored: dependencies.storage.isSaving };
+  });
   serveLocal(Operations.settled, ({ application }) => ({ done: isSettled(dependencies.state(), application) }));
 }
 
@@ -133,7 +140,15 @@ function editable(dependencies: Dependencies): Editable {
   }
   const { file = '', text = '' } = definition.source ?? {};
   const { nodes, unfenced } = dependencies.candidates();
-  return { file, text, version: definition.version, candidates: [...nodes], unfenced: [...unfenced], hasQuorum };
+  return {
+    file,
+    text,
+    version: definition.version,
+    candidates: [...nodes],
+    unfenced: [...unfenced],
+    hasQuorum,
+    canTry: dependencies.canTry(),
+  };
 }
 
 /** A swap with any SU in service, which need not be the standby. */
@@ -149,6 +164,9 @@ function move(model: AmfModel, request: Move): void {
   if (active === undefined) throw refuse(`${instance.name} does not run: see "chorale amf"`);
   if (!unit.isInService) throw refuse(`${unit.name} is out of service: see "chorale amf"`);
   if (active === unit) return;
+  const other = displacerOf(unit);
+  if (other !== undefined)
+    throw refuse(`${group.application.name} is kept apart from ${other.name}, which runs there: move that first`);
   group.state.swap = { active: unit.name, standby: active.name };
   model.reconsider();
 }

@@ -1,4 +1,6 @@
+import { displacerOf } from './model/apart.js';
 import type { Instance, Unit } from './model/entities.js';
+import { probeResultsOf } from './model/first-start.js';
 import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { workersOf } from './model/work-state.js';
 import { AdminState, HaState } from './states.js';
@@ -50,6 +52,8 @@ function waitOf(instance: Instance): string | undefined {
   if (units[0]?.cluster.state.started !== true) return 'it waits for the other nodes, or for startupTimeout';
   const awaited = units.find(({ state }) => state.awaits)?.state.awaits;
   if (awaited !== undefined) return `it waits until ${awaited} has stopped, which may have the same resources`;
+  const found = Object.values(probeResultsOf(instance.group)).find(Boolean);
+  if (found !== undefined) return `${found}: stop it there, or allow that with chorale amf load --force`;
   const sponsor = instance.sponsors.find((one) => workersOf(one).length === 0);
   if (sponsor !== undefined) return `it depends on ${sponsor.name}, which does not run`;
   const [active] = instance.holders(HaState.ACTIVE);
@@ -58,10 +62,11 @@ function waitOf(instance: Instance): string | undefined {
   return busy && `it is being probed or stopped on ${hostOf(busy)}`;
 }
 
-function unavailabilityOf(units: readonly Unit[]): string {
+export function unavailabilityOf(units: readonly Unit[]): string {
   const stateOf = (unit: Unit): string => {
     if (!unit.node.isUp || unit.node.departs) return 'is down or drained';
     if (unit.isLockedByOperator) return 'is locked';
+    if (displacerOf(unit) !== undefined) return `runs ${displacerOf(unit)!.name}, which it is kept apart from`;
     if (unit.state.pauses) return 'is tried again after a pause';
     if (unit.state.disabled || unit.node.state.disabled || unit.components.some(isFailed))
       return 'waits for chorale amf repaired';

@@ -1,5 +1,6 @@
 import { stays } from 'chorale/sdk/engine';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
+import { displacerOf } from './model/apart.js';
 import type { AmfNode, Cluster, Component, Group, Instance, Unit } from './model/entities.js';
 import { waitsForProxy } from './model/proxies.js';
 import type { AmfState } from './replicated-state.js';
@@ -121,7 +122,8 @@ export class Readiness {
       holders: holders.map((id) => [id, Math.ceil(this.required(group, id) / Math.max(1, roomOf(group)))]),
       candidates: units.map((unit) => {
         const nodeId = this.ids.get(unit.node)!;
-        const fault = faultOf(unit);
+        const other = displacerOf(unit);
+        const fault = other === undefined ? faultOf(unit) : `${unit.name} is kept apart from ${other.name}`;
         const obstacle = fault ?? this.delayOf(unit, nodeId, isBlocked);
         return { nodeId, obstacle, needsOperator: fault !== undefined };
       }),

@@ -1,5 +1,5 @@
 import type { Steps } from 'chorale/sdk/engine';
-import { outlastsProcesses } from './configuration/agents.js';
+import { outlastsProcesses, trialIn } from './configuration/agents.js';
 import type {
   ApplicationConfiguration,
   ClusterConfiguration,
@@ -11,6 +11,7 @@ import type {
 import type { Cluster, Component, Group, Instance, Unit } from './model/entities.js';
 import { isFailed } from './model/life-cycle.js';
 import type { AmfModel } from './model/index.js';
+import { failureOf } from './model/trial.js';
 import { HaState, Presence } from './states.js';
 
 /** Settings whose change requires a restart of the component. */
@@ -136,6 +137,9 @@ export class Reconfiguration {
     const differing = pairs.filter(([before, next]) => before && next && !canKeepRunning(before, next));
     const changed = differing.map(([before]) => this.units.get(before!)!).filter((unit) => !isIdle(unit));
     if (changed.length === 0) return;
+    // The SUs that still run keep their definition until a failed change is rolled back.
+    if (group.units[0]!.cluster.rules.has('trials') && failureOf(group, trialIn(differing[0]![1])) !== undefined)
+      return;
     const begun = changed.find(({ state }) => state.leaves);
     const isActive = ({ assignments }: Unit): boolean => assignments.some(([, { ha }]) => ha === HaState.ACTIVE);
     const chosen = begun ?? changed.find((unit) => !isActive(unit)) ?? changed[0]!;

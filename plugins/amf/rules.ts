@@ -49,6 +49,14 @@ export const SINCE = {
   commonPolicy: 5,
   /** With fencing, an application outlasts a brief loss of quorum. */
   retention: 5,
+  /** A change by `add` or `set` starts on one node, and is rolled back if that fails. */
+  trials: 5,
+  /** Before a first start, the members without an SU of the SG probe its resources too. */
+  probesEverywhere: 5,
+  /** An SG keeps away from the applications in its `apartFrom`. */
+  apart: 5,
+  /** In an `amf` section, a parameter or variable may be called `name`. */
+  parametersCalledName: 5,
 } as const;
 
 export type AmfRules = Rules<keyof typeof SINCE>;

@@ -65,7 +65,7 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
     read: 'haStateGet track',
     service: 'trackStop',
     operator:
-      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore',
+      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore trials probed',
     admin: 'administer configure move',
   },
   fence: {

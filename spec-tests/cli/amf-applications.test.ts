@@ -24,8 +24,9 @@ describe("cli: chorale amf add, with Debian's agent", function () {
   after(() => cluster.close());
 
   it('checks parameters, and returns when the application runs', async () => {
-    const wrong = await amf('add', 'shop', DUMMY, 'colour=red');
-    expect(wrong.stderr).to.match(/n1: ocf:heartbeat:Dummy has no parameter "colour"/);
+    const wrong = await amf('add', 'shop', DUMMY, 'colour=red', '--dry-run');
+    expect(wrong.stderr).to.match(/Warning: n1: ocf:heartbeat:Dummy has no parameter "colour"/);
+    expect(wrong.code).to.equal(0);
     const { stdout, stderr } = await amf('add', 'shop', DUMMY, `state=${path('a')}`, 'fake=x,password=hunter2');
     expect(stdout).to.include('shop runs on n1.');
     expect(stderr).to.include('no fencing').and.not.include('not stored');
@@ -38,6 +39,13 @@ describe("cli: chorale amf add, with Debian's agent", function () {
       .to.include('password=***')
       .and.not.include('hunter2');
     expect((await amf('load', path('out.json'))).stdout.trim()).to.equal('nothing changes');
+  });
+
+  it('returns to the parameters that have run', async () => {
+    const { code, stderr } = await amf('set', 'shop', `state=${path('missing/a')}`);
+    expect(stderr).to.match(/Dummy on n1: .*No such file.*\nThe change is rolled back. shop runs on n1/);
+    expect([code, existsSync(path('a'))]).to.deep.equal([1, true]);
+    expect((await amf('export')).stdout).to.equal(readFileSync(path('out.json'), 'utf8'));
   });
 
   it('changes a parameter, and removes the application', async () => {
@@ -80,18 +88,16 @@ describe('cli: the checks before a change of AMF, on two nodes', function () {
   });
   after(() => cluster.close());
 
-  it('names the parameter for a missing program, and where that program is', async () => {
+  it('warns of what will not work, and removes an application that does not start', async () => {
     const { code, stderr } = await amf('add', 'db', PGSQL, 'pgdata=/none', 'pgctl=/none/env');
-    expect(stderr).to.match(
-      /n1, n2: \S+ needs the program \/none\/env, which is missing: give it pgctl=\/usr\/bin\/env/,
-    );
+    // Only root can run the validation read-only.
+    if (process.getuid!() === 0)
+      expect(stderr).to.match(
+        /n1, n2: \S+ needs the program \/none\/env, which is missing: give it pgctl=\/usr\/bin\/env/,
+      );
+    expect(stderr).to.include('the data must be on shared storage');
+    expect(stderr).to.match(/pgsql on n1: .*\/none\/env\nThe change is rolled back. db has stopped, and is removed/);
     expect(code).to.equal(1);
-  });
-
-  it("refuses what the agent's validation rejects, unless an earlier component could provide it", async () => {
-    const database = [PGSQL, 'pgdata=/none', 'pgctl=/bin/true', 'psql=/bin/true', '--dry-run'];
-    expect((await amf('add', 'db', ...database)).stderr).to.match(/n1, n2: .*\/none\/postgresql.conf doesn't exist/);
-    expect((await amf('add', 'db', DUMMY, ...database)).code).to.equal(0);
   });
 
   it('refuses a first start while the resource is active on a node that would not be probed', async () => {
@@ -102,6 +108,7 @@ describe('cli: the checks before a change of AMF, on two nodes', function () {
     const add = ['add', 'shop', '--nodes', 'n1', DUMMY, `state=${path('stray')}`];
     for (const words of [add, ['load', path('in.json')]])
       expect((await amf(...words)).stderr).to.match(/n2: \w+ is active there, outside the nodes of shop/);
+    expect((await amf(...add.toSpliced(2, 2))).stderr).to.match(/n1, n2: Dummy is active there already.*--take-over/);
     rmSync(path('stray'));
     expect((await amf(...add)).stdout).to.include('shop runs on n1.');
     expect((await amf('set', 'shop', 'fake=1')).stdout).to.include('shop runs on n1.');

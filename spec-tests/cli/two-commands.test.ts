@@ -85,15 +85,22 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
     const notifier = start(CHORALE, ['-i', 'n2', 'notify', '-f', '-o', '-n'], env());
     try {
       const notices = new Lines(notifier.stdout);
+      mkdirSync(path('missing'));
       const added = await chorale(3, [
         'amf',
         'add',
-        '--force',
         'shop',
         'ocf:heartbeat:Dummy',
         `state=${path('missing/shop')}`,
+        ...['op', 'monitor', 'interval=1s'],
       ]);
-      expect([added.code, added.stderr.includes('no fencing')], added.stderr).to.deep.equal([1, false]);
+      expect([added.code, added.stderr.includes('no fencing')], added.stderr).to.deep.equal([0, false]);
+      rmSync(path('missing'), { recursive: true });
+      await eventually(
+        'a failure on each node',
+        async () => (await chorale(1, ['status'])).stdout.includes('is tried again after a pause'),
+        60_000,
+      );
       const status = await chorale(1, ['status', '--check']);
       expect(status.code).not.to.equal(0);
       const warnings = status.stdout.split('\n').filter((line) => line.startsWith('! '));

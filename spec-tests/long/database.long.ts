@@ -67,7 +67,10 @@ describe("a highly available database from the README's two commands, on Debian"
   it('takes over from a server that was started by hand', async () => {
     await hosts.exec(2, 'runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -D /srv/pg -l /dev/null start');
     expect(await output(3, `${AMF_ADD} --nodes n1,n3`)).to.include('n2: pgsql is active there');
-    await survivesCleanly(async () => expect(await hosts.exec(3, AMF_ADD!)).to.include('shop runs on n1.'));
+    expect(await output(3, AMF_ADD!)).to.include('n2: pgsql is active there already');
+    await survivesCleanly(async () =>
+      expect(await hosts.exec(3, `${AMF_ADD} --take-over`)).to.include('shop runs on n1.'),
+    );
     expect((await hosts.exec(2, 'chorale status')).split('\n').length).to.be.at.most(24);
   });
 
@@ -81,8 +84,10 @@ describe("a highly available database from the README's two commands, on Debian"
     await survivesCleanly(() => Promise.all(OLD_HOSTS.map(drainAndReboot)));
   });
 
-  it('refuses an address outside its networks, and changes to another', async () => {
-    expect(await output(1, 'chorale amf set shop ip=198.51.100.1')).to.include('No application was changed');
+  it('rolls back an address outside its networks, and changes to another', async () => {
+    expect(await output(1, 'chorale amf set shop ip=198.51.100.1')).to.include(
+      'The change is rolled back. shop runs on',
+    );
     address = '192.0.2.101';
     await survivesCleanly(() => hosts.exec(2, `chorale amf set shop ip=${address}`));
     for (const host of OLD_HOSTS) expect(await hosts.exec(host, 'ip address')).to.not.include('192.0.2.100');

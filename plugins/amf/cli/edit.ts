@@ -1,32 +1,39 @@
 import { done, followService, printable } from 'chorale/sdk/cli';
 import type { CommandContext, JsonOption } from 'chorale/sdk/cli';
+import { secretsIn } from 'chorale/sdk/engine';
 import { Document } from '../configuration/document.js';
 import { readForNodes } from '../configuration/index.js';
-import type { ClusterConfiguration } from '../configuration/types.js';
-import type { Editable, NodeFindings } from '../messages.proto.js';
+import type { ClusterConfiguration, GroupConfiguration } from '../configuration/types.js';
+import type { AmfTree } from '../index.js';
+import type { Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { activeElsewhere } from './checks.js';
 import type { RunChecks } from './checks.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
-import { failed, refuse } from './stack.js';
+import { applicationIn, assertPassed, assertStopped, nodesOf, untilGone, untilTried } from './outcome.js';
+import { review } from './review.js';
+import type { Change, Members, Review, ReviewOptions } from './review.js';
+import { failed, noApplication, refuse, resourcesOf } from './stack.js';
+import type { Resource } from './stack.js';
 
 /** The name of a configuration that a command has edited, in messages. */
 const FILE = 'the stored configuration';
+const NO_TRIAL =
+  'a member runs an earlier release, so the change is not rolled back if it fails, and a failed stop gets its node fenced';
 
-export interface EditOptions extends JsonOption {
-  readonly dryRun?: true;
-  readonly force?: true;
+export interface EditOptions extends JsonOption, ReviewOptions {
   readonly wait: boolean;
 }
 
 /** The configuration in use. */
-export interface Current extends Editable {
+export interface Current extends Editable, Omit<Members, 'canTry'> {
   readonly document: Document;
   readonly configuration: ClusterConfiguration;
-  /** Asks every member about these agents. */
-  inspect(agents: readonly string[]): Promise<NodeFindings[]>;
-  readonly runChecks: RunChecks;
+  readonly trials: readonly TrialState[];
+  readonly tree: Partial<AmfTree>;
+  /** The nodes on which an application is active. */
+  nodesOf(application: string): string[];
 }
 
 export interface Edit {
@@ -34,6 +41,8 @@ export interface Edit {
   /** One line for each difference, without passwords. */
   readonly summary: readonly string[];
   readonly warnings?: readonly string[];
+  readonly trial?: TrialRequest;
+  readonly hasOutsideCopy?: boolean;
 }
 
 /**
@@ -52,19 +61,9 @@ export async function editConfiguration(
     daemon(),
     (where) => retried(() => openAmf(where)),
     async (amf) => {
-      const inspect = inspector(amf);
-      const { edit, plan, notes } = await retried(async () => {
-        const current = await currentOf(amf, inspect);
-        const edit = await change(current);
-        const notes = checkMembers(await inspect([]));
-        if (!options.force) await assertInactiveElsewhere(amf, current, edit.document.text, FILE);
-        const source = { file: FILE, text: edit.document.text, base: current.version };
-        return {
-          edit,
-          notes,
-          plan: await amf.perform(options.dryRun ? Operations.preview : Operations.configure, source),
-        };
-      });
+      // A removal is the way out of a trial that does not end.
+      const awaitsTrial = outcome !== untilGone && !options.dryRun;
+      const { edit, plan, notes, trial } = await submit(amf, name, { ...options, awaitsTrial }, context, change);
       const warnings = [...(edit.warnings ?? []), ...notes, ...notStored(plan)];
       for (const warning of warnings) io.err(`Warning: ${printable(warning)}`);
       const facts = { name, changes: plan.lines, warnings };
@@ -73,6 +72,7 @@ export async function editConfiguration(
         return done(io, options, lines.map(printable).join('\n'), { ...facts, done: false });
       }
       if (!options.json) for (const line of edit.summary) io.out(printable(line));
+      if (options.wait && trial !== undefined) await assertPassed(amf, edit.trial!, trial, context);
       const text = options.wait ? await outcome(amf, name, context) : 'The change has begun.';
       done(io, options, text, { ...facts, stored: plan.notStored === undefined });
     },
@@ -84,33 +84,123 @@ export function notStored(reply: { readonly notStored?: string }): string[] {
   return [`the change is not stored, and is lost when all nodes stop: ${reply.notStored}`];
 }
 
-async function currentOf(amf: OpenAmf, inspect: Current['inspect']): Promise<Current> {
+/** Makes the edit and sends it, after the trial of an earlier change of the application. `trial` is the id of its own. */
+async function submit(
+  amf: OpenAmf,
+  name: string,
+  options: EditOptions & { readonly awaitsTrial: boolean },
+  context: CommandContext,
+  change: (current: Current) => Edit | Promise<Edit>,
+) {
+  const members = { inspect: inspector(amf), runChecks: checker(amf) };
+  let awaited: string | undefined;
+  for (;;) {
+    const result = await retried(async () => {
+      const current = await currentOf(amf, members);
+      const earlier = current.trials.find((one) => one.application === name && one.failure === undefined);
+      if (options.awaitsTrial && earlier !== undefined && earlier.id !== awaited) return earlier.id;
+      const edit = await change(current);
+      const notes = checkMembers(await members.inspect([]));
+      if (edit.trial !== undefined && !current.canTry) notes.push(NO_TRIAL);
+      const trial = current.canTry ? edit.trial : undefined;
+      const source = {
+        file: FILE,
+        text: edit.document.text,
+        base: current.version,
+        ...(trial && { trial }),
+        ...(edit.hasOutsideCopy && { unprobed: name }),
+      };
+      const plan = await amf.perform(options.dryRun ? Operations.preview : Operations.configure, source);
+      return { edit, notes, plan, trial: trial && current.version };
+    });
+    if (typeof result !== 'string') return result;
+    await untilTried(amf, name, (awaited = result), context);
+  }
+}
+
+async function currentOf(amf: OpenAmf, members: Pick<Members, 'inspect' | 'runChecks'>): Promise<Current> {
   const editable = await amf.perform(Operations.editable, {});
   if (!editable.hasQuorum) throw failed('this node has no quorum: see "chorale status"');
   const document = Document.of(editable.text, editable.file);
   const configuration = readForNodes(document.text, FILE, editable.candidates);
-  return { ...editable, document, configuration, inspect, runChecks: checker(amf) };
+  const { trials = [] } = editable.canTry ? await amf.perform(Operations.trials, {}) : {};
+  const tree = await amf.tree();
+  const activeNodesOf = (name: string): string[] => {
+    const application = applicationIn(tree, name);
+    return application === undefined ? [] : nodesOf(application);
+  };
+  return { ...editable, ...members, document, configuration, trials, tree, nodesOf: activeNodesOf };
 }
 
-/** Throws if a resource that this text adds is active on a node that AMF would not probe. */
-export async function assertInactiveElsewhere(amf: OpenAmf, current: Editable, text: string, file: string) {
+/** Throws if there is no such application. */
+export function groupsIn({ configuration: { applications } }: Current, name: string): readonly GroupConfiguration[] {
+  return (
+    applications.find((one) => one.name === name)?.groups ??
+    noApplication(
+      name,
+      applications.map((one) => one.name),
+    )
+  );
+}
+
+/** Reviews new or changed resources of an application with these AMF nodes. */
+export async function reviewIn(
+  current: Current,
+  { nodes, ...change }: Pick<Change, 'name' | 'resources' | 'isEverywhere'> & { readonly nodes: readonly string[] },
+  options: EditOptions,
+): Promise<Review> {
+  assertNotRecorded(change.resources, await current.inspect([]));
+  // The change would stop its application, and then wait for that stop.
+  for (const { application, failure } of current.trials) {
+    const failing = failure === undefined || options.force ? undefined : applicationIn(current.tree, application);
+    if (failing !== undefined) assertStopped(failing);
+  }
+  const hostOf = (node: string): string => current.configuration.nodes.find(({ name }) => name === node)?.host ?? node;
+  const others = resourcesOf(current.configuration);
+  const before = others.get(change.name) ?? [];
+  others.delete(change.name);
+  const places = { hosts: nodes.map(hostOf), activeOn: current.nodesOf(change.name).map(hostOf) };
+  return review({ ...change, ...places, before, others }, current, options);
+}
+
+function assertNotRecorded(resources: readonly Resource[], members: readonly NodeFindings[]): void {
+  const recording = members.flatMap(({ node, isRecording }) => (isRecording ? node : [])).join(', ');
+  const values = resources.flatMap(({ parameters }) => Object.entries(parameters));
+  const [secret] = values.find(([key, value]) => secretsIn(key, value).length > 0) ?? [];
+  if (secret !== undefined && recording !== '')
+    throw failed(`${secret} has a password, which ${recording} would record: remove system.flight_recorder first`);
+}
+
+/** Throws if a resource that this text adds is active outside its nodes. */
+export async function assertInactiveElsewhere(
+  amf: OpenAmf,
+  current: Editable,
+  text: string,
+  file: string,
+  isDryRun: boolean,
+) {
   const { candidates, unfenced } = current;
   const before = current.text === '' ? undefined : readForNodes(current.text, current.file, candidates);
   const next = readForNodes(text, file, candidates);
-  refuse(await activeElsewhere(before, next, [...candidates, ...unfenced], checker(amf), inspector(amf)), {});
+  refuse(await activeElsewhere(before, next, [...candidates, ...unfenced], checker(amf, isDryRun), inspector(amf)), {});
 }
 
-function checker(amf: OpenAmf): RunChecks {
-  return async (checks) => (await amf.perform(Operations.inspect, { agents: [], checks })).nodes;
+function checker(amf: OpenAmf, isReadOnly = false): RunChecks {
+  return once((checks) =>
+    amf.perform(Operations.inspect, { agents: [], checks: checks.map((one) => ({ isReadOnly, ...one })) }),
+  );
 }
 
-/** Asks once for each list of agents. */
 function inspector(amf: OpenAmf): Current['inspect'] {
+  return once((agents) => amf.perform(Operations.inspect, { agents: [...agents], checks: [] }));
+}
+
+/** Agents are slow, so an edit that is repeated keeps their answers. AMF probes again before a start. */
+function once<Q>(ask: (question: Q) => Promise<Findings>): (question: Q) => Promise<NodeFindings[]> {
   const known = new Map<string, NodeFindings[]>();
-  return async (agents) => {
-    const key = agents.join(' ');
-    if (!known.has(key))
-      known.set(key, (await amf.perform(Operations.inspect, { agents: [...agents], checks: [] })).nodes);
+  return async (question) => {
+    const key = JSON.stringify(question);
+    if (!known.has(key)) known.set(key, (await ask(question)).nodes);
     return known.get(key)!;
   };
 }

@@ -175,26 +175,42 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
 }
 
 /** Throws if the file is invalid, so that it costs the daemons no time. */
-async function sourceOf(amf: OpenAmf, text: string, file: string, { force }: LoadOptions, io: CommandContext['io']) {
-  const hasAgents = usesAgents(readConfiguration(text, file));
+async function sourceOf(
+  amf: OpenAmf,
+  text: string,
+  file: string,
+  { force, dryRun, preview }: LoadOptions,
+  io: CommandContext['io'],
+) {
+  const configuration = readConfiguration(text, file);
+  const hasAgents = usesAgents(configuration);
   text = withoutOtherSections(text);
   if (hasMaskedPassword(text)) {
     const current = await retried(() => amf.perform(Operations.editable, {}));
     text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;
   }
-  const obstacle = hasAgents && !force ? await probeElsewhere(amf, text, file) : undefined;
+  const obstacle = hasAgents && !force ? await probeElsewhere(amf, text, file, Boolean(dryRun ?? preview)) : undefined;
   if (obstacle !== undefined)
     io.err(
       `Warning: new resources are not probed outside their nodes, so check that none is active there: ${obstacle}`,
     );
-  return { file, text };
+  return {
+    file,
+    text,
+    ...(force && hasAgents && { unprobed: configuration.applications.map(({ name }) => name).join() }),
+  };
 }
 
 /**
  * Throws if a new resource is active outside its nodes. Returns the cause if the configuration in use is unknown, as it is beside an
  * earlier release, without quorum, or with a failed store. A load must work there too.
  */
-async function probeElsewhere(amf: OpenAmf, text: string, file: string): Promise<string | undefined> {
+async function probeElsewhere(
+  amf: OpenAmf,
+  text: string,
+  file: string,
+  isDryRun: boolean,
+): Promise<string | undefined> {
   let current: Editable;
   try {
     current = await retried(() => amf.perform(Operations.editable, {}), STORE_MS);
@@ -203,7 +219,8 @@ async function probeElsewhere(amf: OpenAmf, text: string, file: string): Promise
     throw error;
   }
   if (!current.hasQuorum) return 'this node has no quorum';
-  await retried(() => assertInactiveElsewhere(amf, current, text, file));
+  if (isDryRun && !current.canTry) return 'a dry run probes nothing while a member runs an earlier release';
+  await retried(() => assertInactiveElsewhere(amf, current, text, file, isDryRun));
   return undefined;
 }
 

@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { printable } from 'chorale/sdk/cli';
+import { CommandError, printable } from 'chorale/sdk/cli';
 import type { CommandContext } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
+import type { TrialRequest } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { shortOf } from './names.js';
+import { retried } from './open.js';
 import type { OpenAmf } from './open.js';
 import { failed } from './stack.js';
 
@@ -14,6 +16,8 @@ const POLL_MS = 100;
 const PROGRESS_MS = 10_000;
 /** The time for which an application may have no node that could start it. */
 const NO_NODE_MS = 15_000;
+/** How long a command waits for the disks after a trial. */
+const STORE_MS = 5000;
 
 export function applicationIn(tree: Partial<AmfTree>, name: string): Application | undefined {
   return tree.applications?.find((one) => one.name === `safApp=${name}`);
@@ -39,13 +43,12 @@ export function untilRunning(amf: OpenAmf, name: string, context: CommandContext
       if (isSettled) throw failed(`${name} has been removed meanwhile`);
       return undefined;
     }
-    const { instances, groups } = application;
+    const { instances } = application;
     assertStopped(application);
     if (!isSettled) return undefined;
     if (instances.every(({ assignment }) => assignment !== 'UNASSIGNED'))
       return `${name} runs on ${nodesOf(application).join(', ')}.`;
-    if ([tree, application, ...groups, ...instances].some(({ admin }) => admin !== 'UNLOCKED'))
-      return `${name} is locked, and starts when it is unlocked.`;
+    if (isLocked(tree, application)) return `${name} is locked, and starts when it is unlocked.`;
     const units = unitsOf(application);
     for (const unit of units) if (unit.presence === 'INSTANTIATION_FAILED') tried.add(unit.name);
     const isUsable = units.some((unit) => !tried.has(unit.name) && mayStart(unit, tree));
@@ -54,6 +57,43 @@ export function untilRunning(amf: OpenAmf, name: string, context: CommandContext
     const remedy = `AMF keeps it. Correct the cause, or run "chorale amf set ${name}" or "chorale amf remove ${name}"`;
     throw failed(`${name} does not run: ${reasonOf(application)}\n${remedy}`);
   });
+}
+
+function isLocked(tree: Partial<AmfTree>, application: Application): boolean {
+  return [tree, application, ...application.groups, ...application.instances].some(({ admin }) => admin !== 'UNLOCKED');
+}
+
+/** Resolves to the reason why a trial has failed. That is empty if it has passed, was replaced, or waits for an unlock. */
+export function untilTried(amf: OpenAmf, name: string, id: string, context: CommandContext): Promise<string> {
+  let endedAt: number | undefined;
+  return until(amf, name, context, async (tree, isSettled) => {
+    const { trials, isBeingStored } = await retried(() => amf.perform(Operations.trials, {}));
+    const trial = trials.find((one) => one.id === id);
+    if (trial === undefined || trial.failure !== undefined) {
+      endedAt ??= performance.now();
+      return isBeingStored && performance.now() - endedAt < STORE_MS ? undefined : (trial?.failure ?? '');
+    }
+    const application = applicationIn(tree, name);
+    // The earlier definition has to stop first.
+    if (application !== undefined && !isSettled) assertStopped(application);
+    return application !== undefined && isLocked(tree, application) ? '' : undefined;
+  });
+}
+
+/** Waits for the trial of this command's change. If that fails, it rejects once the rollback has had its effect. */
+export async function assertPassed(
+  amf: OpenAmf,
+  { application: name, before }: TrialRequest,
+  id: string,
+  context: CommandContext,
+): Promise<void> {
+  const failure = await untilTried(amf, name, id, context);
+  if (failure === '') return;
+  const effect = await (before === undefined ? untilGone : untilRunning)(amf, name, context).catch((error: unknown) => {
+    if (error instanceof CommandError) return error.message;
+    throw error;
+  });
+  throw failed(`${name} has failed its first start: ${printable(failure)}\nThe change is rolled back. ${effect}`);
 }
 
 export function untilGone(amf: OpenAmf, name: string, context: CommandContext): Promise<string> {
@@ -70,13 +110,13 @@ export async function until(
   amf: OpenAmf,
   name: string,
   { io, daemon }: CommandContext,
-  verdict: (tree: Partial<AmfTree>, isSettled: boolean) => string | undefined,
+  verdict: (tree: Partial<AmfTree>, isSettled: boolean) => string | undefined | Promise<string | undefined>,
 ): Promise<string> {
   const began = performance.now();
   for (let reports = 1; ; await sleep(POLL_MS)) {
     const { done } = await amf.perform(Operations.settled, { application: `safApp=${name}` });
     const tree = await amf.tree();
-    const result = verdict(tree, done);
+    const result = await verdict(tree, done);
     if (result !== undefined) return result;
     const elapsed = performance.now() - began;
     const state = stateOf(tree, name);
@@ -91,7 +131,7 @@ function mayStart({ node: name, admin, operational }: Unit, { nodes = [] }: Part
   return node.isUp && [node.admin, admin].every((one) => one === 'UNLOCKED') && operational === 'ENABLED';
 }
 
-function assertStopped(application: Application): void {
+export function assertStopped(application: Application): void {
   const unit = unitsOf(application).find(({ presence }) => presence === 'TERMINATION_FAILED');
   if (unit === undefined) return;
   const what = `${shortOf(application.name)} has failed to stop on ${shortOf(unit.node)}`;

@@ -1,40 +1,61 @@
-import { posix } from 'node:path';
 import { parseResourceAgent } from 'chorale/sdk/agents';
 import { CommandError, CommandExit, messageOf, printable } from 'chorale/sdk/cli';
-import type { ClusterConfiguration } from '../configuration/types.js';
-import type { NodeFindings, Parameter } from '../messages.proto.js';
+import { timeoutIn } from '../configuration/agents.js';
+import type { ClusterConfiguration, ComponentConfiguration } from '../configuration/types.js';
+import { REPLICATION } from './doubts.js';
+import { typeOf } from './identity.js';
+import { ACTIONS, timingsOf } from './op-clauses.js';
+import type { OpClause, Timing, Timings } from './op-clauses.js';
 
 /** An agent with its parameters, as one component of an application. */
 export interface Resource {
   readonly name: string;
   readonly agent: string;
   readonly parameters: Readonly<Record<string, string>>;
+  /** Its OCF_RESOURCE_INSTANCE, if that is configured. */
+  readonly instance?: string | undefined;
+}
+
+/** A resource as a command line gives it. */
+export interface NewResource extends Resource {
+  readonly timings: Timings;
 }
 
 /** A word of the command line, and the assignments that follow it. */
 interface Clause {
   readonly subject: string | undefined;
   readonly values: Map<string, string>;
+  readonly ops: OpClause[];
 }
 
-const TYPES: Readonly<Record<string, readonly [pattern: RegExp, wanted: string]>> = {
-  integer: [/^[-+]?\d+$/, 'an integer'],
-  boolean: [/^(true|false|yes|no|on|off|1|0)$/i, 'true or false'],
-};
-
-/** Debian's agents do not mark these as unique, although two resources that share one destroy their data. */
-const IDENTIFYING = ['pgdata', 'datadir', 'device'];
+/** Words of pcs that have no equivalent in this place. */
+const REMEDIES = new Map([
+  ['meta', 'leave it out with its attributes; "chorale amf export" and "load" change other settings'],
+  ['clone', 'give --everywhere instead'],
+  ['promotable', `AMF does not promote or replicate. ${REPLICATION}`],
+]);
 
 export const usage = (text: string): CommandError => new CommandError(CommandExit.USAGE, text);
 export const failed = (text: string): CommandError => new CommandError(CommandExit.FAILED, text);
 
+export function noApplication(name: string, known: readonly string[]): never {
+  throw failed(printable(`there is no application "${name}"; there are ${known.join(', ') || 'none'}`));
+}
+
 export function clausesOf(words: readonly string[]): Clause[] {
   const clauses: Clause[] = [];
-  for (const word of words) {
+  for (const [index, word] of words.entries()) {
     const at = word.indexOf('=');
-    if (at < 0 || clauses.length === 0) clauses.push({ subject: at < 0 ? word : undefined, values: new Map() });
+    const isAction = ACTIONS.includes(word) && (words[index - 1] === 'op' || Boolean(clauses.at(-1)?.ops.length));
+    const isSubject = at < 0 && word !== 'op' && !isAction;
+    if (word === 'op' && !ACTIONS.includes(words[index + 1] ?? ''))
+      throw usage('"op" takes monitor, start or stop, as in "op monitor interval=30s timeout=20s"');
+    if (isSubject || clauses.length === 0)
+      clauses.push({ subject: isSubject ? word : undefined, values: new Map(), ops: [] });
+    const clause = clauses.at(-1)!;
+    if (isAction) clause.ops.push({ action: word, values: new Map() });
     if (at < 0) continue;
-    const [key, { values }] = [word.slice(0, at), clauses.at(-1)!];
+    const [key, { values }] = [word.slice(0, at), clause.ops.at(-1) ?? clause];
     if (!/^[\w-]+$/.test(key)) throw usage(`"${key}" is not a parameter's name: write KEY=VALUE`);
     if (values.has(key)) throw usage(`${key} is given twice: keep one`);
     values.set(key, word.slice(at + 1).trim());
@@ -42,25 +63,24 @@ export function clausesOf(words: readonly string[]): Clause[] {
   return clauses;
 }
 
-/** Reads `AGENT [KEY=VALUE...]...`. */
-export function stackOf(words: readonly string[]): Resource[] {
+/** Reads `AGENT [KEY=VALUE...] [op ACTION KEY=VALUE...]...`, and adds to `warnings`. */
+export function stackOf(words: readonly string[], warnings: string[]): NewResource[] {
   const taken = new Set<string>();
-  return clausesOf(words).map(({ subject: agent, values }) => {
-    if (agent === undefined) throw usage(`${[...values.keys()][0]} has no agent: write AGENT before its parameters`);
+  return clausesOf(words).map(({ subject: agent, values, ops }) => {
+    if (agent === undefined)
+      throw usage(`${[...values.keys()][0] ?? 'op'} has no agent: write AGENT before its parameters`);
+    if (REMEDIES.has(agent)) throw usage(`"${agent}" of pcs is not supported: ${REMEDIES.get(agent)}`);
     try {
       if (parseResourceAgent(agent).kind !== 'ocf' && values.size > 0)
         throw new Error(`${agent} takes no parameters: only an OCF agent does`);
     } catch (error) {
       throw usage(messageOf(error));
     }
-    const type = agent
-      .replace(/^(ocf:[^:]*|\w+):/, '')
-      .replaceAll('\\', '')
-      .slice(0, 90);
+    const type = typeOf({ agent }).replaceAll('\\', '').slice(0, 90);
     let name = type;
     for (let count = 2; taken.has(name); count++) name = `${type}-${count}`;
     taken.add(name);
-    return { name, agent, parameters: Object.fromEntries(values) };
+    return { name, agent, parameters: Object.fromEntries(values), timings: timingsOf(ops, warnings) };
   });
 }
 
@@ -69,23 +89,19 @@ export function resourcesOf({ applications }: ClusterConfiguration): Map<string,
   return new Map(
     applications.map(({ name, groups }) => [
       name,
-      groups
-        .flatMap(({ units }) => units[0]?.components ?? [])
-        .flatMap((one) =>
-          one.agent ? { name: one.name, agent: one.agent.name, parameters: one.agent.parameters } : [],
-        ),
+      groups.flatMap(({ units }) => units[0]?.components ?? []).flatMap((one) => (one.agent ? resourceOf(one) : [])),
     ]),
   );
 }
 
-/** The problems that the agents' metadata shows. `findings` are for these resources, in their order. */
-export function problemsOf(resources: readonly Resource[], findings: readonly NodeFindings[]): string[] {
-  const problemsOn = ({ agents }: NodeFindings): string[] =>
-    resources.flatMap((resource, at) => {
-      const { problem, parameters } = agents[at]!;
-      return problem === undefined ? parameterProblems(resource, parameters) : `${resource.agent}: ${problem}`;
-    });
-  return byNodes(findings.flatMap((one) => problemsOn(one).map((problem) => [one.node, problem] as const)));
+export function resourceOf({ name, agent, environment }: ComponentConfiguration): Resource {
+  return { name, agent: agent!.name, parameters: agent!.parameters, instance: environment['OCF_RESOURCE_INSTANCE'] };
+}
+
+/** Undefined if the agent's advice applies. */
+export function timingIn(component: ComponentConfiguration, key: Timing): number | undefined {
+  if (key === 'monitorInterval') return component.agent!.monitorInterval;
+  return component.agent!.advised?.includes(key) ? undefined : timeoutIn(component, key);
 }
 
 /** Each problem once, after the nodes that have it. */
@@ -99,46 +115,4 @@ export function byNodes(problems: readonly (readonly [node: string, problem: str
 export function refuse(problems: readonly string[], { force }: { readonly force?: true }): void {
   if (problems.length > 0 && !force)
     throw failed([...problems.map(printable), 'No application was changed. --force skips these checks.'].join('\n'));
-}
-
-/** It quotes no value, which could be a password. */
-function parameterProblems({ agent, parameters }: Resource, known: readonly Parameter[]): string[] {
-  const given = Object.entries(parameters).flatMap(([key, value]) => {
-    const parameter = known.find(({ name }) => name === key);
-    if (parameter === undefined)
-      return `${agent} has no parameter "${key}"; it has ${known.map(({ name }) => name).join(', ') || 'none'}`;
-    const [pattern, wanted] = TYPES[parameter.type] ?? [];
-    return pattern?.test(value) === false ? `${key} of ${agent} must be ${wanted}` : [];
-  });
-  const missing = known.filter(({ name, isRequired }) => isRequired && !parameters[name]);
-  return [...given, ...missing.map(({ name }) => `${agent} needs the parameter "${name}"`)];
-}
-
-/** The resources that another application has too, and could thus be active on two nodes. */
-export function duplicatesOf(
-  resources: readonly Resource[],
-  others: ReadonlyMap<string, readonly Resource[]>,
-  [findings]: readonly NodeFindings[],
-): string[] {
-  return resources.flatMap((resource, at) => {
-    const { agent } = resource;
-    const identifying = identifyingOf(resource, findings?.agents[at]?.parameters ?? []);
-    // Without such parameters, an OCF agent tells its resources apart by their names.
-    if (agent.startsWith('ocf:') && identifying.length === 0) return [];
-    const what = identifying.length === 0 ? agent : `${agent} with the same ${identifying.join(' and ')}`;
-    const hasIt = (own: readonly Resource[]): boolean => own.some((one) => isSameResource(resource, one, identifying));
-    return [...others].flatMap(([name, own]) => (hasIt(own) ? `application ${name} has ${what} already` : []));
-  });
-}
-
-/** The given parameters that tell a resource from others of its agent. */
-export function identifyingOf({ parameters }: Resource, known: readonly Parameter[]): string[] {
-  const isUnique = (key: string): boolean => known.some((one) => one.name === key && one.isUnique);
-  return Object.keys(parameters).filter((key) => IDENTIFYING.includes(key) || (parameters[key] && isUnique(key)));
-}
-
-export function isSameResource(one: Resource, other: Resource, identifying: readonly string[]): boolean {
-  const valueOf = ({ parameters }: Resource, key: string): string | undefined =>
-    parameters[key]?.startsWith('/') ? posix.resolve(parameters[key]) : parameters[key];
-  return one.agent === other.agent && identifying.every((key) => valueOf(one, key) === valueOf(other, key));
 }

@@ -1,8 +1,16 @@
 import { parseResourceAgent } from 'chorale/sdk/agents';
 import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import { digestOf } from './text.js';
 import type { Entry } from './tree.js';
 import { AGENT_TIMEOUTS } from './types.js';
-import type { AgentConfiguration, AgentTimeout, ClusterConfiguration, ComponentConfiguration } from './types.js';
+import type {
+  AgentConfiguration,
+  AgentTimeout,
+  ClusterConfiguration,
+  ComponentConfiguration,
+  GroupConfiguration,
+  UnitConfiguration,
+} from './types.js';
 
 /** The settings that make up a component's `agent`. */
 export const AGENT_KEYS = ['agent', 'parameters', 'monitorInterval', 'monitorTimeout'];
@@ -78,4 +86,33 @@ export function withoutAdvice(configuration: ClusterConfiguration): ClusterConfi
 /** Whether the component may be active without any process, as an address is. */
 export function outlastsProcesses({ agent, category, command, cleanup }: ComponentConfiguration): boolean {
   return agent !== undefined || (category === 'local' && command.length === 0 && cleanup.length > 0);
+}
+
+/** The id of the trial that an SU's components are marked with. */
+export function trialIn(unit: UnitConfiguration | undefined): string | undefined {
+  return unit?.components.find(({ agent }) => agent !== undefined)?.agent!.trial?.id;
+}
+
+/** Equal for components whose agents get the same input. `instantiate` has the agent and its parameters. */
+export function resourceKeyOf({ instantiate, environment }: ComponentConfiguration): string {
+  return JSON.stringify([instantiate, environment]);
+}
+
+const resources = new WeakMap<GroupConfiguration, ReadonlyMap<string, ComponentConfiguration>>();
+const digests = new WeakMap<GroupConfiguration, string>();
+
+/** An SG's components with agents, one for each `resourceKeyOf`. */
+export function resourcesIn(group: GroupConfiguration): ReadonlyMap<string, ComponentConfiguration> {
+  if (!resources.has(group)) {
+    const all = new Set(group.units.flatMap(({ components }) => components.filter(({ agent }) => agent)));
+    resources.set(group, new Map([...all].map((one) => [resourceKeyOf(one), one])));
+  }
+  return resources.get(group)!;
+}
+
+/** It does not depend on the SG's nodes or timeouts. Undefined if the SG has no agents. */
+export function resourcesDigestOf(group: GroupConfiguration): string | undefined {
+  if (!digests.has(group) && resourcesIn(group).size > 0)
+    digests.set(group, digestOf([group.name, ...[...resourcesIn(group).keys()].sort()].join()));
+  return digests.get(group);
 }

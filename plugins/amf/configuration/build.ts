@@ -16,8 +16,8 @@ const WITHOUT_EFFECT = new Set([
   ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
   ...AGENT_KEYS,
 ]);
-/** Flags that earlier releases lack. They are left out while they are off. */
-const OPTIONAL_FLAGS = new Set(['retry', 'fenceOnStopFailure']);
+/** Settings that earlier releases lack. They are left out while they are off. */
+const OPTIONAL = new Set(['retry', 'fenceOnStopFailure', 'apartFrom']);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
@@ -79,7 +79,7 @@ export class Builder {
     if (of.name === 'component') this.commands(entity, entries, commandPath);
     const used: Entity = {};
     for (const key in entity)
-      if (!WITHOUT_EFFECT.has(key) && (entity[key] || !OPTIONAL_FLAGS.has(key))) used[key] = entity[key];
+      if (!WITHOUT_EFFECT.has(key) && (entity[key] || !OPTIONAL.has(key))) used[key] = entity[key];
     if (ESCALATION_KEYS.some((key) => given.has(key))) this.escalating.push(used);
     if (of.name !== 'component') return used;
     Object.assign(
@@ -103,7 +103,7 @@ export class Builder {
   ): unknown {
     const { key, amf, required, initial, kind } = directive;
     const found = entries
-      .filter((entry) => entry.key === key && entry.name === undefined)
+      .filter((entry) => entry.key === key && (entry.name === undefined || kind === 'pairs'))
       .map((entry) => (entry.entries !== undefined && kind === 'pairs' ? { ...entry, value: linesOf(entry) } : entry));
     const block = found.find(({ value }) => value === undefined);
     if (block !== undefined)
@@ -201,7 +201,8 @@ export class Builder {
   }
 }
 
-/** Environment variables that are written as settings. */
-function linesOf({ entries = [] }: Entry): string[] {
-  return entries.map(({ key, value }) => `${key}=${String(value)}`);
+/** Variables that are written as settings. The reader of sections takes one called `name` for the name of its section. */
+function linesOf({ name, entries = [] }: Entry): string[] {
+  const lines = entries.map(({ key, value }) => `${key}=${String(value)}`);
+  return name === undefined ? lines : [`name=${name}`, ...lines];
 }

@@ -37,7 +37,28 @@ export function checked(cluster: ClusterConfiguration, reject: Reject): ClusterC
       }
     }
   }
+  checkApart(applications, reject);
   return { ...cluster, nodes, applications };
+}
+
+function checkApart(applications: readonly ApplicationConfiguration[], reject: Reject): void {
+  const othersOf = ({ groups }: ApplicationConfiguration): string[] => groups.flatMap((one) => one.apartFrom ?? []);
+  const byName = new Map(applications.map((one) => [one.name, one]));
+  for (const application of applications) {
+    for (const name of othersOf(application)) {
+      const other =
+        byName.get(name) ?? reject([application.name], `apartFrom names "${name}", which is no application`);
+      const units = [...application.groups, ...other.groups].flatMap((group) => group.units);
+      if (units.some(({ components }) => components.some(({ category }) => category !== 'local')))
+        reject(
+          [application.name],
+          `apartFrom needs only local components here and in ${name}: give them different nodes instead`,
+        );
+    }
+  }
+  const { cyclic } = levelsOf(applications, othersOf);
+  if (cyclic !== undefined)
+    reject([cyclic], 'apartFrom leads back to it: write it only in the application that gives way');
 }
 
 /** Rejects a `proxyWork` that names no CSI. */

@@ -58,6 +58,33 @@ export class Document {
     return new Document(applyEdits(this.text, modify(this.text, [...path], value, { formattingOptions })));
   }
 
+  /** The JSON of a value as it is written, with its comments. */
+  textAt(path: Path): string {
+    const { offset, length } = this.nodeAt(path);
+    return this.text.slice(offset, offset + length);
+  }
+
+  /** Replaces a value with the result of a `textAt`. */
+  withText(path: Path, text: string): Document {
+    const { offset, length } = this.nodeAt(path);
+    return new Document(this.text.slice(0, offset) + text + this.text.slice(offset + length));
+  }
+
+  /** Also deletes it from each `apartFrom`. */
+  withoutApplication(name: string): Document {
+    const valuesOf = (node?: Node): Node[] =>
+      node?.type === 'object' ? node.children!.map((one) => one.children![1]!) : [];
+    let document = this.with(['applications', name], undefined);
+    const applications = valuesOf(findNodeAtLocation(document.root, ['applications']));
+    const groups = applications.flatMap((one) => [one, ...valuesOf(findNodeAtLocation(one, ['groups']))]);
+    for (const list of groups.flatMap((one) => findNodeAtLocation(one, ['apartFrom']) ?? [])) {
+      const names = (list.children ?? [list]).flatMap(({ value }) => wordsOf(String(value).replaceAll(',', ' ')));
+      const others = names.filter((one) => one !== name);
+      if (names.includes(name)) document = document.with(getNodePath(list), others.length > 0 ? others : undefined);
+    }
+    return document;
+  }
+
   withoutPasswords(): Document {
     return this.replaced((name, value) => maskedValue(name, value));
   }
@@ -78,6 +105,12 @@ export class Document {
         `the cluster does not have the password in ${path.join('/')}: ${remedy}`,
       );
     });
+  }
+
+  private nodeAt(path: Path): Node {
+    const node = findNodeAtLocation(this.root, [...path]);
+    if (node === undefined) throw new Error(`the configuration has no ${path.join('/')}`);
+    return node;
   }
 
   private get root(): Node {

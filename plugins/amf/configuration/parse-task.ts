@@ -1,6 +1,7 @@
 import type { WorkerTask } from 'chorale/sdk/engine';
 import type { ConfigurationText } from '../messages.proto.js';
 import { AmfConfigurationError, readForNodes } from './index.js';
+import { hasParameterCalledName } from './sections.js';
 import { formatOf, withoutOtherSections } from './text.js';
 import type { ClusterConfiguration } from './types.js';
 
@@ -8,6 +9,7 @@ export interface Accepted {
   readonly configuration: ClusterConfiguration;
   /** Of a text in corosync.conf's format: the part that is stored. Finding it takes too long for the ring's thread. */
   readonly section?: string;
+  readonly hasParameterCalledName?: boolean;
 }
 
 /** `problem` includes the file and line. */
@@ -19,7 +21,12 @@ export default {
   run({ text, file, nodes }: ConfigurationText) {
     try {
       const configuration = readForNodes(text, file, nodes?.split(','));
-      return { configuration, ...(formatOf(text) === 'sections' && { section: withoutOtherSections(text) }) };
+      if (formatOf(text) !== 'sections') return { configuration };
+      return {
+        configuration,
+        section: withoutOtherSections(text),
+        hasParameterCalledName: hasParameterCalledName(text),
+      };
     } catch (error) {
       if (error instanceof AmfConfigurationError) return { problem: error.message };
       throw error;

@@ -104,3 +104,13 @@ function plainLines({ root, lines, problems }: ParsedConfig): string[] {
     return own === meant || own.startsWith('#') || dense(own) === dense(meant) ? line : meant;
   });
 }
+
+/** Whether a parameter or variable is called `name`. Earlier releases drop it together with all beside it. */
+export function hasParameterCalledName(text: string): boolean {
+  if (!/\b(parameters|environment)\b/.test(text)) return false;
+  const hasName = ({ items }: ParsedSection): boolean =>
+    items.some((one) => one.kind === 'assignment' && one.key === 'name');
+  return sectionsAt(parsed(text).root, 'amf')
+    .flatMap((section) => itemsBelow(section))
+    .some((item) => item.kind === 'section' && ['parameters', 'environment'].includes(item.name) && hasName(item));
+}

@@ -82,6 +82,8 @@ export interface GroupConfiguration {
   readonly fenceOnStopFailure?: true;
   /** @internal A file with agents writes one of its limits of escalation. */
   readonly escalates?: true;
+  /** The applications whose nodes it keeps away from. It is missing unless it is written. */
+  readonly apartFrom?: readonly string[];
   readonly units: readonly UnitConfiguration[];
 }
 
@@ -141,6 +143,8 @@ export interface AgentConfiguration {
   readonly monitorTimeout: number;
   /** @internal The timeouts that are not written. The agent's advice replaces their values, which are those of earlier releases. */
   readonly advised?: readonly AgentTimeout[];
+  /** @internal This definition has never run. With `spares`, a copy that a probe finds fails the trial, and is not stopped. */
+  readonly trial?: { readonly id: string; readonly spares: boolean };
 }
 
 export const AGENT_TIMEOUTS = ['instantiateTimeout', 'terminateTimeout', 'cleanupTimeout', 'monitorTimeout'] as const;

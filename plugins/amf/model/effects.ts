@@ -11,6 +11,8 @@ export interface Effects {
   isDeparting?(member: number): boolean;
   /** Whether a node may have a component of the SG active outside its assignments. */
   hasLeftovers?(group: Group): boolean;
+  /** Whether a member without an SU of the SG has yet to report that its resources are not active there. */
+  awaitsProbes?(group: Group): boolean;
   /** Calls `expired(key)` after the delay, replacing any timer with this key. */
   timer(key: string, milliseconds: number): void;
   /** Logs on the given node, or on the first member if there is none. */

@@ -1,12 +1,15 @@
 import { AdminState, HaState, Presence } from '../states.js';
+import { keptApart } from './apart.js';
 import type { Effects } from './effects.js';
 import type { Component, Group, Instance, Unit } from './entities.js';
+import { noteFirstStart } from './first-start.js';
 import { isFailed } from './life-cycle.js';
 import { place } from './placement.js';
 import type { Placement } from './placement.js';
 import { without } from './records.js';
 import type { AssignmentRecord } from './records.js';
 import { isWorking, servesAsProxy, sharesProgram } from './stop-order.js';
+import { admittedByTrial } from './trial.js';
 import { isSettled, workersOf } from './work-state.js';
 
 const { ACTIVE, STANDBY, QUIESCED, QUIESCING } = HaState;
@@ -29,13 +32,14 @@ export class GroupPlan {
   /** Begins the next step if it is due. Returns whether anything changed. */
   advance(group: Group): boolean {
     if (!group.state.begun && !this.begin(group)) return false;
+    noteFirstStart(group);
     if (this.dropDead(group) || this.cutShort(group)) return true;
     if (group.units.some((unit) => isBeingCleaned(unit) || unit.node.state.lingers)) return false;
     const instances = group.instances.filter((instance) => !isBlocked(group, instance));
     if (!instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))) return false;
     if (this.conclude(group, instances)) return true;
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
-    const placement = place(group, units, instances.filter(isAssignable));
+    const placement = place(group, admittedByTrial(group, keptApart(group, units)), instances.filter(isAssignable));
     for (const phase of PHASES) {
       const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
       // The phases before this one only take work away.
@@ -44,6 +48,7 @@ export class GroupPlan {
         (this.effects.hasLeftovers?.(group) || group.units.some(isBeingProbed))
       )
         return false;
+      if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.awaitsProbes?.(group)) return false;
       if (phase === 'quiesce' && steps.length > 0) return this.quiesce(steps, placement);
       const possible = steps.filter((step) => this.take(step, placement));
       if (possible.length > 0) return true;
@@ -54,7 +59,7 @@ export class GroupPlan {
   /** Whether assigning from scratch would make other SUs active. */
   isMisplaced(group: Group): boolean {
     const units = group.units.filter((unit) => unit.isInService);
-    const best = place(group, units, group.instances.filter(isAssignable), true);
+    const best = place(group, keptApart(group, units), group.instances.filter(isAssignable), true);
     return units.some((unit) =>
       group.instances.some((one) => best.of(unit, one) === ACTIVE && unit.state.assignments[one.name]?.ha !== ACTIVE),
     );

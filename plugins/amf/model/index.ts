@@ -6,6 +6,7 @@ import type { ClusterConfiguration, Recovery as Reaction } from '../configuratio
 import { AssignmentState, HaState, Presence } from '../states.js';
 import { Administration } from './administration.js';
 import type { AdminOperation } from '../states.js';
+import { applicationsKeptApart } from './apart.js';
 import { Calls } from './calls.js';
 import type { Effects } from './effects.js';
 import { Cluster } from './entities.js';
@@ -15,6 +16,7 @@ import { LifeCycle, noteError } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
 import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
+import { failTrial, failTrialOf, isAssignedActive } from './trial.js';
 import { isServed, isSettled } from './work-state.js';
 
 /** More rounds than any change needs; exceeding it is a bug. */
@@ -163,6 +165,11 @@ export class AmfModel {
     delete state.disabled;
     delete state.reboots;
     state.failovers = 0;
+    for (const unit of node.units) {
+      // A change on trial may be the cause, and must not get a second node.
+      if (isAssignedActive(unit))
+        failTrial(unit, `${node.configuration.name} was lost while it started the application`);
+    }
     for (const unit of node.units) if (!retained?.has(unit)) this.renew(unit);
   }
 
@@ -179,6 +186,8 @@ export class AmfModel {
     this.touch(component);
     if (advice !== undefined && this.cluster.rules.has('advisedTimeouts')) this.cluster.advise(component, advice);
     if (!ok && !cancelled) noteError(component, cause);
+    if (!ok && !cancelled && (!ineligible || component.configuration.agent?.trial?.spares))
+      failTrialOf(component, cause);
     if (cancelled && this.effects.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
     else if (ineligible && this.cluster.rules.has('eligibility')) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
@@ -336,6 +345,8 @@ export class AmfModel {
       // A proxy may be in another application.
       if (touched !== 'all' && touched.size > 0 && this.cluster.rules.has('proxiesAnywhere'))
         for (const application of this.cluster.proxiedApplications) touched.add(application);
+      if (touched !== 'all' && touched.size > 0)
+        for (const one of applicationsKeptApart(this.cluster)) touched.add(one);
       const due = touched === 'all' ? applications : applications.filter((one) => touched.has(one));
       if (concerned === undefined || touched === 'all') concerned = due;
       if (touched !== 'all' && touched.size === 0) return concerned;
@@ -383,6 +394,7 @@ export class AmfModel {
 
   private recover(component: Component, recovery: Reaction, cause: string): void {
     this.touch(component);
+    if (component.isRunning) failTrialOf(component, cause);
     const { nodeRecoveries } = this.recovery;
     this.recovery.error(component, recovery, cause);
     if (this.recovery.nodeRecoveries !== nodeRecoveries) this.touched = 'all';

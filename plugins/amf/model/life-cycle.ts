@@ -1,4 +1,5 @@
 import { HaState, Presence, nameOf } from '../states.js';
+import { awaitsDisplaced } from './apart.js';
 import type { Effects } from './effects.js';
 import type { Component, Duty, Unit } from './entities.js';
 import { proxyOf } from './proxies.js';
@@ -138,6 +139,7 @@ export class LifeCycle {
     }
     if (!this.areLowerLevelsRunning(component) || (component.isProxied && proxyOf(component) === undefined))
       return false;
+    if (awaitsDisplaced(unit)) return false;
     if (state.presence !== RESTARTING) this.enter(component, INSTANTIATING);
     this.order(component, 'instantiate');
     return true;

@@ -92,6 +92,12 @@ export interface GroupRecord {
   adjustsSoon?: true;
   /** The latest failure of a component since all SIs were active. */
   lastError?: string;
+  /** The SUs that are on this trial start nothing more. */
+  failedTrial?: { readonly id: string; readonly cause: string };
+  /** The digest of the resources that have been started last. */
+  started?: string;
+  /** Before the first start of the resources with this digest: the findings of the nodes without an SU. */
+  probes?: { readonly digest: string; readonly results: Readonly<Record<number, string>> };
 }
 
 export interface InstanceRecord {

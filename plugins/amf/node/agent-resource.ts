@@ -15,6 +15,9 @@ import type { Definition } from './resource.js';
 
 /** The least time that the process helper gets, which may have to start first. */
 const HELPER_TIMEOUT_MS = 10_000;
+/** A program may need a moment after its start until it passes a check. */
+const FIRST_CHECKS = 5;
+const FIRST_CHECK_PAUSE_MS = 1000;
 
 interface Dependencies {
   readonly runner: AgentRunner;
@@ -37,7 +40,7 @@ export class AgentResource extends Resource {
   private next: (() => void) | undefined;
   private guard: StopGuard | undefined;
   private watch: { stop(): void } | undefined;
-  /** The name of its processes, and OCF_RESOURCE_INSTANCE. Agents put it into file names. */
+  /** The name of its processes. It is also OCF_RESOURCE_INSTANCE, unless the component's environment has one. */
   private readonly instance: string;
 
   constructor(
@@ -81,13 +84,31 @@ export class AgentResource extends Resource {
     this.guard = this.dependencies.runner.guard(this.callOf('stop', this.timeoutOf('cleanupTimeout')), {
       ready: this.current(() => {
         this.timer.stop();
-        this.run(this.callOf('start', instantiateTimeout), started);
+        this.run(this.callOf('start', instantiateTimeout), (result) =>
+          this.trial !== undefined && hasSucceeded('start', result)
+            ? this.confirmStart(result, started)
+            : started(result),
+        );
       }),
       ended: () => fail('the process that would stop it after a failure of the daemon has ended'),
     });
     this.after(Math.max(instantiateTimeout, HELPER_TIMEOUT_MS), () =>
       fail('the process that would stop it after a failure of the daemon does not start'),
     );
+  }
+
+  private get trial() {
+    return this.definition.configuration.agent!.trial;
+  }
+
+  /** On trial, a start counts only if a check passes too, because a wrong parameter may concern only the checks. */
+  private confirmStart(start: ActionResult, then: (result: ActionResult) => void, left = FIRST_CHECKS): void {
+    const { monitorInterval: intervalMs } = this.definition.configuration.agent!;
+    if (intervalMs === 0) return then(start);
+    this.run({ ...this.callOf('monitor', this.timeoutOf('monitorTimeout')), intervalMs }, (check) => {
+      if (hasSucceeded('monitor', check) || check.hasTimedOut || left === 1) then(check);
+      else this.after(FIRST_CHECK_PAUSE_MS, () => this.confirmStart(start, then, left - 1));
+    });
   }
 
   /** A gentle stop waits for the action in progress; any other kills it and its processes. Those that the agent leaves are killed too. */
@@ -106,11 +127,16 @@ export class AgentResource extends Resource {
         const isFound = resourceStateOf(result) === 'partial';
         if (isFound && this.evidence !== 'recorded') this.adopt();
         if (this.evidence === 'unprobed') this.clear();
-        if (isFound || !this.isInherited || this.evidence === 'none') return done(false, result.text);
-        // The guard may have stopped it already, and the second stop of some scripts fails.
+        if (isFound || !(this.isInherited || this.trial) || this.evidence === 'none') return done(false, result.text);
+        // The guard may have stopped it already, and the second stop of some scripts fails. On trial, the
+        // parameter that has failed the start may fail the stop too.
         run('monitor', (check) => (resourceStateOf(check) === 'stopped' ? stopped() : done(false, result.text)));
       });
-    const probe = (): void => run('monitor', (result) => (this.needsStop(result) ? stop() : stopped()));
+    const probe = (): void =>
+      run('monitor', (result) => {
+        if (this.mustSpare(result)) return done(false, `it may be active already, and is left alone: ${result.text}`);
+        return this.needsStop(result) ? stop() : stopped();
+      });
     const begin = (): void =>
       this.withAdvice(() => (this.evidence === 'recorded' && !this.wasRefused ? stop() : probe()));
     if (isGentle) return begin();
@@ -151,6 +177,12 @@ export class AgentResource extends Resource {
 
   private timeoutOf(key: AgentTimeout): number {
     return timeoutIn(this.definition.configuration, key, this.advice);
+  }
+
+  /** The operator has not asked for the stop of a copy that the cluster did not start. */
+  private mustSpare(probe: ActionResult): boolean {
+    if (this.trial?.spares !== true || this.evidence !== 'none') return false;
+    return !['stopped', 'dead', 'refused'].includes(resourceStateOf(probe));
   }
 
   private needsStop(probe: ActionResult): boolean {

@@ -1,5 +1,6 @@
 import type { Cluster } from '../model/entities.js';
 import { AdminState } from '../states.js';
+import type { Trial } from './trial-records.js';
 
 /** The number of rings whose changes a definition remembers. */
 const MAX_RINGS = 64;
@@ -26,6 +27,10 @@ export interface DefinitionRecord {
   readonly files: Readonly<Record<number, string>>;
   /** The nodes that took part in the last one. */
   readonly members: readonly number[];
+  /** They count only with the record's own stamp: an earlier release copies them to its changes, and never ends them. */
+  readonly trials?: { readonly stamp: Stamp; readonly all: readonly Trial[] } | undefined;
+  /** The digests of resources that an operator has allowed to start without a probe outside their nodes. */
+  readonly unprobed?: readonly string[] | undefined;
 }
 
 /** The text of the configuration in use. */
@@ -48,6 +53,21 @@ export class Definition {
   /** For compare-and-set. */
   get version(): string {
     return [this.record?.stamp.ring, this.record?.stamp.count, this.source?.digest, this.source?.nodes].join(' ');
+  }
+
+  get trials(): readonly Trial[] {
+    const { trials, stamp } = this.record ?? {};
+    return trials !== undefined && isSameStamp(trials.stamp, stamp) ? trials.all : [];
+  }
+
+  /** Completes the change that `loaded` has just recorded. */
+  annotate(trials: readonly Trial[], unprobed = this.record!.unprobed ?? []): void {
+    const record = { ...this.record! };
+    if (trials.length > 0) record.trials = { stamp: record.stamp, all: trials };
+    else delete record.trials;
+    if (unprobed.length > 0) record.unprobed = unprobed;
+    else delete record.unprobed;
+    this.record = record;
   }
 
   /** False between `restore` and the load of the stored text. */
@@ -117,11 +137,12 @@ export class Definition {
   }
 
   private change(ring: string, changes: Partial<DefinitionRecord>): void {
-    const { record } = this;
+    const { record, trials } = this;
     if (record !== undefined && record.stamp.ring !== ring)
       this.earlier = [record.stamp, ...this.earlier].slice(0, MAX_RINGS);
     const first = { origin: ring, digest: '', file: '', locks: {}, files: {}, members: [] };
     this.record = { ...(record ?? first), ...changes, stamp: { ring, count: (record?.stamp.count ?? 0) + 1 } };
+    this.annotate(trials);
   }
 }
 

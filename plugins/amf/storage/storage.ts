@@ -100,6 +100,11 @@ export class Storage {
     return isAhead && this.context.quorum.quorate ? this.obstacle : undefined;
   }
 
+  /** Whether the store is about to get the last change. */
+  get isSaving(): boolean {
+    return this.obstacle === undefined && !isSameStamp(this.store!.record?.stamp, this.definition.record?.stamp);
+  }
+
   synchronized(): void {
     const { serving, model } = this.dependencies.state();
     this.isAtStart = !this.hasStarted && (serving.size === 0 || model?.cluster.state.started !== true);
@@ -191,7 +196,8 @@ export class Storage {
     return this.isAtStart && record !== undefined && record.digest !== '';
   }
 
-  private propose(source: ConfigurationText): void {
+  /** Loads a text in this node's name, unless the definition changes first. Call it again until that has had its effect. */
+  propose(source: ConfigurationText): void {
     const { dependencies, definition } = this;
     // Another node's proposal would displace this one.
     if (dependencies.state().proposals.length > 0) return;

@@ -27,13 +27,14 @@ export class FencedAgents {
   readonly overlaps: string[] = [];
   /** The plugin that the next daemon of a node loads. */
   pluginOf: (nodeId: number) => Plugin = () => amfPlugin;
+  otherPlugins: Plugin[] = [];
 
   constructor(file = fileOf('a'), seed = 1) {
     this.world = new FenceCluster({
       seed,
       parameters: QUICK_RING,
       daemon: { post_fail_delay: '4', post_join_delay: '6' },
-      plugins: (id) => [withOwnMachine(this.pluginOf(id))],
+      plugins: (id) => [withOwnMachine(this.pluginOf(id)), ...this.otherPlugins],
       capabilities: (id) => {
         const { files, processes } = this.machine(id).capabilities;
         return { 'amf files': files, 'amf processes': processes };

@@ -50,6 +50,7 @@ export interface Mutation {
     | 'msg-readers'
     | 'checkpoints'
     | 'amf-store'
+    | 'amf-trial'
     | 'durable'
     | 'mistakes'
     | 'joins'

@@ -60,6 +60,7 @@ const SCENARIOS: Record<
   token: async (seed) => (await import('./token-run.js')).runToken(seed),
   'msg-readers': async (seed) => (await import('./msg-reader-run.js')).runMsgReaders(seed),
   checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
+  'amf-trial': async (seed) => (await import('./trial-run.js')).runTrials(seed),
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),

@@ -2,8 +2,9 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('amf-store', 'plugins/amf', 'amf-store', ['amf store: a']);
+const ofTrial = mutationsOf('amf-trial', 'plugins/amf', 'amf-trial', ['amf trial: a', 'amf trial: only']);
 
-/** Bugs in the storage of AMF's configuration and administrative states. */
+/** Bugs in the storage of AMF's configuration and administrative states, and in the first start of a definition. */
 export const amfStoreMutations: readonly Mutation[] = [
   mutation(
     'ignores-base',
@@ -32,5 +33,36 @@ export const amfStoreMutations: readonly Mutation[] = [
     'storage/storage.ts',
     'return this.isAtStart && ',
     'return false && ',
+  ),
+  ofTrial('keeps-failure', 'a change that fails is rolled back', 'trials.ts', 'text: next, verdict', 'text, verdict'),
+  ofTrial(
+    'fences',
+    'a change on trial gets no node fenced',
+    'stop-failures.ts',
+    ' && trialIn(unit.configuration) === undefined',
+    '',
+  ),
+  ofTrial('second-node', 'a trial fails with its node', 'model/index.ts', 'if (isAssignedActive(unit))', 'if (false)'),
+  ofTrial(
+    'stops-foreign',
+    'a trial stops nothing that it finds',
+    'node/agent-resource.ts',
+    'this.mustSpare(result)',
+    'false',
+  ),
+  ofTrial(
+    'no-outside-probe',
+    'a first start waits for the probes of all members',
+    'engine.ts',
+    'this.outsideProbes.blocks(group)',
+    'false',
+  ),
+  ofTrial('all-at-once', 'a trial begins on one node', 'model/trial.ts', 'hasRun || unit === first', 'true'),
+  ofTrial(
+    'shares-node',
+    'an application that gives way stops before the other starts',
+    'model/life-cycle.ts',
+    'if (awaitsDisplaced(unit)) return false;',
+    '',
   ),
 ];
