@@ -15,7 +15,8 @@ const SETS_ATTRIBUTES =
 /** As ocf-shellfuncs says it. */
 const MISSING_PROGRAM = /couldn't find command: (\S+)/;
 
-export const REPLICATION = 'For a replicated database, run Pacemaker on Chorale';
+export const REPLICATION =
+  'For a replicated database, run Pacemaker on Chorale: see docs/operating/replicated-postgresql.md';
 
 /** It quotes no value, which could be a password. */
 export function parameterDoubts(

@@ -1,0 +1,75 @@
+import { expect } from 'chai';
+import { sharedIdentity, withShortNames } from '../../../plugins/amf/cli/identity.js';
+import { stackOf } from '../../../plugins/amf/cli/stack.js';
+import { Document } from '../../../plugins/amf/configuration/document.js';
+import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
+
+const stack = (line: string, warnings: string[] = []) =>
+  stackOf(line.replaceAll('@', 'ocf:heartbeat:').split(' '), warnings);
+
+describe('AMF: the arguments of "add"', () => {
+  it("reads pcs's operations, and tells them from parameters of the same name", () => {
+    const warnings: string[] = [];
+    const line =
+      '@a timeout=7 op monitor interval=1min timeout=20 on-fail=block start interval=0s timeout=PT1M30S systemd:b op stop timeout=500ms';
+    expect(
+      stack(line, warnings).map(({ parameters, timings }) => [parameters, Object.fromEntries(timings)]),
+    ).to.deep.equal([
+      [{ timeout: '7' }, { monitorInterval: 60_000, monitorTimeout: 20_000, instantiateTimeout: 90_000 }],
+      [{}, { terminateTimeout: 500, cleanupTimeout: 500 }],
+    ]);
+    expect(warnings).to.deep.equal(['on-fail=block of "op monitor" is ignored: AMF has no such setting']);
+  });
+
+  for (const words of [
+    '',
+    ' check',
+    ' monitor',
+    ' monitor ip=1',
+    ' stop timeout=0',
+    ' stop timeout=-1',
+    ' stop timeout=3x',
+    ' start interval=5',
+  ])
+    it(`refuses "op${words}"`, () => void expect(() => stack(`@a op${words}`)).to.throw('"op'));
+
+  it('gives names that are distinct within 16 characters', () => {
+    const first = withShortNames('a-b', stack('@c @iSCSILogicalUnit @iSCSILogicalUnit @c++'), []);
+    const names = [...first, ...withShortNames('a', stack('@b-c'), first)].map(({ instance }) => instance);
+    expect([names[0], new Set(names).size]).to.deep.equal(['a-b-c', 5]);
+    for (const name of names) expect(name).to.match(/^[\w.-]{1,16}$/);
+  });
+
+  for (const [line, keys] of [
+    ['@IPaddr ip=192.0.2.1 @IPaddr2 ip=192.0.2.1 nic=a', ['ip']],
+    ['@IPaddr2 ip=fd00:0::A @IPv6addr ipv6addr=fd00::a', ['ip']],
+    ['@LVM-activate vgname=a lvname=b @LVM volgrpname=a', ['vgname']],
+    ['@pgsql @pgsql pgport=1', ['pgdata']],
+    ['@pgsql @pgsql pgdata=/other', undefined],
+  ] as const) {
+    it(`compares ${line}`, () => {
+      const [one, other] = stack(line);
+      expect(sharedIdentity(one!, other!, [])).to.deep.equal(keys);
+    });
+  }
+});
+
+describe('AMF: the settings of a stack in a file', () => {
+  it('keeps a parameter called "name" in a section, and those beside it', () => {
+    const lines =
+      'amf {|application {|name: a|nodes: n1|component {|name: c|agent: ocf:x:y|parameters {|name: web|image: i|}|}|}|}';
+    const text = lines.replaceAll('|', '\n');
+    for (const one of [text, Document.of(text, 'f').text]) {
+      const [component] = readConfiguration(one, 'f').applications[0]!.groups[0]!.units[0]!.components;
+      expect(component!.agent!.parameters).to.deep.equal({ name: 'web', image: 'i' });
+    }
+  });
+
+  it('refuses an apartFrom that is unknown or mutual, and drops that of a removed application', () => {
+    const of = (apartFrom: string) => ({ nodes: '*', apartFrom, components: { c: { agent: 'lsb:c' } } });
+    const text = JSON.stringify({ applications: { a: of('b'), b: of('a') } });
+    expect(() => readConfiguration(text, 'f')).to.throw('leads back');
+    expect(() => readConfiguration(text.replace('"b"', '"x"'), 'f')).to.throw('"x", which is no application');
+    expect(Document.of(text, 'f').withoutApplication('a').text).not.to.include('apartFrom');
+  });
+});
