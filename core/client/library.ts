@@ -63,3 +63,5 @@ export type { ConnectOptions } from '../client/connect.js';
 export { socketPath } from '../protocol/socket-path.js';
 export { ControlClient } from '../client/control-client.js';
 export { MalformedMessage, MessageView } from '../base/message-view.js';
+/** @internal */
+export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';

@@ -1,3 +1,4 @@
+import { BELOW_WRAP, nextNumber } from '../base/counters.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
 import type { Client } from '../host/service-engine.js';
 import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
@@ -11,13 +12,13 @@ const MAX_KEPT = 16;
 /** Sends the control service's responses, and keeps those that exceed one message until their clients have fetched them. */
 export class LongResponses {
   private readonly kept = new WeakMap<Client, Map<number, Uint8Array>>();
-  private last = 0;
+  private last = BELOW_WRAP;
 
   send(client: Client, id: number, body: Uint8Array): void {
     const { length } = body;
     if (RESPONSE_HEADER_BYTES + length <= MAX_CLIENT_MESSAGE_BYTES) return client.respond([responseMessage(id, body)]);
     const bodies = this.kept.get(client) ?? new Map<number, Uint8Array>();
-    const number = ++this.last;
+    const number = (this.last = nextNumber(this.last, bodies));
     this.kept.set(client, bodies.set(number, body));
     if (bodies.size > MAX_KEPT) bodies.delete(bodies.keys().next().value!);
     client.respond([responseMessage(id, LongResponse.encode({ number, length }), CsErrorCode.ERR_TOO_BIG)]);

@@ -1,3 +1,4 @@
+import { nextNumber } from '../base/counters.js';
 import { allocate } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
 import { serviceDenial } from '../base/grant.js';
@@ -14,6 +15,9 @@ import type { RequestRoom } from './service-engine.js';
 
 /** Up to this length a request is copied word by word: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;
+
+/** Messages have 32 bits for a client's id, and V8 needs no object for one of 31. */
+export const CLIENT_IDS = 2 ** 31;
 
 export interface ClientFollower {
   connected(session: ClientSession): void;
@@ -51,7 +55,7 @@ export class ClientHub implements ClientGate {
   private readonly services = new Map<string, ClientService>();
   /** By name of a failed service: the error that its clients get. */
   private readonly failed = new Map<string, CsError>();
-  private readonly sessions = new Set<ClientSession>();
+  private readonly sessions = new Map<number, ClientSession>();
   /** @internal One view, reused for all requests. */
   readonly view = new MessageView();
   /** @internal */
@@ -59,7 +63,8 @@ export class ClientHub implements ClientGate {
   private scratch: { readonly bytes: Uint8Array; readonly data: DataView } | undefined;
   private held: ClientSession[] = [];
   private armed = false;
-  private lastId = 0;
+  /** @internal Simulations advance it. */
+  lastId = 0;
   private follower: ClientFollower | undefined;
 
   /** `ring` reports when more bulk messages would only add latency. By default it never does. */
@@ -85,7 +90,7 @@ export class ClientHub implements ClientGate {
   unregister(service: ClientService, reason: CsError): void {
     this.failed.delete(service.name);
     if (this.services.get(service.name) === service) this.services.delete(service.name);
-    for (const session of this.sessions) if (session.service === service) session.end(reason);
+    for (const session of this.clients) if (session.service === service) session.end(reason);
   }
 
   /** Includes failed services. */
@@ -95,7 +100,7 @@ export class ClientHub implements ClientGate {
 
   /** The oldest connection comes first. */
   get clients(): Iterable<ClientSession> {
-    return this.sessions;
+    return this.sessions.values();
   }
 
   /** Sets the only listener for connects and disconnects. */
@@ -107,7 +112,7 @@ export class ClientHub implements ClientGate {
   clientCount(service?: ClientService): number {
     if (service === undefined) return this.sessions.size;
     let count = 0;
-    for (const session of this.sessions) if (session.service === service) count++;
+    for (const session of this.clients) if (session.service === service) count++;
     return count;
   }
 
@@ -128,9 +133,10 @@ export class ClientHub implements ClientGate {
     if (!this.ready && !service.alwaysOpen) {
       throw new CsError('ERR_TRY_AGAIN', 'the node has not joined a ring and synchronized yet; try again in a second');
     }
-    const session = new ClientSession(this, service, ++this.lastId, credentials, channel);
+    this.lastId = nextNumber(this.lastId, this.sessions, CLIENT_IDS);
+    const session = new ClientSession(this, service, this.lastId, credentials, channel);
     service.clientConnected(session);
-    this.sessions.add(session);
+    this.sessions.set(session.id, session);
     this.follower?.connected(session);
     return session;
   }
@@ -172,7 +178,7 @@ export class ClientHub implements ClientGate {
 
   /** @internal */
   remove(session: ClientSession): void {
-    if (this.sessions.delete(session)) this.follower?.disconnected(session);
+    if (this.sessions.delete(session.id)) this.follower?.disconnected(session);
     this.held = this.held.filter((held) => held !== session);
   }
 

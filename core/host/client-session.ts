@@ -100,6 +100,11 @@ export class ClientSession implements Client, ClientPort {
     if (this.open) this.service.clientBacklog?.(this, state);
   }
 
+  /** @internal */
+  leaving(): void {
+    if (this.open) this.service.clientLeaving?.(this);
+  }
+
   exiting(): void {
     if (this.open) this.service.clientExiting?.(this);
   }

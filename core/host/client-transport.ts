@@ -57,6 +57,8 @@ export interface ClientPort {
   /** See `ServiceEngine.clientBacklog` and `clientExiting`. Call them only while the node handles nothing else. */
   backlog?(state: number): void;
   exiting?(): void;
+  /** @internal See `ServiceEngine.clientLeaving`. */
+  leaving?(): void;
   /** @internal Replaces the client's grant by one that includes it. A reduced grant needs a new connection. */
   extendGrant?(grant: Grant): void;
   /** The client is gone. For `dropped` see `Client.dropped`. */

@@ -336,6 +336,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.guarded('clientBacklog', () => this.engine.clientBacklog?.(client, state));
   }
 
+  /** @internal */
+  clientLeaving(client: Client): void {
+    this.guarded('clientLeaving', () => this.engine.clientLeaving?.(client));
+  }
+
   clientExiting(client: Client): void {
     this.guarded('clientExiting', () => this.engine.clientExiting?.(client));
   }

@@ -84,6 +84,8 @@ export interface ServiceEngine {
   clientBacklog?(client: Client, state: number): void;
   /** @internal The client has closed its connection, and its last requests still wait. */
   clientExiting?(client: Client): void;
+  /** @internal The client's satellite is about to stop, and waits until the engine has ended the connection. */
+  clientLeaving?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */
   readonly sync?: SyncParticipant;
   /** Other members are waiting for this engine's part of a state transfer. If it is unloaded now, the ring is re-formed. */
@@ -155,7 +157,7 @@ export type RequestRoom = Pick<ServiceRing, 'synchronizing' | 'canMulticast' | '
 
 /** One connection of a client program to one service. The engine may use it as a map key for its own state. */
 export interface Client {
-  /** Unique in this process. */
+  /** Unique among this node's clients. It is used again after 2^31 connections. */
   readonly id: number;
   readonly pid: number;
   readonly uid: number;

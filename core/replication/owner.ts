@@ -1,6 +1,6 @@
 /**
  * Identifies the client connection that owns something in the replicated state: `NODE.RUN.CONNECTION`, where the run is the
- * incarnation of the engine. The id is the same on every node and is never reused.
+ * incarnation of the engine. The id is the same on every node. That of a closed connection returns after 2^31 others in one run.
  */
 export type OwnerId = string;
 

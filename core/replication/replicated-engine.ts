@@ -200,7 +200,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected allow?(client: Client, operation: number): void;
 
   /** Returns bytes that this node appends to a local client's ordered request, such as Protobuf fields that only the node knows. */
-  protected orderedRequestSuffix?(client: Client, operation: number): Uint8Array | undefined;
+  protected orderedRequestSuffix?(client: Client, operation: number, call: number): Uint8Array | undefined;
 
   /**
    * Sees each ordered request of a local client before it is multicast. Returns true if this node answers it from its own replica
@@ -211,7 +211,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected answersLocally?<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean;
 
   /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
-  protected clientGone?(owner: OwnerId): void;
+  protected clientGone?(owner: OwnerId, client?: Client): void;
 
   // Methods that a service calls
 
@@ -241,7 +241,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const asked = viewed(request, body);
       validate(operation, asked);
       if (this.answersLocally?.(operation, asked, { owner, call }) === true) return;
-      const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id);
+      const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id, call);
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
@@ -318,6 +318,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.#clients.byOwner.get(owner);
   }
 
+  /** @internal The reverse of `clientOf`. */
+  protected ownerOfClient(client: Client): OwnerId | undefined {
+    return this.#clients.owners.get(client);
+  }
+
   // Methods that the host calls
 
   clientConnected(client: Client): void {
@@ -327,7 +332,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   clientDisconnected(client: Client): void {
     const owner = this.#clients.remove(client);
     if (owner === undefined) return;
-    this.clientGone?.(owner);
+    this.clientGone?.(owner, client);
     if (this.#clients.known.delete(owner))
       this.#mode.originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }

@@ -8,6 +8,8 @@ import type { LibraryBindings } from '../client/ais/library.js';
  * Pass it to a library as its bindings.
  */
 export class SimulatedProgram implements LibraryBindings {
+  /** @internal */
+  readonly numbersBeforeWrap: number = 2;
   private readonly connections: ServiceConnection[] = [];
   private readonly killListeners: (() => void)[] = [];
 

@@ -2,6 +2,7 @@
 #include "ccs.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,8 +41,10 @@ int ccs_connect(void) {
   if (handle == NULL) return -1;
   handle->language = fullxpath ? "xpath" : "simple";
   pthread_mutex_lock(&lock);
+  do last_number = last_number % INT_MAX + 1;
+  while (*find(last_number) != NULL);
   /* Copied, because another thread may close the handle once the lock is released. */
-  int number = handle->number = ++last_number;
+  int number = handle->number = last_number;
   handle->next = handles;
   handles = handle;
   pthread_mutex_unlock(&lock);

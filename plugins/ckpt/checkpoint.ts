@@ -58,7 +58,7 @@ export class Checkpoint {
   room = { bytes: (): number => Infinity, refusal: (): string => '' };
 
   constructor(
-    /** Unique in the cluster and never reused. */
+    /** Unique in the cluster. */
     readonly id: string,
     readonly name: string,
     private created: CreationAttributes,

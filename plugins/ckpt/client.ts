@@ -1,4 +1,14 @@
-import { AisHandle, AisLibrary, B_01_01, HandleType, daemonBindings, invalid, nameBytes } from 'chorale/sdk/library';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  HandleType,
+  counterStart,
+  daemonBindings,
+  invalid,
+  nameBytes,
+  nextNumber,
+} from 'chorale/sdk/library';
 import type {
   CallOptions,
   LibraryOptions,
@@ -62,11 +72,13 @@ export class CkptLibrary extends AisLibrary<CkptCallbacks, Ckpt> {
 
 /** A handle of the Checkpoint library (SaCkptHandleT). Methods reject with an SaError. */
 export class Ckpt extends AisHandle<CkptCallbacks> {
-  private lastNumber = 0;
+  private lastNumber: number;
+  readonly #iterations = new Set<number>();
   private readonly opened = new Map<number, CkptCheckpoint>();
 
   constructor(session: Session<CkptCallbacks>) {
     super(session);
+    this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(changed, ({ handle }) => this.opened.get(handle)?.changes?.wake());
     this.onNotice(replaced, ({ handle }) => {
       const checkpoint = this.opened.get(handle);
@@ -164,17 +176,20 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   /** @internal */
   beginIteration(iteration: CkptSectionIteration): bigint {
+    this.#iterations.add(iteration.number);
     return this.open(ITERATION, iteration, () => iteration.ended());
   }
 
   /** @internal */
   endIteration(iteration: CkptSectionIteration): void {
+    this.#iterations.delete(iteration.number);
     this.closed(iteration.handle);
   }
 
   /** @internal The next number for a handle, iteration or transfer. */
   number(): number {
-    return (this.lastNumber = (this.lastNumber + 1) >>> 0);
+    const has = (number: number): boolean => this.opened.has(number) || this.#iterations.has(number);
+    return (this.lastNumber = nextNumber(this.lastNumber, { has }));
   }
 
   private openRequest(name: SaName, attributes: CreationAttributes | null, flags: number): OpenRequest {

@@ -242,7 +242,7 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     this.serve(Operations.open, ({ handle, name, flags, attributes, track }, { owner }) => {
       const open = { owner, handle, flags };
       const known = attributes && { ...attributes, anyTotal: attributes.anyTotal && this.rules.has('anyTotal') };
-      const checkpoint = this.state.open(open, name, known && fromWire(known));
+      const checkpoint = this.state.open(open, name, known && fromWire(known), this.rules.has('uniqueIds'));
       const isTracked = track && (flags & OpenFlags.READ) !== 0 && this.isLocal(owner);
       if (isTracked) this.followers.start(owner, handle, false, checkpoint);
       return { creationFlags: checkpoint.attributes.creationFlags, isTracked };

@@ -1,4 +1,4 @@
-import { SaError } from 'chorale/sdk/library';
+import { BELOW_WRAP, SaError, nextNumber } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';
@@ -18,7 +18,7 @@ const MAX_ITERATIONS = 1000;
 /** Per-node state of local clients: large reads in progress, and iterations. */
 export class LocalReads {
   private readonly readers = new Map<OwnerId, Reader>();
-  private lastRest = 0;
+  private lastRest = BELOW_WRAP;
 
   /** Concatenates the data for one reply. Data that does not fit is kept under the number `rest`. */
   *collect(owner: OwnerId, parts: readonly Uint8Array[]): Steps<{ data: Uint8Array; rest: number }> {
@@ -30,7 +30,7 @@ export class LocalReads {
     }
     const data = yield* concatInSteps(parts);
     if (length <= PART_BYTES) return { data, rest: 0 };
-    const rest = (this.lastRest = (this.lastRest % 0xffff_fffe) + 1);
+    const rest = (this.lastRest = nextNumber(this.lastRest, rests));
     rests.set(rest, data);
     return { data: data.subarray(0, PART_BYTES), rest };
   }

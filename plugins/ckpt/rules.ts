@@ -10,6 +10,8 @@ export const SINCE = {
   stampsInOrder: 3,
   /** A write to a collocated checkpoint returns only when its active replica has it. */
   waitsForActive: 4,
+  /** A new checkpoint gets another id if a retained one was created through a handle with the same number. */
+  uniqueIds: 5,
 } as const;
 
 export type CkptRules = Rules<keyof typeof SINCE>;

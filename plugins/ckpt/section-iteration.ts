@@ -32,7 +32,8 @@ export class CkptSectionIteration implements AsyncIterable<SectionDescriptor> {
   constructor(
     private readonly ckpt: Ckpt,
     private readonly checkpoint: CkptCheckpoint,
-    private readonly number: number,
+    /** @internal Identifies the iteration to the service. */
+    readonly number: number,
   ) {
     this.handle = ckpt.beginIteration(this);
     this.changeCount = checkpoint.changeCount;

@@ -42,7 +42,7 @@ export class CheckpointSpace {
   };
 
   /** Opens a checkpoint, or creates it. ERR_BAD_FLAGS, ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_EXIST, ERR_NO_SPACE. */
-  open(open: Open, nameBytes: Uint8Array, attributes: CreationAttributes | undefined): Checkpoint {
+  open(open: Open, nameBytes: Uint8Array, attributes: CreationAttributes | undefined, uniqueIds = true): Checkpoint {
     const key = openKey(open.owner, open.handle);
     checkOpenFlags(open.flags);
     if (this.opens.has(key)) throw invalid('a handle with this number is already open');
@@ -57,7 +57,10 @@ export class CheckpointSpace {
       if (this.checkpoints.size >= this.limits.values.max_checkpoints) {
         throw new SaError('ERR_NO_SPACE', this.limits.reached('max_checkpoints'));
       }
-      checkpoint = new Checkpoint(key, name, attributes);
+      // A checkpoint outlives the handle that created it, whose number is used again after a wrap.
+      let id = key;
+      while (uniqueIds && this.checkpoints.has(id)) id += '+';
+      checkpoint = new Checkpoint(id, name, attributes);
       if (checkpoint.hasOneSection) checkpoint.add(new Section(DEFAULT_ID, SA_TIME_END));
       this.add(checkpoint);
     } else if (attributes !== undefined && !sameCheckpoint(checkpoint.attributes, attributes)) {

@@ -6,9 +6,11 @@ import {
   SA_TIME_END,
   SaError,
   badHandle,
+  counterStart,
   daemonBindings,
   invalid,
   nameBytes,
+  nextNumber,
   toMilliseconds,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
@@ -81,7 +83,8 @@ export class EvtLibrary extends AisLibrary<EvtCallbacks, Evt> {
 
 /** A handle of the Event library (SaEvtHandleT). Asynchronous methods reject with an SaError; the others throw it. */
 export class Evt extends AisHandle<EvtCallbacks> {
-  private lastNumber = 0;
+  private lastNumber: number;
+  readonly #channels = new Set<number>();
   /** By the number that identifies each to the service. */
   private readonly subscriptions = new Map<number, EvtSubscription>();
   private readonly receipts = new Receipts((taken) => {
@@ -93,6 +96,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
 
   constructor(session: Session<EvtCallbacks>) {
     super(session);
+    this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(delivery, ({ subscription, event }) => this.delivered(subscription, event));
     this.onNotice(lost, ({ subscription, age }) => this.lossNoticed(subscription, toMilliseconds(age)));
   }
@@ -215,9 +219,10 @@ export class Evt extends AisHandle<EvtCallbacks> {
     this.needed('eventDeliver');
   }
 
-  /** @internal A number that this handle has not used. */
+  /** @internal A number that this handle does not use. */
   number(): number {
-    return (this.lastNumber = (this.lastNumber + 1) >>> 0);
+    const has = (number: number): boolean => this.#channels.has(number) || this.subscriptions.has(number);
+    return (this.lastNumber = nextNumber(this.lastNumber, { has }));
   }
 
   /** @internal */
@@ -244,12 +249,14 @@ export class Evt extends AisHandle<EvtCallbacks> {
       this.ended(channel);
       channel.finalized();
     };
+    this.#channels.add(number);
     channel.registered(this.open(CHANNEL, channel, ended));
     return channel;
   }
 
   /** Removes the channel's subscriptions. */
   private ended(channel: EvtChannel): void {
+    this.#channels.delete(channel.number);
     for (const [number, subscription] of this.subscriptions) {
       if (subscription.channel === channel) this.subscriptions.delete(number);
     }

@@ -15,12 +15,11 @@ export class EventIds {
   /** The next id for an event or channel created by a client of this engine run. */
   next(run: number): bigint {
     let prefix = run >>> 0;
-    while (this.last.get(prefix) === LAST) {
+    // Ids up to 1000 are reserved.
+    while (prefix === 0 || this.last.get(prefix) === LAST) {
       prefix = (prefix + NEXT_PREFIX) >>> 0;
       if (prefix === run) throw new SaError('ERR_NO_RESOURCES', 'there are no ids left');
     }
-    // Ids up to 1000 are reserved.
-    if (prefix === 0) prefix = NEXT_PREFIX;
     const count = (this.last.get(prefix) ?? 0) + 1;
     this.last.set(prefix, count);
     return (BigInt(prefix) << 32n) | BigInt(count);

@@ -5,9 +5,11 @@ import {
   HandleType,
   SaError,
   checkFlags,
+  counterStart,
   daemonBindings,
   invalid,
   nameBytes,
+  nextNumber,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { LckResource } from './lock-resource.js';
@@ -78,11 +80,14 @@ export class LckLibrary extends AisLibrary<LckCallbacks, Lck> {
 export class Lck extends AisHandle<LckCallbacks> {
   /** @internal Requests also wait for locks of their own process and skip deadlock detection, as openais programs expect. */
   protected readonly patient: boolean = false;
-  private lastNumber = 0;
+  private lastNumber: number;
+  /** The numbers of the open resources. */
+  readonly #resources = new Set<number>();
   private readonly held = new Map<number, Held>();
 
   constructor(session: Session<LckCallbacks>) {
     super(session);
+    this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(waiter, ({ signal, lock, held, requested }) => {
       const { lockWaiter } = this.callbacks;
       const { id } = this.held.get(lock) ?? {};
@@ -225,6 +230,7 @@ export class Lck extends AisHandle<LckCallbacks> {
   async closeResource(resource: LckResource): Promise<void> {
     this.check();
     for (const held of [...this.held.values()]) if (held.resource === resource) this.forget(held);
+    this.#resources.delete(resource.number);
     this.closed(resource.handle);
     await this.call(Operations.close, { resource: resource.number });
   }
@@ -244,6 +250,7 @@ export class Lck extends AisHandle<LckCallbacks> {
 
   private opened(number: number): LckResource {
     const resource = new LckResource(this, number);
+    this.#resources.add(number);
     resource.registered(this.open(RESOURCE, resource, () => resource.finalized()));
     return resource;
   }
@@ -281,6 +288,7 @@ export class Lck extends AisHandle<LckCallbacks> {
   }
 
   private number(): number {
-    return (this.lastNumber = (this.lastNumber + 1) >>> 0);
+    const has = (number: number): boolean => this.#resources.has(number) || this.held.has(number);
+    return (this.lastNumber = nextNumber(this.lastNumber, { has }));
   }
 }

@@ -48,10 +48,10 @@ export class Area {
 
   /** Inserts messages in order, skipping duplicates. Returns false if all were duplicates. */
   insert(messages: readonly Message[]): boolean {
-    const ids = new Set(messages.map(idOf));
-    for (const present of Block.candidates(this.blocks, messages.map(hashOf))) ids.delete(idOf(present));
+    const ids = new Set(messages.map(lastingIdOf));
+    for (const present of Block.candidates(this.blocks, messages.map(hashOf))) ids.delete(lastingIdOf(present));
     if (ids.size === 0) return false;
-    for (const message of messages.filter((one) => ids.delete(idOf(one)))) {
+    for (const message of messages.filter((one) => ids.delete(lastingIdOf(one)))) {
       const { blocks } = this;
       // A returned message nearly always belongs in the first block.
       const isEarly = blocks.length === 1 || bySequence(message, blocks[0]!.last) < 0;
@@ -151,13 +151,18 @@ export function* interleave(lists: readonly Iterable<Message, undefined>[]): Ste
 function isAlike(one: Message, other: Message | undefined): boolean {
   return (
     one.call === other?.call &&
+    one.era === other.era &&
     one.sequence === other.sequence &&
     one.owner === other.owner &&
     one.redelivered === other.redelivered
   );
 }
 
-/** The cluster-wide id of a message. */
+function lastingIdOf(message: Message): string {
+  return `${idOf(message)}/${message.era ?? ''}`;
+}
+
+/** The id of a message among those that a reader has taken. */
 export function idOf({ owner, call }: Pick<Message, 'owner' | 'call'>): string {
   return `${owner}/${call}`;
 }

@@ -6,11 +6,13 @@ import {
   SaError,
   checkBuffer,
   checkFlags,
+  counterStart,
   daemonBindings,
   fillBuffer,
   invalid,
   nameBytes,
   nameKey,
+  nextNumber,
   readTrackFlags,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, Operation, SaName, SaTime, Session, TrackMode } from 'chorale/sdk/library';
@@ -33,6 +35,7 @@ import {
   groupChanged,
   lost,
   received,
+  revoked,
 } from './operations.js';
 import type { MsgCallbacks, QueueStatus, SendReceiveResult } from './types.js';
 
@@ -76,7 +79,9 @@ export class MsgLibrary extends AisLibrary<MsgCallbacks, Msg> {
 
 /** A handle of the Message library (SaMsgHandleT). Methods reject with an SaError; the `...Async` methods throw it. */
 export class Msg extends AisHandle<MsgCallbacks> {
-  private lastNumber = 0;
+  private lastNumber: number;
+  /** The numbers of the `messageSendReceive` calls that wait. */
+  readonly #requests = new Set<number>();
   #hasConfirmed = false;
   private readonly queues = new Map<number, MsgQueue>();
   /** The tracked groups, by the key of the name. */
@@ -84,6 +89,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
 
   constructor(session: Session<MsgCallbacks>) {
     super(session);
+    this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(received, ({ queue: number }) => {
       const { messageReceived } = this.callbacks;
       const queue = this.queues.get(number);
@@ -95,6 +101,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
       const members = change.changes.filter((one) => one.change !== GroupChange.REMOVED).length;
       if (mode !== undefined) this.show(nameOf(change.name), change.policy, changesOf(change, mode), members);
     });
+    this.onNotice(revoked, ({ queue }) => this.queues.get(queue)?.revoked());
     this.onNotice(lost, ({ queue: number }) => {
       const queue = this.queues.get(number);
       if (queue === undefined) return;
@@ -290,6 +297,7 @@ export class Msg extends AisHandle<MsgCallbacks> {
     const number = this.number();
     const content = contentOf(message);
     const request = { destination: nameBytes(destination), content, request: number, ...capacityOf(buffer) };
+    this.#requests.add(number);
     try {
       const { content: reply, time, needed } = await this.call(Operations.sendReceive, request, { timeout });
       if (needed !== undefined) throw tooSmall(buffer, needed);
@@ -299,6 +307,8 @@ export class Msg extends AisHandle<MsgCallbacks> {
       if (timeout > 0n && (thrown as SaError).spec === 'SA_AIS_ERR_TIMEOUT')
         this.callIgnoringResult(Operations.giveUp, { request: number });
       throw thrown;
+    } finally {
+      this.#requests.delete(number);
     }
   }
 
@@ -421,7 +431,8 @@ export class Msg extends AisHandle<MsgCallbacks> {
   }
 
   private number(): number {
-    return (this.lastNumber = (this.lastNumber + 1) >>> 0);
+    const has = (number: number): boolean => this.queues.has(number) || this.#requests.has(number);
+    return (this.lastNumber = nextNumber(this.lastNumber, { has }));
   }
 }
 

@@ -10,10 +10,11 @@ import {
   turnsOf,
   oneStep,
 } from 'chorale/sdk/engine';
-import { SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
+import { CsError, SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
   Branch,
+  Client,
   Configuration,
   OrderedContext,
   OwnerId,
@@ -23,12 +24,14 @@ import type {
 } from 'chorale/sdk/engine';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { GroupTrackers } from './trackers.js';
+import { Eras } from './eras.js';
 import { Group } from './group.js';
+import { Handover } from './handover.js';
 import { mergeSpaces } from './merge.js';
 import type { LostHandle } from './merge.js';
-import { Record as StateRecord } from './messages.proto.js';
+import { EraField, Record as StateRecord } from './messages.proto.js';
 import type { GroupRecord, MessageId, OpenRequest } from './messages.proto.js';
-import { OpenFlags, Operations, SERVICE, groupChanged, lost, received } from './operations.js';
+import { OpenFlags, Operations, SERVICE, groupChanged, lost, received, revoked } from './operations.js';
 import type { GroupPolicy } from './operations.js';
 import { Queue } from './queue.js';
 import { Readers } from './readers.js';
@@ -51,6 +54,8 @@ const REQUIRED = new Map<number, keyof typeof SINCE>([
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   readonly grantedRequests = 'all';
   readonly defersMessages = true;
+  /** A ring may have to form during the handover. */
+  readonly stopTimeoutMs = 10_000;
   readonly limits: AgreedLimits<'msg'>;
   private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
@@ -62,7 +67,17 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     none: (to) => this.reply(to, Operations.wait, { ready: false }),
     closed: (to) => this.refuse(to, 'ERR_BAD_HANDLE', 'the queue was closed during the call'),
     received: ({ owner, handle }) => this.notify(owner, received, { queue: handle }),
+    isLeaving: (owner) => this.handover.isLeaving(owner),
   });
+  private readonly handover: Handover = new Handover(this.clock, {
+    isServing: () => !this.ring.synchronizing,
+    hasUnconfirmed: (owner, orHeld) => this.queuesOf(owner).some((queue) => this.readers.hasUnconfirmed(queue, orHeld)),
+    revoke: (owner) => this.revoke(owner),
+    disconnect: (owner) => this.clientOf(owner)?.end?.(new CsError('ERR_LIBRARY', 'service msg stops on this node')),
+    // Earlier releases know this operation, and refuse it without any effect, since it comes from no client.
+    flush: () => this.command(Operations.take, { queue: 0, confirms: false }),
+  });
+  private readonly eras = new Eras();
   private readonly confirmationTimer = this.clock.timer(() => this.sendConfirmations());
   private readonly trackers = new GroupTrackers((owner, change) => this.notify(owner, groupChanged, change));
   /** Changed groups whose trackers have not been notified yet. */
@@ -94,11 +109,13 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       this.state.setRetention(owner, queue, retention);
     });
     this.serveInSteps(Operations.unlink, ({ name }) => this.flushAfter(this.state.unlink(name)));
-    this.serveCommand(Operations.send, ({ destination, content }, to) => {
-      this.state.send(to, destination, content!);
+    this.serveCommand(Operations.send, (request, to) => {
+      this.state.send(to, request);
     });
     this.serve(Operations.take, (request, { owner }) => {
-      const reply = this.state.take(owner, request, this.keepsTaken);
+      // A `command` has the connection 0.
+      if (owner.endsWith('.0') && nodeOfOwner(owner) === this.nodeId) this.handover.flushed();
+      const reply = this.state.take(owner, request);
       this.readers.taken(this.state.opened(owner, request.queue));
       return reply;
     });
@@ -111,7 +128,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       }
       for (const message of read) queue.settle(message);
       const limit = capacity === undefined ? {} : { capacity };
-      const taken = this.state.take(owner, { queue: handle, confirms: true, ...limit }, true);
+      const taken = this.state.take(owner, { queue: handle, confirms: true, ...limit });
       this.readers.taken(queue);
       return { ready: true, taken };
     });
@@ -119,11 +136,13 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       const { exited, message } = request;
       // Later messages would precede it, and the queue would no longer be sorted.
       if ((message?.sequence ?? 0) >= sequence) throw invalid('the returned message has not been sent');
-      if (exited === undefined) this.state.giveBack(owner, request);
-      else if (this.rules.has('returnsUnconfirmed')) this.turns.inOrder(this.state.readerExited(exited));
+      if (exited === undefined) {
+        this.state.giveBack(owner, request);
+        this.readers.offer(this.state.opened(owner, request.queue));
+      } else if (this.rules.has('returnsUnconfirmed')) this.turns.inOrder(this.state.readerExited(exited));
     });
-    this.serve(Operations.sendReceive, ({ destination, content, ...about }, to) => {
-      this.state.request(to, destination, content!, about);
+    this.serve(Operations.sendReceive, (request, to) => {
+      this.state.request(to, request);
       return LATER;
     });
     this.serveCommand(Operations.giveUp, ({ request }, { owner }) => this.state.giveUp(owner, request));
@@ -148,7 +167,9 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
       return {};
     });
     this.serveLocal(Operations.got, ({ queue: handle, read }, { owner }) => {
-      if (read !== undefined) this.got(this.state.opened(owner, handle), read);
+      const queue = this.state.opened(owner, handle);
+      if (read !== undefined) this.got(queue, read);
+      this.readers.offer(queue);
       return LATER;
     });
     this.serveLocal(Operations.status, ({ name }) => {
@@ -210,6 +231,42 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     if (kind === 'transitional') this.survivors = members;
   }
 
+  override clientConnected(client: Client): void {
+    super.clientConnected(client);
+    this.eras.connected(client);
+  }
+
+  /** The client's satellite is about to stop. */
+  clientLeaving(client: Client): void {
+    const owner = this.ownerOfClient(client);
+    if (owner !== undefined) this.handover.begin(owner);
+  }
+
+  /** Not `prepareStop`: the node's workloads may read messages until they have ended. */
+  finishStop(done: () => void): void {
+    this.handover.stop(this.localReaders, done);
+  }
+
+  prepareUnload(done: () => void): void {
+    this.finishStop(done);
+  }
+
+  /** Readers remain only if there was no handover, or it has timed out. */
+  override stop(): void {
+    for (const owner of this.localReaders) {
+      if (!this.isLocal(owner)) continue;
+      this.revoke(owner);
+      this.reportExit(owner, false);
+    }
+    super.stop();
+  }
+
+  protected override orderedRequestSuffix(client: Client, operation: number, call: number): Uint8Array | undefined {
+    if (operation !== Operations.send.id && operation !== Operations.sendReceive.id) return undefined;
+    const era = this.eras.next(client, call);
+    return era === 0 ? undefined : EraField.encode({ era });
+  }
+
   protected override announcement(): Uint8Array {
     return this.limits.announcement;
   }
@@ -232,6 +289,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   protected override load(stage: MsgSpace, record: Uint8Array): void {
     const { queue, message, group, request, stamps, taken } = StateRecord.decode(record);
+    stage.hasEras ||=
+      (message ?? taken?.message ?? queue?.consumed.find(({ era }) => era !== undefined))?.era !== undefined;
     if (stamps !== undefined) stage.stamps = stamps;
     if (queue !== undefined) stage.add((stage.loading = Queue.decode(queue)));
     if ((message ?? taken) && !stage.loading) throw new Error('a message record precedes its queue record');
@@ -252,8 +311,8 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   }
 
   private *adoptMerged(branches: readonly Branch<MsgSpace>[]): Steps {
-    if (!this.keepsTaken) for (const { state } of branches) state.forgetTaken();
-    const merged = yield* mergeSpaces(branches, this.rules.has('marksReturned'));
+    for (const { state } of branches) yield* state.conformTo(this.rules);
+    const merged = yield* mergeSpaces(branches, this.rules);
     this.lost = merged.lost;
     this.state = merged.space;
   }
@@ -265,22 +324,27 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   private *dropOwners(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
     this.state.limits = this.limits;
     this.state.effects = this.effects;
-    if (!this.keepsTaken) this.state.forgetTaken();
-    yield* this.state.ownersGone(isGone, outOfReach && this.keepsTaken, this.rules.has('marksReturned'));
+    yield* this.state.conformTo(this.rules);
+    yield* this.state.ownersGone(isGone, outOfReach && this.rules.has('keepsTaken'));
     yield* this.flush();
     // The nodes' clocks differ, so the first member supplies the close time for all.
     const [lowest] = this.participants.keys();
     if (lowest === this.nodeId && this.state.lacksTime) this.command(Operations.closedNow, {});
   }
 
-  protected override clientGone(owner: OwnerId): void {
+  protected override clientGone(owner: OwnerId, client?: Client): void {
     this.trackers.gone(owner);
-    const queues = [...this.state.queuesOf(owner).values()];
+    const hasLostSatellite = client?.satellite !== undefined && client.dropped === true;
+    this.reportExit(owner, hasLostSatellite && !this.handover.isLeaving(owner));
+  }
+
+  private reportExit(owner: OwnerId, unreachable: boolean): void {
+    const queues = this.queuesOf(owner);
     if (queues.length === 0 || !this.rules.has('returnsUnconfirmed')) return;
     const got = queues.flatMap((queue) =>
       this.readers.takeConfirmations(queue).map((read) => ({ queue: queue.handle, read })),
     );
-    this.command(Operations.giveBack, { queue: 0, exited: { owner, got } });
+    this.command(Operations.giveBack, { queue: 0, exited: { owner, got, ...(unreachable && { unreachable }) } });
   }
 
   protected override expired(key: string): void {
@@ -343,8 +407,20 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     if (more || isRefused) this.confirmationTimer.start(CONFIRMATION_DELAY_MS);
   }
 
-  private get keepsTaken(): boolean {
-    return this.rules.has('keepsTaken');
+  /** Includes disconnected clients whose exit is not delivered yet. */
+  private get localReaders(): Set<OwnerId> {
+    const queues = [...this.state.queues.values()];
+    return new Set(queues.flatMap(({ isOpen, owner }) => (isOpen && nodeOfOwner(owner) === this.nodeId ? owner : [])));
+  }
+
+  private queuesOf(owner: OwnerId): Queue[] {
+    return [...this.state.queuesOf(owner).values()];
+  }
+
+  private revoke(owner: OwnerId): void {
+    // Otherwise the messages would not return to the queue.
+    if (!this.rules.has('returnsUnconfirmed')) return;
+    for (const { handle } of this.queuesOf(owner)) this.notify(owner, revoked, { queue: handle });
   }
 
   private serveCommand<Q>(

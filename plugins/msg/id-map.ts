@@ -1,4 +1,6 @@
-import type { MessageId } from './messages.proto.js';
+import type { MessageRecord } from './messages.proto.js';
+
+type Id = Pick<MessageRecord, 'owner' | 'era' | 'call'>;
 
 /** Consecutive calls of a sender share a table of at most 2^this entries. */
 const TABLE_BITS = 12;
@@ -7,24 +9,27 @@ const TABLE_BITS = 12;
 export class IdMap {
   private readonly owners = new Map<string, Map<number, Map<number, number>>>();
 
-  get({ owner, call }: MessageId): number | undefined {
-    return this.owners
-      .get(owner)
-      ?.get(call >>> TABLE_BITS)
-      ?.get(call);
+  constructor(private readonly usesEras: boolean) {}
+
+  get({ owner, era, call }: Id): number | undefined {
+    return this.owners.get(owner)?.get(this.tableNumber(call, era))?.get(call);
   }
 
-  has(id: MessageId): boolean {
+  has(id: Id): boolean {
     return this.get(id) !== undefined;
   }
 
-  set({ owner, call }: MessageId, value: number): void {
-    tableOf(tableOf(this.owners, owner), call >>> TABLE_BITS).set(call, value);
+  set({ owner, era, call }: Id, value: number): void {
+    tableOf(tableOf(this.owners, owner), this.tableNumber(call, era)).set(call, value);
   }
 
-  delete({ owner, call }: MessageId): boolean {
-    const table = this.owners.get(owner)?.get(call >>> TABLE_BITS);
+  delete({ owner, era, call }: Id): boolean {
+    const table = this.owners.get(owner)?.get(this.tableNumber(call, era));
     return table?.delete(call) === true;
+  }
+
+  private tableNumber(call: number, era = 0): number {
+    return (this.usesEras ? era * 2 ** (32 - TABLE_BITS) : 0) + (call >>> TABLE_BITS);
   }
 }
 

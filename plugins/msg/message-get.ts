@@ -1,4 +1,4 @@
-import { SaError, badHandle, timeoutMs } from 'chorale/sdk/library';
+import { BELOW_WRAP, SaError, badHandle, nextNumber, timeoutMs } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import { capacityOf, messageOf, tooSmall } from './message.js';
 import type { MessageBuffer, ReceivedMessage, Taken } from './message.js';
@@ -77,13 +77,16 @@ interface Getter {
  * than calls are waiting.
  */
 export class MessageGets {
+  /** The messages in `kept` return to the queue, so the program must not get them. */
+  isRevoked = false;
   private readonly kept: Kept[] = [];
   /** The number of calls whose message is in `kept` and that are about to resume. */
   private coming = 0;
   private readonly getters = new Set<Getter>();
-  private readonly asked = new Set<Promise<unknown>>();
+  /** The outstanding requests, by their numbers. */
+  private readonly asked = new Map<number, Promise<unknown>>();
   private readonly confirmations = new Set<Promise<unknown>>();
-  private lastWait = 0;
+  private lastWait = BELOW_WRAP;
 
   constructor(private readonly port: ReadPort) {}
 
@@ -116,7 +119,7 @@ export class MessageGets {
 
   /** Resolves when all outstanding requests and confirmations have completed. */
   async settled(): Promise<void> {
-    await Promise.allSettled([...this.asked, ...this.confirmations]);
+    await Promise.allSettled([...this.asked.values(), ...this.confirmations]);
   }
 
   /** Waits for outstanding requests, then removes and returns the messages that never reached the program. */
@@ -133,6 +136,8 @@ export class MessageGets {
   ): Promise<MessageGetResult> {
     for (;;) {
       if (getter.end === 'closed') throw badHandle('message queue');
+      if (this.isRevoked)
+        throw new SaError('ERR_LIBRARY', 'the service stops on this node. Finalize this handle and initialize again');
       const [kept] = this.kept;
       if (kept !== undefined) {
         const needed = kept.message.content.data.length;
@@ -150,7 +155,7 @@ export class MessageGets {
       if (answer === 'none' && this.kept.length <= this.coming) {
         // The last message may be on its way to a call that has taken another one meanwhile.
         if (!isPoll || !this.hasAbandonedRequests) throw noMessage();
-        await Promise.race(this.asked);
+        await Promise.race(this.asked.values());
         getter.isAwake = false;
       }
       if (typeof answer !== 'object') continue;
@@ -165,15 +170,15 @@ export class MessageGets {
 
   /** Requests a message, which is appended to `kept`. */
   private ask(getter: Getter, isPoll: boolean, capacity: number | undefined): void {
-    const wait = (this.lastWait = (this.lastWait + 1) >>> 0 || 1);
+    const wait = (this.lastWait = nextNumber(this.lastWait, this.asked));
     getter.wait = wait;
     const work = this.request(getter, wait, isPoll, capacity).then(
       (answer) => over(answer),
       (thrown: unknown) => over({ error: thrown as Error }),
     );
-    this.asked.add(work);
+    this.asked.set(wait, work);
     const over = (answer: Answer): void => {
-      this.asked.delete(work);
+      this.asked.delete(wait);
       if (getter.wait !== wait) {
         this.wakeNext();
         return;

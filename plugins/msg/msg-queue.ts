@@ -86,6 +86,11 @@ export class MsgQueue {
     if (!isDisconnected) this.gets.interrupt('closed');
   }
 
+  /** @internal The service stops, and takes the unconfirmed messages back. */
+  revoked(): void {
+    this.gets.isRevoked = true;
+  }
+
   /** @internal Whether a message must still be confirmed or returned to the service. */
   get holds(): boolean {
     return this.gets.holds;

@@ -71,6 +71,8 @@ export const Operations = {
 export const received = notice(1, Received);
 export const groupChanged = notice(2, GroupChanged);
 export const lost = notice(3, Lost);
+/** The service stops, and takes the queue's unconfirmed messages back: the library must not give them to its program. */
+export const revoked = notice(4, QueueRequest);
 
 /** SaMsgQueueCreationFlagsT, without SA_MSG_QUEUE_. */
 export const CreationFlags = { PERSISTENT: 0x1 } as const;

@@ -1,15 +1,17 @@
 import { SA_TIME_ONE_MILLISECOND, keyBytes, nameKey } from 'chorale/sdk/library';
-import type { OwnerId } from 'chorale/sdk/engine';
-import { Area } from './area.js';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import { Area, MESSAGES_PER_STEP } from './area.js';
 import type { Message } from './area.js';
+import { isAfter, withoutEra } from './eras.js';
+import type { Place } from './eras.js';
 import type { Attributes, Content, Doubt, MessageId, QueueRecord } from './messages.proto.js';
 import { CreationFlags, PRIORITIES } from './operations.js';
 
 /** Maximum entries in `consumed`, which a partition merge needs. */
 const MAX_MARKS = 1024;
 
-/** Maximum unconfirmed messages per reader. Beyond it, the oldest count as read. */
-const MAX_TAKEN = 1024;
+/** A node delivers no more to a reader with so many unconfirmed messages. */
+export const MAX_TAKEN = 1024;
 
 /** A message that the owner has taken but not confirmed. */
 export interface TakenMessage {
@@ -18,12 +20,6 @@ export interface TakenMessage {
   readonly read: boolean;
   /** The message waits in the owner's library for the next call and has not reached the program. */
   readonly held: boolean;
-}
-
-/** A message's position among its sender's calls and in the total order. */
-interface Place {
-  readonly call: number;
-  readonly sequence: number;
 }
 
 export class Queue {
@@ -58,6 +54,15 @@ export class Queue {
 
   get count(): number {
     return this.areas.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** The bytes of all priority areas. */
+  get capacity(): number {
+    return this.attributes.size.reduce((sum, size) => sum + size, 0);
+  }
+
+  get takenBytes(): number {
+    return this.taken.reduce((sum, { message }) => sum + message.content.data.length, 0);
   }
 
   get persistent(): boolean {
@@ -103,13 +108,12 @@ export class Queue {
     return isDoubted ? { ...message, redelivered: true } : message;
   }
 
-  /** Keeps a message that was just taken until it is confirmed. */
-  keep(message: Message): void {
+  /** Keeps a message that was just taken until it is confirmed. Beyond `windows` times a reader's allowance, the oldest count as read. */
+  keep(message: Message, windows: number): void {
     const taken = [...this.taken, { message, read: false, held: false }];
-    const room = this.attributes.size.reduce((sum, size) => sum + size, 0);
-    let used = taken.reduce((sum, one) => sum + one.message.content.data.length, 0);
-    // A reader that never confirms retains no more than the queue's capacity.
-    while (taken.length > MAX_TAKEN || (taken.length > 1 && used > room)) {
+    const room = windows * this.capacity;
+    let used = this.takenBytes + message.content.data.length;
+    while (taken.length > windows * MAX_TAKEN || (taken.length > 1 && used > room)) {
       used -= taken.shift()!.message.content.data.length;
     }
     this.taken = taken;
@@ -161,25 +165,38 @@ export class Queue {
   }
 
   /** Whether the message was taken from this queue. If it is in `away`, the reader may not have received it. */
-  hasConsumed({ owner, call, content }: Message): boolean {
-    const last = this.consumed.get(markKey(owner, content.priority));
-    return last !== undefined && !isAfter(call, last.call);
+  hasConsumed(message: Message): boolean {
+    const last = this.consumed.get(markKey(message.owner, message.content.priority));
+    return last !== undefined && !isAfter(message, last);
   }
 
-  remember(key: string, { call, sequence }: Place): void {
+  remember(key: string, place: Place): void {
     const before = this.consumed.get(key);
     this.consumed.delete(key);
-    this.consumed.set(key, before === undefined || isAfter(call, before.call) ? { call, sequence } : before);
+    this.consumed.set(key, before === undefined || isAfter(place, before) ? placeOf(place) : before);
     if (this.consumed.size > MAX_MARKS) this.consumed.delete(this.consumed.keys().next().value!);
+  }
+
+  *forgetEras(): Steps {
+    for (const [key, place] of this.consumed) this.consumed.set(key, withoutEra(place));
+    this.taken = this.taken.map((one) => ({ ...one, message: withoutEra(one.message) }));
+    for (const area of this.areas) {
+      const plain = new Area();
+      for (const message of area) {
+        plain.push(withoutEra(message));
+        if (plain.length % MESSAGES_PER_STEP === 0) yield;
+      }
+      area.replace(plain);
+    }
+    yield;
   }
 
   encode(): QueueRecord {
     const { doubt, ...fields } = this as Queue;
-    const consumed = [...this.consumed].map(([key, { call, sequence }]) => ({
+    const consumed = [...this.consumed].map(([key, place]) => ({
       owner: key.slice(2),
       priority: Number(key[0]),
-      sequence,
-      call,
+      ...place,
     }));
     return { ...fields, name: keyBytes(this.name), consumed, away: [...this.away], ...(doubt && { doubt }) };
   }
@@ -187,9 +204,7 @@ export class Queue {
   static decode({ id, name, attributes, consumed, ...rest }: QueueRecord): Queue {
     const queue = new Queue(id, nameKey(name), attributes!);
     Object.assign(queue, rest);
-    for (const { owner, priority, call, sequence } of consumed) {
-      queue.consumed.set(markKey(owner, priority), { call, sequence });
-    }
+    for (const mark of consumed) queue.consumed.set(markKey(mark.owner, mark.priority), placeOf(mark));
     return queue;
   }
 }
@@ -198,8 +213,6 @@ function markKey(owner: OwnerId, priority: number): string {
   return `${priority}/${owner}`;
 }
 
-/** Whether a client made `call` after `other`. Call numbers wrap at 2^30. */
-function isAfter(call: number, other: number): boolean {
-  const steps = (call - other) & (2 ** 30 - 1);
-  return steps !== 0 && steps < 2 ** 29;
+function placeOf({ era, call, sequence }: Place): Place {
+  return era === undefined ? { call, sequence } : { call, sequence, era };
 }

@@ -1,5 +1,6 @@
-import type { ReplyTo } from 'chorale/sdk/engine';
+import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import type { MessageId } from './messages.proto.js';
+import { MAX_TAKEN } from './queue.js';
 import type { Queue } from './queue.js';
 
 /** Maximum outstanding receive callbacks per reader. More follow as it takes messages. */
@@ -35,6 +36,8 @@ export interface ReadersOptions {
   readonly none: (to: ReplyTo) => void;
   readonly closed: (to: ReplyTo) => void;
   readonly received: (queue: Queue) => void;
+  /** The client is about to be disconnected, and gets no further message. */
+  readonly isLeaving: (owner: OwnerId) => boolean;
 }
 
 /** The local readers and their pending calls. No other node needs this state, so it is not replicated. */
@@ -83,9 +86,9 @@ export class Readers {
   /** Notifies waiters and the receive callback of the available messages. */
   offer(queue: Queue): void {
     const reader = this.readers.get(queue.id);
-    if (reader === undefined) return;
+    if (reader === undefined || this.options.isLeaving(queue.owner)) return;
     const { count } = queue;
-    while (reader.waiters.length > 0 && reader.reserved < count) {
+    while (reader.waiters.length > 0 && reader.reserved < count && !isWindowFull(queue, reader)) {
       reader.reserved++;
       this.options.ready(queue, reader.waiters.shift()!);
     }
@@ -98,6 +101,11 @@ export class Readers {
   /** Records that the program has received a message. */
   got({ id }: Queue, message: MessageId): void {
     this.readers.get(id)?.got.push(message);
+  }
+
+  /** Whether a message is on its way to the program, or with `orHeld` waits in its library. */
+  hasUnconfirmed({ id, taken }: Queue, orHeld: boolean): boolean {
+    return (this.readers.get(id)?.reserved ?? 0) > 0 || taken.some(({ held }) => orHeld || !held);
   }
 
   takeConfirmations({ id }: Queue): MessageId[] {
@@ -118,4 +126,10 @@ export class Readers {
     }
     return { ids, more };
   }
+}
+
+/** The queue retains only so much for its reader, so further deliveries wait for confirmations. */
+function isWindowFull(queue: Queue, { got, reserved }: Reader): boolean {
+  const unconfirmed = queue.taken.length - got.length;
+  return unconfirmed + reserved >= MAX_TAKEN || (unconfirmed > 0 && queue.takenBytes > queue.capacity);
 }

@@ -3,6 +3,7 @@ import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
+import { withoutEra } from './eras.js';
 import { Group } from './group.js';
 import type {
   Answer,
@@ -12,14 +13,21 @@ import type {
   OpenRequest,
   PendingRecord,
   ReaderExit,
+  SendReceiveRequest,
+  SendRequest,
   TakeReply,
   TakeRequest,
 } from './messages.proto.js';
 import { CreationFlags, GroupPolicy, MAX_MESSAGE_BYTES, OpenFlags, PRIORITIES } from './operations.js';
 import { Queue } from './queue.js';
+import { ALL_RULES } from './rules.js';
+import type { MsgRules } from './rules.js';
 
 /** Twice the messages that the highest `msg.max_queue_overhead` allows. */
 const MAX_WITH_RETURNED = 2 ** 25;
+
+/** A node stops delivering at one window of unconfirmed messages. The deliveries in flight can add two. */
+const TAKEN_WINDOWS = 4;
 
 /** Events that the space reports to the engine. */
 export interface MsgEffects {
@@ -47,7 +55,10 @@ export class MsgSpace {
   stamps = 0;
   /** In a staged space: the queue that message records are loaded into. */
   loading: Queue | undefined;
+  /** A message or a mark may have an era. */
+  hasEras = false;
   limits = defaultCapacity('msg');
+  rules = ALL_RULES;
   private readonly names = new Map<string, Queue>();
   /** Open queues, by owner and handle number. */
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
@@ -114,12 +125,12 @@ export class MsgSpace {
   }
 
   /** Throws ERR_NOT_EXIST, ERR_QUEUE_FULL, ERR_QUEUE_NOT_AVAILABLE; ERR_INVALID_PARAM for a request to a broadcast group. */
-  send(context: OrderedContext, destination: Uint8Array, content: Content, isRequest = false): bigint {
+  send(context: OrderedContext, { destination, content, era = 0 }: SendRequest, isRequest = false): bigint {
     checkContent(content);
     const { owner, call, sequence, time, node } = context;
     const queues = this.withRoom(this.route(nameKey(destination), content, node, isRequest), content);
-    const senderId = isRequest ? (BigInt(node) << 32n) | BigInt.asUintN(32, BigInt(sequence)) : 0n;
-    const message: Message = { content, owner, call, sequence, time, senderId, redelivered: false };
+    const senderId = isRequest ? this.senderIdOf(context) : 0n;
+    const message = this.underRules({ content, owner, call, sequence, time, senderId, redelivered: false, era });
     for (const queue of queues) {
       queue.areas[content.priority]!.push(message);
       this.effects?.arrived(queue);
@@ -128,10 +139,11 @@ export class MsgSpace {
   }
 
   /** Sends a message whose sender waits for the reply. */
-  request(context: OrderedContext, destination: Uint8Array, content: Content, about: AboutRequest): void {
+  request(context: OrderedContext, asked: SendReceiveRequest): void {
+    const { request, capacity } = asked;
     const { owner, call } = context;
-    const senderId = this.send(context, destination, content, true);
-    this.requests.set(senderId, { senderId, owner, call, ...about });
+    const senderId = this.send(context, asked, true);
+    this.requests.set(senderId, { senderId, owner, call, request, ...(capacity !== undefined && { capacity }) });
   }
 
   giveUp(owner: OwnerId, number: number): void {
@@ -153,15 +165,16 @@ export class MsgSpace {
     this.effects?.answered(request, { time, content });
   }
 
-  /** Dequeues the first message. With `keeps`, the queue retains it until confirmed, if the reader sends confirmations. */
-  take(owner: OwnerId, { queue: handle, capacity = Infinity, confirms }: TakeRequest, keeps: boolean): TakeReply {
+  /** Dequeues the first message. The queue retains it until confirmed, if the reader sends confirmations. */
+  take(owner: OwnerId, { queue: handle, capacity = Infinity, confirms }: TakeRequest): TakeReply {
     const queue = this.opened(owner, handle);
     const needed = queue.first?.content.data.length ?? 0;
     if (needed > capacity) return { needed, kept: false };
     const message = queue.take();
     if (message === undefined) return { kept: false };
-    const kept = keeps && confirms;
-    if (kept) queue.keep(message);
+    const kept = confirms && this.rules.has('keepsTaken');
+    const windows = this.rules.has('survivesDaemon') ? TAKEN_WINDOWS : 1;
+    if (kept) queue.keep(message, windows);
     return { message, kept };
   }
 
@@ -176,7 +189,7 @@ export class MsgSpace {
       queue.hold(held);
       return;
     }
-    const whole = checkedMessage(message);
+    const whole = this.underRules(checkedMessage(message));
     const kept = queue.settle(whole);
     if (kept?.read === true) return;
     if (kept === undefined && !(queue.takesBack(whole.content) && queue.count < this.maxWithReturned)) throw full();
@@ -184,9 +197,10 @@ export class MsgSpace {
   }
 
   /** `ownersGone` follows, and requeues what is unconfirmed now. */
-  *readerExited({ owner, got }: ReaderExit): Steps {
+  *readerExited({ owner, got, unreachable }: ReaderExit): Steps {
     const queues = this.queuesOf(owner);
     for (const { queue, read } of got) if (read !== undefined) queues.get(queue)?.settle(read);
+    if (unreachable === true && this.rules.has('survivesDaemon')) return;
     for (const queue of queues.values()) {
       queue.holdAll();
       yield;
@@ -198,9 +212,14 @@ export class MsgSpace {
     return this.handles.get(owner) ?? new Map();
   }
 
-  /** Treats all taken messages as read, confirmed or not, as members before `keepsTaken` do. */
-  forgetTaken(): void {
-    for (const queue of this.queues.values()) Object.assign(queue, { taken: [], doubt: undefined, away: [] });
+  /** Drops what a member of an earlier release does not store. Without `keepsTaken`, all taken messages count as read. */
+  *conformTo(rules: MsgRules): Steps {
+    this.rules = rules;
+    if (!rules.has('keepsTaken'))
+      for (const queue of this.queues.values()) Object.assign(queue, { taken: [], doubt: undefined, away: [] });
+    if (rules.has('lastingIds') || !this.hasEras) return;
+    for (const queue of this.queues.values()) yield* queue.forgetEras();
+    this.hasEras = false;
   }
 
   groupCreate(name: Uint8Array, policy: number): void {
@@ -258,12 +277,13 @@ export class MsgSpace {
   }
 
   /** `doubted`: the owners may still be running in another partition. */
-  *ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false, marks = false): Steps {
+  *ownersGone(isGone: (owner: OwnerId) => boolean, doubted = false): Steps {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
     const removed: Queue[] = [];
     for (const queue of orphaned) {
+      if (queue.persistent && this.rules.has('survivesDaemon')) queue.holdAll();
       if (doubted) queue.ownerUnreachable();
-      else if (marks) queue.markTakenRedelivered();
+      else if (this.rules.has('marksReturned')) queue.markTakenRedelivered();
       if (this.closeQueue(queue, 0n)) removed.push(queue);
       yield;
     }
@@ -275,7 +295,19 @@ export class MsgSpace {
     this.queues.set(queue.id, queue);
     if (!queue.unlinked) this.names.set(queue.name, queue);
     if (queue.isOpen) this.addHandle(queue);
-    this.bytes += bytesOf(queue.attributes);
+    this.bytes += queue.capacity;
+  }
+
+  private underRules(message: Message): Message {
+    if (!this.rules.has('lastingIds')) return withoutEra(message);
+    this.hasEras = true;
+    return message;
+  }
+
+  /** The upper bits of the sequence number are spread over the node id. The factor is odd, so a node's ids never repeat. */
+  private senderIdOf({ node, sequence }: OrderedContext): bigint {
+    const wraps = this.rules.has('lastingIds') ? Math.floor(sequence / 2 ** 32) : 0;
+    return (BigInt((node ^ Math.imul(wraps, 0x9e37_79b1)) >>> 0) << 32n) | BigInt(sequence >>> 0);
   }
 
   /** Empty messages also use memory. */
@@ -335,7 +367,7 @@ export class MsgSpace {
 
   private drop(queue: Queue): void {
     this.queues.delete(queue.id);
-    this.bytes -= bytesOf(queue.attributes);
+    this.bytes -= queue.capacity;
     this.effects?.removed(queue);
   }
 
@@ -350,8 +382,6 @@ export class MsgSpace {
     }
   }
 }
-
-type AboutRequest = Pick<PendingRecord, 'request' | 'capacity'>;
 
 /** Validates a message record received from a client or node. */
 export function checkedMessage(message: Partial<Message> | undefined): Message {

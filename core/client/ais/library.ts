@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import { counterStart, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { Entropy } from '../../base/entropy.js';
@@ -25,6 +26,8 @@ export interface LibraryBindings {
   readonly clock: Clock;
   /** Makes handles unpredictable. */
   readonly entropy: Entropy;
+  /** @internal Each counter of a handle wraps after so many numbers. */
+  readonly numbersBeforeWrap?: number;
 }
 
 export interface InitializeOptions {
@@ -158,7 +161,7 @@ export abstract class AisHandle<C extends object> {
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
   /** The handles of objects opened through this handle, with their cleanup functions. */
   private readonly objects = new Map<bigint, () => void>();
-  private lastCall = 0;
+  private lastCall: number;
   private state: 'open' | 'lost' | 'finalized' = 'open';
 
   constructor(session: Session<C>) {
@@ -168,6 +171,7 @@ export abstract class AisHandle<C extends object> {
     this.callbacks = callbacks;
     this.version = version;
     this.clock = library.bindings.clock;
+    this.lastCall = counterStart(library.bindings, CALLS);
     this.processId = library.processId;
     this.handles = library.handles;
     this.pending = new CallbackQueue(dispatch === 'automatic');
@@ -352,7 +356,7 @@ export abstract class AisHandle<C extends object> {
 
   private ask<Q>(operation: Operation<Q, unknown>, request: Q, done: Done): void {
     this.check();
-    const call = (this.lastCall = (this.lastCall + 1) % CALLS);
+    const call = (this.lastCall = nextNumber(this.lastCall, this.calls, CALLS));
     const message = this.requests.encode(operation, call, request);
     try {
       this.#send(message);

@@ -1,3 +1,4 @@
+import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import { isCmapKey } from '../../base/cmap-key.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
@@ -36,7 +37,7 @@ export class ClientChanges {
   private readonly waiting = new Map<number, Waiting>();
   /** The numbers of the changes still to be sent, in order. */
   private unsent: number[] = [];
-  private last = 0;
+  private last = BELOW_WRAP;
   private armed = false;
   private readonly refusals: Refusals;
 
@@ -55,7 +56,7 @@ export class ClientChanges {
   }
 
   add(update: MapUpdate, done: (error: CsErrorNumber) => void): void {
-    this.last = (this.last + 1) >>> 0;
+    this.last = nextNumber(this.last, this.waiting);
     this.waiting.set(this.last, { update, done, result: undefined });
     this.unsent.push(this.last);
     this.send();

@@ -65,7 +65,9 @@ export class DbusTarget implements Target {
     if (bus === undefined) return;
     while (this.waiting.length > 0 && bus.writableLength < MAX_UNSENT_BYTES) {
       const [member, values] = signalOf(this.waiting.shift()!);
-      bus.write(signal(++this.serial, { path: PATH, name: NAME, member }, values));
+      // D-Bus forbids the serial 0.
+      this.serial = (this.serial % 0xffff_ffff) + 1;
+      bus.write(signal(this.serial, { path: PATH, name: NAME, member }, values));
     }
   }
 

@@ -1,3 +1,4 @@
+import { BELOW_WRAP } from '../../base/counters.js';
 import { invariant } from '../../base/invariant.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { SaErrorName } from '../../protocol/ais/error.js';
@@ -31,7 +32,7 @@ export class Proposals {
   bytes = 0;
   /** The expiries among them. */
   expiries = 0;
-  private lastNumber = 0;
+  private lastNumber = BELOW_WRAP;
   /** This many at the front of the queue may be in the log. */
   private sent = 0;
   private isOpen = false;

@@ -1,3 +1,4 @@
+import { BELOW_WRAP } from '../../base/counters.js';
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
@@ -58,7 +59,7 @@ export class SatelliteGroups implements OutsideNodes {
   private ringMembers: ReadonlySet<number> = new Set();
   /** The current opening of each satellite that may send. Messages with an older opening are dropped. */
   private readonly openings = new Map<number, number>();
-  private lastOpening = 0;
+  private lastOpening = BELOW_WRAP;
   /** Processes for which this node has queued a leave. For those still in their group, it has not been delivered yet. */
   private leaving: readonly Process[] = [];
   /** By satellite: the last link for which this node will multicast nothing more. */

@@ -66,7 +66,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   constructor(
     private readonly context: PluginContext,
     outside: SatelliteBindings,
-    tunnel: Tunnel,
+    private readonly tunnel: Tunnel,
   ) {
     const cpg = context.capability<SatelliteCpgEngine>('cpg');
     this.map = context.capability<CmapEngine>('cmap').map;
@@ -101,6 +101,10 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     map.setNumber('runtime.votequorum.this_node_id', ValueType.U32, context.nodeId);
     this.moved(this.satellite.linkStatus);
     this.satellite.start();
+  }
+
+  finishStop(done: () => void): void {
+    this.tunnel.handOver(done);
   }
 
   stop(): void {

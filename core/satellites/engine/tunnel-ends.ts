@@ -40,6 +40,8 @@ export class TunnelEnds {
       // The service may have closed the connection without the program knowing yet.
       if (end === undefined) this.handled(tunnelled, bytes.length);
       else end.request(bytes);
+    } else if (op === TunnelOp.LEAVING) {
+      ends.get(stream)?.port?.leaving?.();
     } else if (op === TunnelOp.GRANT) {
       ends.get(stream)?.port?.extendGrant?.(parseGrant(new TextDecoder().decode(bytes)));
     } else if (op === TunnelOp.END) {

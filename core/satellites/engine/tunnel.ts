@@ -1,3 +1,4 @@
+import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import { u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { grantFor } from '../../base/grant.js';
@@ -14,6 +15,9 @@ import { DeniedService } from './denied-service.js';
 /** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
 export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordination'] as const;
 
+/** The services with `clientLeaving`. */
+const HANDED_OVER: ReadonlySet<string> = new Set(['msg']);
+
 /** Programs wait while the parent has not acknowledged this many bytes of requests. */
 const MAX_UNHANDLED_BYTES = 256 << 10;
 
@@ -29,7 +33,10 @@ export class Tunnel {
   readonly services = [...TUNNELLED, SERVICE_BY_NAME].map((name) => tunnelledService(name, this));
   private readonly streams = new Map<Client, number>();
   private readonly clients = new Map<number, Client>();
-  private last = 0;
+  private last = BELOW_WRAP;
+  /** The streams whose end a planned stop waits for. */
+  private readonly awaited = new Set<number>();
+  private handedOver: (() => void) | undefined;
   private unhandled = 0;
   private readonly waiting: (() => void)[] = [];
   /** Sends an entry to the parent. Returns false if there is no parent. */
@@ -41,7 +48,9 @@ export class Tunnel {
   }
 
   open(service: string, client: Client): void {
-    const stream = ++this.last;
+    if (this.handedOver !== undefined && HANDED_OVER.has(service))
+      throw new CsError('ERR_TRY_AGAIN', 'this satellite is stopping; try again when it has restarted');
+    const stream = (this.last = nextNumber(this.last, this.clients));
     const { pid, uid, gid, grant } = client;
     const text = grant === undefined ? service : `${service}\0${JSON.stringify(grant)}`;
     const body = new Writer().u32(pid).u32(uid).u32(gid).put(new TextEncoder().encode(text));
@@ -50,6 +59,14 @@ export class Tunnel {
     }
     this.streams.set(client, stream);
     this.clients.set(stream, client);
+    if (HANDED_OVER.has(service)) this.awaited.add(stream);
+  }
+
+  /** Before a planned stop: lets the parent's services end their connections in good order. */
+  handOver(done: () => void): void {
+    this.handedOver = done;
+    if (this.awaited.size === 0) done();
+    for (const stream of this.awaited) this.send({ stream, op: TunnelOp.LEAVING, bytes: new Uint8Array(0) });
   }
 
   request(client: Client, bytes: Uint8Array): void {
@@ -106,6 +123,7 @@ export class Tunnel {
   private forget(stream: number, client: Client): void {
     this.streams.delete(client);
     this.clients.delete(stream);
+    if (this.awaited.delete(stream) && this.awaited.size === 0) this.handedOver?.();
   }
 }
 

@@ -23,6 +23,8 @@ export const TunnelOp = {
   HANDLED: 6,
   /** To the parent: the JSON of the client's grant, which a reload has extended. */
   GRANT: 7,
+  /** To the parent: the satellite is about to stop, and waits for the stream's END. A parent of 0.5.0 or earlier ignores it. */
+  LEAVING: 12,
 } as const;
 export type TunnelOp = (typeof TunnelOp)[keyof typeof TunnelOp];
 

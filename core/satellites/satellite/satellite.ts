@@ -1,3 +1,4 @@
+import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import type { Timer } from '../../base/clock.js';
 import type { Entropy } from '../../base/entropy.js';
 import { CsErrorCode } from '../../base/errors.js';
@@ -118,7 +119,7 @@ export class Satellite implements LinkOwner {
   private members: readonly number[] = [];
   private word: QuorumState | undefined;
   linkStatus: LinkStatus = { state: 'seeking', parent: 0, address: '' };
-  private calls = 0;
+  private calls = BELOW_WRAP;
   private readonly questions = new Map<number, Answered>();
 
   constructor(private readonly options: SatelliteOptions) {
@@ -143,7 +144,7 @@ export class Satellite implements LinkOwner {
   /** Queries the parent. Without a parent, the answer is ERR_TRY_AGAIN at once. */
   ask(question: number, what: Uint8Array, answered: Answered): void {
     if (this.link === undefined) return answered(CsErrorCode.ERR_TRY_AGAIN, NOTHING);
-    const call = ++this.calls;
+    const call = (this.calls = nextNumber(this.calls, this.questions));
     this.questions.set(call, answered);
     this.link.send(new EntryWriter().add(EntryType.ASK, (body) => body.u32(call).u8(question).put(what)));
   }

@@ -1,3 +1,4 @@
+import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { nodeList } from '../../base/node-list.js';
 import type { Departure, ServiceAnswer } from '../../host/departure.js';
@@ -19,7 +20,7 @@ interface Pending {
 /** This node's questions to all members. A new ring is asked again. */
 export class Queries {
   private readonly pending = new Map<number, Pending>();
-  private lastId = 0;
+  private lastId = BELOW_WRAP;
 
   constructor(
     private readonly clock: Clock,
@@ -28,7 +29,7 @@ export class Queries {
   ) {}
 
   ask(departure: Departure, done: Pending['done']): void {
-    const id = ++this.lastId;
+    const id = (this.lastId = nextNumber(this.lastId, this.pending));
     const pending: Pending = { departure, done, replies: new Map(), timer: this.clock.timer(() => this.expire(id)) };
     pending.timer.start(ANSWER_MS);
     this.pending.set(id, pending);

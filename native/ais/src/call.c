@@ -11,7 +11,9 @@ enum {
     START_TIMEOUT = 100000000,
     RETRY_PAUSE = 10000000,
     /* Call numbers wrap around here, as the service expects. */
-    CALLS = 1 << 30
+    CALLS = 1 << 30,
+    /* A call that waits for room is in no list yet, so the lists are searched again after so many calls. */
+    MAX_FREE_CALLS = 1 << 16
 };
 
 /* The request header. */
@@ -41,12 +43,46 @@ static struct call *take_call(struct session *session, uint32_t number) {
     return call;
 }
 
+struct background {
+    struct call call;
+    struct background *next_unsent;
+    size_t length;
+    /* The whole request. */
+    max_align_t bytes[];
+};
+
+/* Shortens a run of `count` numbers from `first`, so that it ends before `used`. */
+static uint32_t run_before(uint32_t first, uint32_t count, uint32_t used) {
+    uint32_t distance = (used - first) % CALLS;
+    return distance < count ? distance : count;
+}
+
+/* The count of consecutive free call numbers from `first`. */
+static uint32_t free_calls(const struct session *session, uint32_t first) {
+    uint32_t count = run_before(first, MAX_FREE_CALLS, 0);
+    for (const struct call *call = session->calls; call != NULL; call = call->next)
+        count = run_before(first, count, call->number);
+    for (const struct background *unsent = session->unsent; unsent != NULL; unsent = unsent->next_unsent)
+        count = run_before(first, count, unsent->call.number);
+    return count;
+}
+
+/* Skips the numbers of pending calls: one that waits for a lock may outlast any number of others. */
+static uint32_t next_call(struct session *session) {
+    do {
+        session->last_call = (session->last_call + 1) % CALLS;
+        if (session->free_calls == 0) session->free_calls = free_calls(session, session->last_call);
+    } while (session->free_calls == 0);
+    session->free_calls--;
+    return session->last_call;
+}
+
 /* Encodes a request. The parts may point into the request's data, which must stay valid. */
 static SaAisErrorT write_request(struct session *session, const struct operation *operation, const void *request,
                                  struct call *call, struct proto_parts *out) {
     TRY(session_state(session));
     if (!proto_write(operation->request, request, sizeof(struct request_head), out)) return SA_AIS_ERR_NO_MEMORY;
-    call->number = session->last_call = (session->last_call + 1) % CALLS;
+    call->number = next_call(session);
     call->operation = operation;
     struct request_head *head = out->parts[0].iov_base;
     *head = (struct request_head){(int32_t)operation->id, (int32_t)out->length, call->number, 0};
@@ -169,14 +205,6 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
 }
 
 /* ---- Background calls ---- */
-
-struct background {
-    struct call call;
-    struct background *next_unsent;
-    size_t length;
-    /* The whole request. */
-    max_align_t bytes[];
-};
 
 void calls_retry_before(struct session *session, int64_t at) {
     if (!calls_are_unsent(session) || at < session->retry_at) session->retry_at = at;

@@ -66,7 +66,7 @@ struct object {
     struct session *session;
     /* 0 once the object is closed. Its functions then return ERR_BAD_HANDLE, including those that were waiting. */
     SaUint64T handle;
-    /* Identifies the object to the service; never reused within the session. */
+    /* Identifies the object to the service; unique among the session's open objects. */
     uint32_t number;
     atomic_uint users;
     /* The flags that the program opened it with. */
@@ -314,6 +314,8 @@ struct session {
     size_t object_count;
     /* Pending requests, oldest first, and the counts of synchronous and of background calls. */
     uint32_t last_call;
+    /* So many numbers after last_call are known to be free. */
+    uint32_t free_calls;
     struct call *calls;
     struct call **calls_end;
     size_t call_count;

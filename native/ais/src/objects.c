@@ -201,7 +201,7 @@ void *object_numbered(struct session *session, const struct kind *kind, uint32_t
     if (session->slot_count == 0) return NULL;
     struct object *object = *slot_of(session, number);
     while (object != NULL && object->number != number) object = object->same_slot;
-    return object != NULL && object->kind == kind ? object : NULL;
+    return object != NULL && (kind == NULL || object->kind == kind) ? object : NULL;
 }
 
 void objects_lock(void) { pthread_mutex_lock(&table_lock); }

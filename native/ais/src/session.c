@@ -3,6 +3,9 @@
 
 #include "runtime.h"
 
+/* Weak, so that the simulator can start the counters just below their wrap. */
+__attribute__((weak)) uint32_t counter_start = 0;
+
 static void free_session(struct object *object) {
     struct session *session = object->session;
     if (session->library->freed != NULL) session->library->freed(session);
@@ -28,6 +31,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
     session->object = (struct object){.kind = &SESSION, .session = session, .users = 1};
     session->library = library;
     session->event = malloc(library->max_message);
+    session->last_call = session->last_number = counter_start;
     session->calls_end = &session->calls;
     session->alarms[WIRE_MONOTONIC] = session->alarms[WIRE_REALTIME] = WIRE_NEVER;
     pthread_mutex_init(&session->lock, NULL);
@@ -64,7 +68,11 @@ void *session_enter(const struct library *library, SaUint64T handle) {
     return NULL;
 }
 
-uint32_t session_number(struct session *session) { return ++session->last_number; }
+uint32_t session_number(struct session *session) {
+    do session->last_number++;
+    while (session->last_number == 0 || object_numbered(session, NULL, session->last_number) != NULL);
+    return session->last_number;
+}
 
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
     session->alarms[clock] = at;

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
-import type { MsgQueue } from '../../../plugins/msg/index.js';
+import type { MessageGetResult, MsgQueue } from '../../../plugins/msg/index.js';
 import { MsgCluster, PERSISTENT, ms, text, textOf } from './cluster.js';
 import type { MsgProcess } from './cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
@@ -28,6 +28,7 @@ interface Reader {
   readonly process: MsgProcess;
   readonly name: string;
   readonly queue: MsgQueue;
+  readonly got: string[];
   gone: boolean;
 }
 
@@ -38,8 +39,8 @@ class Run {
   readonly down = new Set<number>();
   readonly stored = new Set<string>();
   readonly got: string[] = [];
-  /** Calls of readers that were lost with their nodes: each may have had a message. */
-  killedInGet = 0;
+  /** What readers had got when they were lost with their nodes. Each may come once more, as redelivered. */
+  private readonly doubted = new Set<string>();
   private hired = 0;
 
   constructor(
@@ -71,12 +72,12 @@ class Run {
   async read(name: string, node: number): Promise<void> {
     if (this.readers.some((reader) => reader.name === name && !reader.gone)) return;
     const process = await this.all.process(node);
-    const reader: Reader = { node, process, name, queue: await process.open(name, ROOM), gone: false };
+    const reader: Reader = { node, process, name, queue: await process.open(name, ROOM), got: [], gone: false };
     this.readers.push(reader);
     const next = (): void => {
       reader.queue.messageGet(this.random.chance(0.3) ? ms(this.random.between(1, 30)) : SA_TIME_END).then(
-        ({ message }) => {
-          this.got.push(textOf(message.data));
+        (result) => {
+          reader.got.push(this.received(result));
           if (!reader.gone) next();
         },
         (thrown: unknown) => {
@@ -98,7 +99,13 @@ class Run {
 
   loseReader(reader: Reader): void {
     reader.gone = true;
-    this.killedInGet++;
+    for (const body of reader.got) this.doubted.add(body);
+  }
+
+  private received({ message, redelivered }: MessageGetResult): string {
+    const body = textOf(message.data);
+    if (!(redelivered && this.doubted.delete(body))) this.got.push(body);
+    return body;
   }
 
   /** Every node knows the same. */
@@ -116,10 +123,14 @@ class Run {
       await this.all.ais.settled(reader.queue.close());
     }
     const last = await this.all.process(this.up[0]);
-    for (const name of NAMES) this.got.push(...(await last.drain(await last.open(name, ROOM))));
+    for (const name of NAMES) {
+      const queue = await last.open(name, ROOM);
+      for (let left = (await last.counts(name))[3]!; left > 0; left--)
+        this.received(await this.all.ais.settled(queue.messageGet(0n)));
+    }
     expect(new Set(this.got).size, 'nothing came twice').to.equal(this.got.length);
     const lost = [...this.stored].filter((body) => !this.got.includes(body));
-    expect(lost.length, `lost: ${lost.join(', ')}`).to.be.at.most(this.killedInGet);
+    expect(lost, 'lost').to.deep.equal([]);
     expect(this.stored.size).to.be.greaterThan(0);
   }
 
@@ -144,7 +155,7 @@ async function begin(seed: number, label: string, readAt: readonly number[]): Pr
 
 describe('MSG in simulated clusters', () => {
   for (const seed of SEEDS) {
-    it(`loses no stored message and gives none twice, with readers and nodes killed (seed ${seed})`, async () => {
+    it(`loses no stored message and gives none twice unmarked, with readers and nodes killed (seed ${seed})`, async () => {
       const run = await begin(seed, 'crashes', [1, 2]);
       const { cluster } = run.all.ais;
       for (let step = 0; step < STEPS; step++) {
@@ -202,7 +213,6 @@ describe('MSG in simulated clusters', () => {
         run.checkAgreement();
       }
       await run.checkMessages();
-      expect(run.killedInGet).to.equal(0);
     });
   }
 });

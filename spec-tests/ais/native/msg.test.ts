@@ -5,6 +5,7 @@ import { groupRows } from '../msg/group-rows.js';
 import { sendRows } from '../msg/send-rows.js';
 import { getRows } from '../msg/get-rows.js';
 import { rpcRows } from '../msg/rpc-rows.js';
+import { stopTests } from '../msg/stop-tests.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';
@@ -21,5 +22,6 @@ describe('MSG B.01.01 in C', () => {
     rpcRows(table);
     pointerRows(table, 'msg');
     table.complete();
+    stopTests();
   });
 });

@@ -237,3 +237,6 @@ void wire_close(struct wire *wire) {
     close_wire(wire);
     turns_watched(true);
 }
+
+/* Replaces the libraries' own, so that each counter of a handle wraps after two numbers. */
+uint32_t counter_start = UINT32_MAX - 2;

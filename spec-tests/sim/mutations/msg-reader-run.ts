@@ -6,7 +6,7 @@ import { range } from '../../support/effort.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
-const ATTRIBUTES = { creationFlags: CreationFlags.PERSISTENT, size: [1000, 1000, 1000, 1000], retentionTime: 0n };
+const ATTRIBUTES = { size: [1000, 1000, 1000, 1000], retentionTime: 10n ** 12n };
 const SENT = range(0, 100);
 
 /** The readers of one queue are killed at random moments, some of them while a new ring forms. */
@@ -18,10 +18,12 @@ class MsgReaderRun extends ClusterRun {
   protected readonly nodeIds = [1, 2, 3];
   protected readonly cluster: SimulatedCluster;
   private readonly random: Random;
+  private readonly creationFlags: number;
   private readonly got: number[] = [];
 
   constructor(seed: number) {
     super();
+    this.creationFlags = seed % 2 === 0 ? CreationFlags.PERSISTENT : 0;
     this.random = new Random(seed, 'readers');
     this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins: () => [msgPlugin] });
   }
@@ -42,7 +44,8 @@ class MsgReaderRun extends ClusterRun {
   private async open() {
     const program = this.cluster.program(this.random.pick(this.nodeIds));
     const msg = await this.cluster.settled(new MsgLibrary(program).initialize({}, B_01_01));
-    const queue = await this.cluster.settled(msg.queueOpen('Q', ATTRIBUTES, OpenFlags.CREATE, SA_TIME_END));
+    const attributes = { ...ATTRIBUTES, creationFlags: this.creationFlags };
+    const queue = await this.cluster.settled(msg.queueOpen('Q', attributes, OpenFlags.CREATE, SA_TIME_END));
     return { program, msg, queue };
   }
 

@@ -48,6 +48,8 @@ export interface Mutation {
     | 'token'
     | 'turns'
     | 'msg-readers'
+    | 'msg-stops'
+    | 'wraps'
     | 'checkpoints'
     | 'amf-store'
     | 'amf-trial'

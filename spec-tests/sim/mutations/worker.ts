@@ -59,6 +59,8 @@ const SCENARIOS: Record<
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
   token: async (seed) => (await import('./token-run.js')).runToken(seed),
   'msg-readers': async (seed) => (await import('./msg-reader-run.js')).runMsgReaders(seed),
+  'msg-stops': async (seed) => (await import('./msg-stop-run.js')).runMsgStops(seed),
+  wraps: async (seed) => (await import('./wrap-run.js')).runWraps(seed),
   checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
   'amf-trial': async (seed) => (await import('./trial-run.js')).runTrials(seed),
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),

@@ -186,8 +186,12 @@ static SaAisErrorT get(struct getter *getter, SaMsgMessageT *message, SaTimeT *s
     struct session *session = queue->object.session;
     bool is_poll = timeout == 0;
     int64_t deadline = is_poll ? WIRE_NEVER : deadline_of(timeout);
+    /* A message that has waited here returns to the queue if the service has ended meanwhile. */
+    if (has_spare(queue)) session_poll(session);
+    TRY(session_state(session));
     for (SaAisErrorT error = SA_AIS_OK;;) {
         if (is_closed(queue)) return SA_AIS_ERR_BAD_HANDLE;
+        if (queue->revoked) return SA_AIS_ERR_LIBRARY;
         if (queue->kept != NULL) return queue_give(queue, message, sendTime, senderId);
         if (error != SA_AIS_OK) return error;
         if (getter->is_cancelled) return SA_AIS_ERR_INTERRUPT;

@@ -18,10 +18,16 @@ static void queue_lost(struct session *session, const void *message) {
     session_wake(session);
 }
 
+static void queue_revoked(struct session *session, const void *message) {
+    struct queue *queue = object_numbered(session, &QUEUE, ((const struct msg_queue_request *)message)->queue);
+    if (queue != NULL) queue->revoked = true;
+}
+
 static const struct notice NOTICES[] = {
     {MSG_RECEIVED, &msg_received_type, queue_received},
     {MSG_GROUP_CHANGED, &msg_group_changed_type, group_changed},
     {MSG_LOST, &msg_lost_type, queue_lost},
+    {MSG_REVOKED, &msg_queue_request_type, queue_revoked},
     {0},
 };
 

@@ -17,6 +17,8 @@ struct queue {
     struct object object;
     /* A thread is closing the queue, so all other calls fail. */
     bool closing;
+    /* The service stops. The messages in the local list return to the queue, so the program must not get them. */
+    bool revoked;
     /* The saMsgMessageGet calls in progress. */
     struct getter *getters;
     size_t getters_count;

@@ -73,6 +73,9 @@ static SaAisErrorT reply_arrived(void *about, const void *reply) {
     return SA_AIS_OK;
 }
 
+/* Reserves the number of a request while its sender waits. */
+static const struct kind REQUEST = {.size = sizeof(struct object)};
+
 SaAisErrorT saMsgMessageSendReceive(SaMsgHandleT msgHandle, const SaNameT *destination,
                                     const SaMsgMessageT *sendMessage, SaMsgMessageT *receiveMessage,
                                     SaTimeT *replySendTime, SaTimeT timeout) {
@@ -82,10 +85,14 @@ SaAisErrorT saMsgMessageSendReceive(SaMsgHandleT msgHandle, const SaNameT *desti
     TRY(name_bytes(destination, &request.destination));
     TRY(message_content(sendMessage, &content));
     ENTER(struct session *session, session_enter(&MSG, msgHandle));
-    request.request = session_number(session);
+    const struct object *pending = object_create(session, &REQUEST);
+    if (pending == NULL) return SA_AIS_ERR_NO_MEMORY;
+    SaUint64T reservation = pending->handle;
+    request.request = pending->number;
     request.has_capacity = message_capacity(receiveMessage, &request.capacity);
     struct answer answer = {receiveMessage, replySendTime};
     SaAisErrorT error = session_call(session, &MSG_SEND_RECEIVE, &request, timeout, reply_arrived, &answer);
+    object_close_handle(session, &REQUEST, reservation);
     if (error == SA_AIS_ERR_TIMEOUT && timeout > 0) {
         /* A late replier then learns that nobody is waiting. */
         session_call_background(session, &MSG_GIVE_UP, &(struct msg_give_up_request){request.request});
