@@ -124,6 +124,8 @@ class RaceRun extends ClusterRun {
         ONE_SIDE,
         `of ${sides.join(' and ')} with ${rule}, [${[...world.up].join()}] run: ${JSON.stringify(switches)}`,
       );
+    else if (rule === 'two_node')
+      await world.until(() => [...world.up].every((node) => world.engine(node).mayStartWork), 'a working survivor');
   }
 
   private runAgent(run: AgentRun): void {

@@ -187,9 +187,9 @@ export const fenceMutations: readonly Mutation[] = [
   watchdogMutation(
     'fed-without-quorum',
     'a node without quorum stops feeding',
-    'local-node.ts',
-    'this.isSettled && quorum.quorate && this.isListed',
-    'this.isSettled && this.isListed',
+    'watchdog.ts',
+    'if (!isQuorateMember() || !rule.isReliable) return;',
+    'if (this.dependencies.quorum.quorate && (!isQuorateMember() || !rule.isReliable)) return;',
   ),
   watchdogMutation(
     'fed-by-victim',
