@@ -26,7 +26,7 @@ import { socketPath } from '../protocol/socket-path.js';
 import { validate } from '../roles/validate.js';
 import { ok, problem, unchecked, warning } from './finding.js';
 import type { Check, Finding } from './finding.js';
-import { clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
+import { aisQuorumFindings, clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
 import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
 import { interfaceOf, ownLinks, surveyPeers, withLaterStatus, withPortsInUse } from './survey.js';
@@ -68,6 +68,7 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   const { keys, findings: keyFindings } = ownKeys(config);
   const surveyor = { config: withPortsInUse(config, daemon.overview), keys, ...daemon };
   const local = [...daemon.findings, ...(await hostFindings(loaded, surveyor, options)), ...keyFindings];
+  local.push(...aisQuorumFindings(config, daemon.overview?.status.services.map(({ service }) => service) ?? []));
   if (config.nodes.length > 1) options.probing?.(config.nodes.length - 1);
   const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
   keys?.wipe();

@@ -72,6 +72,16 @@ export const REPLICATION = defineConditions({
     text: 'the state of service {name} nearly fills the disk of node {nodeId}; delete data or add space',
     notes: 'Additions will be [refused](durable-state.md#a-state-that-fills-the-disks).',
   },
+  'memory-state-unavailable': {
+    severity: 'critical',
+    text: 'service {name} is unavailable: {cause}',
+    notes: 'The node has quorum, but CKPT, EVT, LCK or MSG [waits](../programming/ais.md#when-a-quorate-node-waits).',
+  },
+  'quorum-not-required': {
+    severity: 'info',
+    text: 'service {name} would serve without quorum on {nodes}; set ais.require_quorum there, or finish the upgrade',
+    notes: 'The [guarantees of that setting](../programming/ais.md#quorum) need it on all nodes.',
+  },
   'limit-differs': {
     severity: 'warning',
     text: '{setting} is {values}; {value} applies: set the same value on all nodes',

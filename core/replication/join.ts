@@ -9,6 +9,10 @@ import type { Expiries } from './expiries.js';
 import { JoinLink } from './join-link.js';
 import type { Chunk, JoinProgress } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
+import { blocksOf } from './snapshot-blocks.js';
+import type { Block } from './snapshot-blocks.js';
+import { indexOf, keysOf, listsOf } from './snapshot-delta.js';
+import type { BlockIndex } from './snapshot-delta.js';
 import { SnapshotFetch } from './snapshot-fetch.js';
 import { SnapshotSource } from './snapshot-source.js';
 import type { JoinRoles, TransferResult } from './state-transfer.js';
@@ -49,6 +53,8 @@ export class Join<S> {
   isCongested = false;
   private source: SnapshotSource<S> | undefined;
   private copying: TurnQueue | undefined;
+  /** Of this joiner's old state, until it has the new one. */
+  private oldBlocks: BlockIndex<S> | undefined;
   private fetch: SnapshotFetch | undefined;
   private log: TransferLog | undefined;
   private readonly beganAt: number;
@@ -68,11 +74,14 @@ export class Join<S> {
     if (nodeId !== roles.donor && !roles.joiners.includes(nodeId)) return;
     backlog.begin();
     this.isPreparing = true;
+    const haveOldStates = roles.joiners.every((node) => result.rejoined?.nodes.includes(node));
+    this.copying = turnsOf(context).queue();
     if (nodeId === roles.donor) {
-      this.copying = turnsOf(context).queue();
-      this.copying.add(this.offer());
+      this.source = new SnapshotSource(this.link, roles.joiners, haveOldStates);
+      this.copying.add(this.offer(this.source));
       return;
     }
+    if (haveOldStates) this.copying.add(this.listOldBlocks());
     const details = `, from node ${roles.donor} to node ${nodeId}; its requests on this node wait until that is done`;
     this.log = new TransferLog(context, engine.name, details);
   }
@@ -105,11 +114,12 @@ export class Join<S> {
   receive(chunk: Chunk, sender: number): void {
     const { context, roles } = this.options;
     if (chunk.join === undefined || !sameRing(chunk, this.link.ringId)) return;
-    const { offer, request, piece, progress, done } = chunk.join;
+    const { offer, request, piece, progress, done, known } = chunk.join;
     if (done === true) return this.onDone(sender);
     if (this.isClosed) return;
     if (progress !== undefined) this.onProgress(sender, progress);
     if (request !== undefined) this.source?.answer(sender, request);
+    if (known !== undefined) this.source?.addKnown(sender, known);
     if (sender !== roles.donor) return;
     if (offer === true && this.isJoining(context.nodeId)) this.fetch ??= this.beginFetch();
     if (piece?.node === context.nodeId) this.fetch?.receive(piece);
@@ -149,16 +159,36 @@ export class Join<S> {
     this.source = undefined;
   }
 
-  private *offer(): Steps {
+  private *offer(source: SnapshotSource<S>): Steps {
     const { context, engine, expiries, result, roles } = this.options;
     context.log.log(
       'notice',
       `Service ${engine.name} on node ${context.nodeId} sends its state to ${nodeList(roles.joiners)}`,
     );
-    this.source = new SnapshotSource(this.link, roles.joiners);
-    yield* this.source.copy(engine, result.generation, expiries.stableRecords(this.beganAt));
-    this.link.multicast({ offer: true });
+    yield* source.copy(engine, result.generation, expiries.stableRecords(this.beganAt));
     this.proceed();
+  }
+
+  private *listOldBlocks(): Steps {
+    const { engine, result } = this.options;
+    const blocks: Block<S>[] = [];
+    for (const block of blocksOf(engine.snapshot(engine.state(), result.generation))) {
+      blocks.push(block);
+      yield;
+    }
+    this.oldBlocks = indexOf(blocks);
+    for (const known of listsOf(blocks)) this.link.multicast({ known });
+  }
+
+  private *reuse(digests: Uint8Array, stage: S): Steps {
+    for (const key of keysOf(digests)) {
+      for (const record of this.oldBlocks!.get(key)!.records) {
+        if ('content' in record) record.loadInto(stage);
+        // A stage may keep and change a record, and a block may occur twice.
+        else this.options.engine.load(stage, new Uint8Array(record));
+        yield;
+      }
+    }
   }
 
   private beginFetch(): SnapshotFetch {
@@ -174,6 +204,7 @@ export class Join<S> {
         if (isDeadline) result.deadlines[0]!.push(expiries.read(record, this.beganAt));
         else engine.load(state, record);
       },
+      reuse: (digests) => this.reuse(digests, state),
       loaded: (bytes, isLast) => {
         this.bytes += bytes;
         backlog.grant(bytes);
@@ -186,6 +217,7 @@ export class Join<S> {
 
   private proceed(): void {
     this.isPreparing = false;
+    this.oldBlocks = undefined;
     this.options.backlog.drain(this.options.adoption(), { at: this.beganAt, synchronizing: true });
   }
 

@@ -1,3 +1,5 @@
+import { concat } from '../base/bytes.js';
+import { CsError } from '../base/errors.js';
 import type { Client } from '../host/service-engine.js';
 import { SaErrorCode } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
@@ -21,12 +23,45 @@ export class LocalClients {
   readonly owners = new Map<Client, OwnerId>();
   /** The clients that other nodes know of. */
   readonly known = new Set<OwnerId>();
+  /** Resumes each client whose request waits for quorum. */
+  readonly withoutQuorum = new Map<Client, () => void>();
   private readonly events = new EventWriter();
+  /** Between `hold` and `release`. */
+  private held: Map<Client, { readonly events: Uint8Array[]; hasReply: boolean }> | undefined;
 
   constructor(
     private readonly nodeId: number,
     private readonly run: number,
   ) {}
+
+  get isHolding(): boolean {
+    return this.held !== undefined;
+  }
+
+  get hasHeldEvents(): boolean {
+    return this.held !== undefined && this.held.size > 0;
+  }
+
+  /** The clients for which a reply is held back. */
+  get unanswered(): OwnerId[] {
+    return [...(this.held ?? [])].flatMap(([client, { hasReply }]) => (hasReply ? [this.owners.get(client)!] : []));
+  }
+
+  /** Keeps all replies and notices back. */
+  hold(): void {
+    this.held ??= new Map();
+  }
+
+  release(): void {
+    const { held } = this;
+    this.held = undefined;
+    for (const [client, { events }] of held ?? []) for (const event of events) client.event([event]);
+  }
+
+  /** Disconnects those of these clients that are local. Their calls fail with ERR_LIBRARY. */
+  end(owners: Iterable<OwnerId>, cause: string): void {
+    for (const owner of [...owners]) this.byOwner.get(owner)?.end?.(new CsError('ERR_LIBRARY', cause));
+  }
 
   add(client: Client): void {
     const owner = ownerId(this.nodeId, this.run, client.id);
@@ -37,6 +72,8 @@ export class LocalClients {
   remove(client: Client): OwnerId | undefined {
     const owner = this.owners.get(client);
     this.owners.delete(client);
+    this.held?.delete(client);
+    this.withoutQuorum.delete(client);
     if (owner !== undefined) this.byOwner.delete(owner);
     return owner;
   }
@@ -46,16 +83,17 @@ export class LocalClients {
     if (client === undefined) return;
     const body = partsOf(codec, reply);
     const length = lengthOf(body);
-    if (length <= MAX_REPLY_BYTES) return client.event(this.events.completion(to.call, body));
+    if (length <= MAX_REPLY_BYTES) return this.send(client, this.events.completion(to.call, body), true);
     for (const part of body)
       for (let at = 0; at < part.length; at += PART_BYTES)
-        client.event(this.events.notice(REPLY_PART, part.subarray(at, at + PART_BYTES)));
+        this.send(client, this.events.notice(REPLY_PART, part.subarray(at, at + PART_BYTES)), true);
     const cause = `the call has succeeded, but its reply of ${length} bytes is too long for this library; upgrade it`;
     this.refuse(to, 'ERR_NO_RESOURCES', cause);
   }
 
   fail({ owner, call }: ReplyTo, { code, cause }: Refusal): void {
-    if (call !== NO_CALL) this.byOwner.get(owner)?.event(this.events.completion(call, [encoder.encode(cause)], code));
+    const client = call === NO_CALL ? undefined : this.byOwner.get(owner);
+    if (client !== undefined) this.send(client, this.events.completion(call, [encoder.encode(cause)], code), true);
   }
 
   refuse(to: ReplyTo, error: SaErrorName, cause: string): void {
@@ -63,6 +101,19 @@ export class LocalClients {
   }
 
   notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
+    const client = this.byOwner.get(owner);
+    if (client !== undefined) this.send(client, this.events.notice(what, body), false);
+  }
+
+  notifyAtOnce<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     this.byOwner.get(owner)?.event(this.events.notice(what, body));
+  }
+
+  private send(client: Client, event: readonly Uint8Array[], isReply: boolean): void {
+    if (this.held === undefined) return client.event(event);
+    const held = this.held.get(client) ?? { events: [], hasReply: false };
+    this.held.set(client, held);
+    held.events.push(concat(event));
+    held.hasReply ||= isReply;
   }
 }

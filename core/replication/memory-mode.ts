@@ -10,7 +10,7 @@ import type { Departure, DepartureAnswer } from '../host/departure.js';
 import type { InMemoryReplica } from '../host/in-memory-replica.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
-import type { ServiceRing } from '../host/service-engine.js';
+import type { Client, ServiceRing } from '../host/service-engine.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { bodyOf } from '../protocol/packet.js';
 import { Backlog } from './backlog.js';
@@ -21,10 +21,17 @@ import { Join } from './join.js';
 import { Chunk, Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import type { OwnerId } from './owner.js';
+import { lostOwners } from './quorum/rejoin.js';
+import type { Rejoined } from './quorum/rejoin.js';
+import { ServiceQuorum } from './quorum/service-quorum.js';
 import { encoded } from './snapshot-blocks.js';
+import { encodeChunk } from './snapshot-chunks.js';
 import { StateTransfer } from './state-transfer.js';
 import type { JoinRoles, TransferResult } from './state-transfer.js';
 import { TransferLog } from './transfer-log.js';
+
+/** Members of every release ignore a chunk of this ring. */
+const NO_RING: RingId = { representative: 0, seq: 0 };
 
 /** The mode without the option `durable`: messages are applied as they are delivered, and states are merged after a membership change. */
 export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
@@ -41,6 +48,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   readonly dropsMalformed = true;
   /** The number of the last ordered message. */
   sequence = 0;
+  /** Undefined without `requireQuorum`. */
+  readonly quorum?: ServiceQuorum;
   private readonly outbox: Outbox;
   private readonly transfer: StateTransfer<S>;
   private readonly catchUp: CatchUp;
@@ -68,6 +77,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     private readonly context: PluginContext,
     private readonly engine: EnginePort<S>,
     readonly mayCatchUp: boolean,
+    requireQuorum: boolean | 'configured',
   ) {
     const { ring, clock } = context;
     const turns = (this.turns = turnsOf(context));
@@ -95,6 +105,15 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
         this.join?.reportDone();
       },
     });
+    if (requireQuorum === false) return;
+    this.quorum = new ServiceQuorum(context, engine, requireQuorum, {
+      isTouched: () => this.touched,
+      confirm: (confirmation) => this.originate('CHUNK', encodeChunk(NO_RING, { confirmation })),
+      opened: () => {
+        for (const listener of engine.clients.withoutQuorum.values()) this.whenRoom(listener);
+        engine.clients.withoutQuorum.clear();
+      },
+    });
   }
 
   get isTransferring(): boolean {
@@ -106,6 +125,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   }
 
   get postponesRequests(): boolean {
+    if (this.quorum?.isOpen === false) return true;
     return this.isBehind || this.join?.isCongested === true;
   }
 
@@ -136,19 +156,28 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     return { obstacle: `${obstacle}; run the service on another node`, losesState: true, isPermanent };
   }
 
-  submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId): boolean {
-    this.engine.clients.known.add(owner);
-    return this.ring.multicast(Fn.OPERATION, parts, guarantee);
+  postponed(client: Client): Pick<ServiceRing, 'whenRoom'> {
+    if (this.quorum?.isOpen !== false) return this.ring;
+    this.quorum.requestPostponed();
+    return { whenRoom: (listener) => void this.engine.clients.withoutQuorum.set(client, listener) };
   }
 
-  originate(kind: keyof typeof Fn, body: Uint8Array, guarantee?: Guarantee): void {
+  submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId): boolean {
+    this.engine.clients.known.add(owner);
+    return this.ring.multicast(Fn.OPERATION, parts, this.atLeast(guarantee));
+  }
+
+  originate(kind: keyof typeof Fn, body: Uint8Array, guarantee: Guarantee = Guarantee.AGREED): void {
+    // The deadline belongs to a state that this node is about to discard.
+    if (kind === 'EXPIRED' && this.transfer.hasStateSetAside) return;
     if (kind === 'EXPIRED') this.queuedExpiries++;
-    this.outbox.send(Fn[kind], body, guarantee);
+    this.outbox.send(Fn[kind], body, this.atLeast(guarantee));
   }
 
   /** A message is handled in the configuration in which it was delivered, or never. */
   configurationEnds(): void {
-    if (this.join?.interrupt() === 'without state') this.transfer.forgetLineage();
+    this.quorum?.configurationEnds();
+    if (this.join?.interrupt() === 'without state') this.transfer.abandonJoin();
     this.backlog.drainInOrder();
   }
 
@@ -175,6 +204,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   }
 
   syncActivate(): void {
+    this.transfer.considerRejoin();
     if (!this.transfer.needsCatchUp) return this.activate();
     this.catchUpLog = new TransferLog(this.context, this.engine.name, '; its requests wait until that is done');
     this.lineages = this.transfer.lineages;
@@ -183,6 +213,11 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
 
   syncAbort(): void {
     this.transfer.abort();
+  }
+
+  /** A node that is cut off or paused still delivers its own agreed messages, and believes that it has quorum. */
+  private atLeast(guarantee: Guarantee): Guarantee {
+    return this.quorum?.isRequired === true ? Guarantee.SAFE : guarantee;
   }
 
   /** The state lags behind the delivered messages, or this node's own messages have to wait. */
@@ -231,7 +266,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const guarantee = engine.guaranteeOf(operationOf(message));
     if (guarantee === undefined) throw new MalformedMessage(`there is no operation ${operationOf(message)}`);
     if (catchUp.frozen || this.join?.isJoining(sender) === true) {
-      if (sender === this.context.nodeId) catchUp.skip(Fn.OPERATION, message, guarantee);
+      if (sender === this.context.nodeId) catchUp.skip(Fn.OPERATION, message, this.atLeast(guarantee));
     } else if (this.backlog.isActive) this.holdOperation(new Uint8Array(message), sender);
     else this.applyOperation(message, sender);
   }
@@ -247,7 +282,15 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     if (engine.participants().get(sender)?.run !== u32At(message, OperationField.RUN)) return;
     this.touched = true;
     this.transfer.noteQuorum();
+    this.quorum?.applied(sender, this.isChange(message));
     engine.onOperation(message, sender, ++this.sequence);
+  }
+
+  private isChange(message: Uint8Array): boolean {
+    const isHarmless = this.engine.rejoinRules()?.harmless.get(operationOf(message)) ?? false;
+    return !(typeof isHarmless === 'boolean'
+      ? isHarmless
+      : isHarmless(this.engine.state(), message.subarray(OPERATION_BYTES)));
   }
 
   private onGone(message: Uint8Array, sender: number): void {
@@ -259,7 +302,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       this.join?.engineStopped(sender, gone.run);
     }
     if (catchUp.frozen || (!isEngine && this.join?.isJoining(sender) === true)) {
-      if (sender === this.context.nodeId && gone.run === engine.run) catchUp.skip(Fn.GONE, message, Guarantee.AGREED);
+      if (sender === this.context.nodeId && gone.run === engine.run)
+        catchUp.skip(Fn.GONE, message, this.atLeast(Guarantee.AGREED));
       return;
     }
     this.inOrder(() => {
@@ -293,6 +337,10 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private onChunk(message: Uint8Array, sender: number): void {
     const { ring } = this.context;
     const chunk = Chunk.decode(message);
+    if (chunk.confirmation !== undefined) {
+      if (sender === this.context.nodeId) this.quorum?.confirmed(chunk.confirmation);
+      return;
+    }
     if (this.join !== undefined) return this.join.receive(chunk, sender);
     this.transfer.chunk(chunk, message.length, sender);
     // After a transitional configuration, the next ring's transfer takes over.
@@ -300,6 +348,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const { bytes, isCaughtUp } = this.transfer;
     if (isCaughtUp) {
       this.catchUpLog?.ended(bytes);
+      this.lineages = this.transfer.lineages;
       return this.activate();
     }
     this.catchUpLog?.progressed(bytes);
@@ -312,6 +361,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const { nodeId } = this.context;
     // The messages that an interrupted fetch has left are older than the state of this synchronization.
     this.backlog.clear();
+    this.quorum?.transferEnded(result);
     if (join?.joiners.includes(nodeId) === true) this.catchUp.withhold();
     else this.catchUp.end();
     if (join !== undefined) this.beginJoin(result, join);
@@ -368,6 +418,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     this.touched ||= branches.length > 0;
     const merged = branches.length > 1;
     const replaced = merged || (branches.length === 1 && result.own === undefined);
+    this.transfer.adopted();
+    if (replaced && result.own !== 0) this.endClients(engine.clients.unanswered, 'the outcome of a call is unknown');
     engine.assign({ generation });
     if (replaced) {
       const state = merged ? (result.merged ?? engine.merge(branches)) : branches[0]!.state;
@@ -375,7 +427,33 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       engine.assign({ state });
     }
     this.sequence = result.sequence + 1;
+    if (result.rejoined !== undefined) {
+      // The agreed limits follow from the participants.
+      engine.assign({ participants });
+      yield* this.restoreHandles(result.rejoined);
+    }
     engine.activate({ ringId, participants, merged, replaced });
+    // The activation may go on in steps, and its replies need quorum too.
+    if (this.quorum !== undefined) this.turns.inOrder(oneStep(() => this.quorum!.activated(result)));
+  }
+
+  private *restoreHandles({ nodes, handles }: Rejoined): Steps {
+    const { engine, context } = this;
+    const rules = engine.rejoinRules();
+    const lost = rules === undefined ? engine.clients.known : yield* lostOwners(rules, engine.state(), handles);
+    if (nodes.includes(context.nodeId)) {
+      context.log.log('notice', `Service ${engine.name} on node ${context.nodeId} was left out, and has joined again`);
+      this.endClients(lost, 'the others have released what this client had');
+    }
+    for (const handle of handles) {
+      if (lost.has(handle.owner)) rules?.discard?.(handle);
+      else rules?.restore(engine.state(), handle);
+      yield;
+    }
+  }
+
+  private endClients(owners: Iterable<OwnerId>, consequence: string): void {
+    this.engine.clients.end(owners, `node ${this.context.nodeId} was left out of the cluster, so ${consequence}`);
   }
 }
 

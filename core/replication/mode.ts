@@ -1,6 +1,6 @@
 import type { Guarantee, MessageReceiver } from '../base/ring.js';
 import type { Steps } from '../base/turns.js';
-import type { ServiceRing } from '../host/service-engine.js';
+import type { Client, ServiceRing } from '../host/service-engine.js';
 import type { Codec } from '../protocol/operations.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { Activation } from './engine-types.js';
@@ -8,6 +8,7 @@ import type { Expiries, ExpiriesOptions } from './expiries.js';
 import type { LocalClients } from './local-clients.js';
 import type { Expired, Gone } from './messages.proto.js';
 import type { OwnerId } from './owner.js';
+import type { RejoinRules } from './quorum/rejoin.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
 import type { Branch, Participant } from './state-transfer.js';
 
@@ -20,6 +21,8 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   readonly isTransferring: boolean;
   /** All requests of clients have to wait, also local ones. */
   readonly postponesRequests: boolean;
+  /** The place where a postponed request waits. Default: the ring. */
+  postponed?(client: Client): Pick<ServiceRing, 'whenRoom'>;
   /** `submit` would not throw. */
   readonly takesChanges: boolean;
   /** An operation that cannot be decoded is left to the host, which drops it. Otherwise it is refused. */
@@ -66,6 +69,8 @@ export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'
   merge(branches: readonly Branch<S>[]): S;
   /** Undefined if the service merges in a single call. */
   mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
+  rejoinRules(): RejoinRules<S> | undefined;
+  quorumLost(): void;
   /** The participants have the same state. */
   activate(activation: Activation): void;
   onOperation(message: Uint8Array, sender: number, sequence: number): void;

@@ -1,5 +1,6 @@
 import { concat, u32At } from '../base/bytes.js';
 import type { Clock } from '../base/clock.js';
+import type { Condition } from '../base/conditions.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { REPLICA_CHECK } from '../host/departure.js';
@@ -31,6 +32,8 @@ import { Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
+import type { RejoinRules } from './quorum/rejoin.js';
+import type { ServiceQuorum } from './quorum/service-quorum.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';
 import type { Branch, Participant } from './state-transfer.js';
 
@@ -94,6 +97,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   // Members with # cannot collide with those of subclasses that were written before they existed.
   readonly #mode: ReplicationMode;
+  readonly #quorum: ServiceQuorum | undefined;
   readonly #clients: LocalClients;
   readonly #turns: Turns;
   private readonly run: number;
@@ -103,7 +107,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   private readonly headerData = new DataView(this.header.buffer);
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
-    const { id, name, priority = 10, version = 0, generation = 0, catchUp = true } = identity;
+    const { id, name, priority = 10, version = 0, generation = 0, catchUp = true, requireQuorum = false } = identity;
+    if (typeof requireQuorum !== 'boolean' && requireQuorum !== 'configured')
+      throw new Error(`requireQuorum is ${String(requireQuorum)}; give true, false or 'configured'`);
     this.id = id;
     this.name = name;
     this.priority = priority;
@@ -121,7 +127,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const durable = identity.durable === true ? new DurableMode(context, port, identity.logLimits) : undefined;
     this[DURABLE] = durable;
     this[DURABILITY] = durable?.replica;
-    const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp));
+    const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp, requireQuorum));
+    this.#quorum = mode instanceof MemoryMode ? mode.quorum : undefined;
     this[REPLICA_CHECK] = mode instanceof MemoryMode ? (departure) => mode.checkDeparture(departure) : undefined;
     this[IN_MEMORY_REPLICA] = mode instanceof MemoryMode ? mode : undefined;
     this.ring = this.#mode.ring;
@@ -213,7 +220,26 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
   protected clientGone?(owner: OwnerId, client?: Client): void;
 
+  /**
+   * With `requireQuorum`: this node has stopped serving, and the others may release what its clients own. The call has no position in
+   * the total order, so it must not change the state. Notices wait for quorum: tell a client with `end`.
+   */
+  protected onQuorumLost?(): void;
+
+  /** @internal Without them every operation is a change, and no handle outlasts its node's state. */
+  protected createRejoinRules?(): RejoinRules<S>;
+
   // Methods that a service calls
+
+  /** @internal `requireQuorum` is in force on this node. */
+  protected get servesOnlyWithQuorum(): boolean {
+    return this.#quorum?.isRequired === true;
+  }
+
+  /** @internal The warnings of `requireQuorum`. */
+  get quorumConditions(): Condition[] {
+    return this.#quorum?.conditions ?? [];
+  }
 
   /**
    * Serves an ordered operation: every node calls `handle` at the same position in the total order. The client receives the result or
@@ -290,6 +316,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** Sends a notice to a client, if it is connected to this node. */
   protected notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     this.#clients.notify(owner, what, body);
+  }
+
+  /** @internal For a notice that shows no ordered result: it overtakes those that wait for quorum. */
+  protected notifyAtOnce<B>(owner: OwnerId, what: Notice<B>, body: B): void {
+    this.#clients.notifyAtOnce(owner, what, body);
   }
 
   /** Multicasts an ordered operation on this node's own behalf, as soon as possible. No reply is sent. */
@@ -391,7 +422,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const call = callOf(message);
       const owner = this.#clients.owners.get(client);
       if (owner === undefined) return;
-      if (this.#mode.postponesRequests) throw new RequestPostponed(this.ring);
+      if (this.#mode.postponesRequests) throw new RequestPostponed(this.#mode.postponed?.(client) ?? this.ring);
       try {
         this.allow?.(client, id);
         handle(owner, call, requestBody(message));
@@ -446,6 +477,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   #port(generation: number): EnginePort<S> {
+    let rejoinRules: RejoinRules<S> | undefined;
     return {
       ...{ id: this.id, name: this.name, run: this.run, generation, clients: this.#clients },
       defersMessages: () => (this as ServiceEngine).defersMessages === true,
@@ -463,6 +495,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       stableSnapshotInSteps: (state, shared) => this.stableSnapshotInSteps?.(state, shared),
       merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),
+      rejoinRules: () => (rejoinRules ??= this.createRejoinRules?.()),
+      quorumLost: () => this.onQuorumLost?.(),
       activate: (activation) => {
         this.#admit(activation);
         this.expiries.participantsChanged();

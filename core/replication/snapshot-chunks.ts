@@ -3,11 +3,15 @@ import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { RingId } from '../base/ring.js';
 import { Chunk } from './messages.proto.js';
+import { blocksOf, encoded } from './snapshot-blocks.js';
+import type { SnapshotRecord } from './snapshot-blocks.js';
 
 /** Bytes of records in one message. */
 const CHUNK_BYTES = 32 * 1024;
+/** The blocks for which one chunk can stand. Its sender hashes them in one turn. */
+const REUSED_BLOCKS = 2;
 
-export type ChunkContent = Pick<Chunk, 'records' | 'cut' | 'last' | 'deadlines'>;
+export type ChunkContent = Pick<Chunk, 'records' | 'cut' | 'last' | 'deadlines' | 'reused'>;
 
 export const NO_CONTENT: ChunkContent = { records: [], cut: false, last: false, deadlines: false };
 
@@ -31,6 +35,27 @@ export function* chunksOf(
   deadlines: Iterable<Uint8Array>,
 ): Generator<ChunkContent, void> {
   yield* split(records, false);
+  yield* split(deadlines, true);
+}
+
+/** Like `chunksOf`, but with a digest in place of each block that the receivers have. */
+export function* chunksWithout<S>(
+  isKnown: (digest: Uint8Array) => boolean,
+  records: Iterable<SnapshotRecord<S>>,
+  deadlines: Iterable<Uint8Array>,
+): Generator<ChunkContent, void> {
+  const blocks = blocksOf(records);
+  let next = blocks.next();
+  function* missing(): Iterable<Uint8Array> {
+    for (; next.done !== true && !isKnown(next.value.digest); next = blocks.next()) yield* encoded(next.value.records);
+  }
+  while (next.done !== true) {
+    const digests: Uint8Array[] = [];
+    for (; next.done !== true && isKnown(next.value.digest) && digests.length < REUSED_BLOCKS; next = blocks.next())
+      digests.push(next.value.digest);
+    if (digests.length > 0) yield { ...NO_CONTENT, reused: concat(digests) };
+    else yield* split(missing(), false);
+  }
   yield* split(deadlines, true);
 }
 

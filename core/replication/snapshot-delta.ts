@@ -7,7 +7,7 @@ import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 const MAX_LISTED = 1024;
 
 /** Blocks by the keys of their digests. */
-type BlockIndex<S> = ReadonlyMap<string, Block<S>>;
+export type BlockIndex<S> = ReadonlyMap<string, Block<S>>;
 
 export function indexOf<S>(blocks: readonly Block<S>[]): BlockIndex<S> {
   return new Map(blocks.map((block) => [keyOf(block.digest), block]));
@@ -96,6 +96,10 @@ export class SnapshotDelta<S> {
   }
 }
 
-function keyOf(digest: Uint8Array): string {
+export function* keysOf(digests: Uint8Array): Iterable<string> {
+  for (let at = 0; at < digests.length; at += DIGEST_BYTES) yield keyOf(digests.subarray(at, at + DIGEST_BYTES));
+}
+
+export function keyOf(digest: Uint8Array): string {
   return String.fromCharCode(...digest);
 }

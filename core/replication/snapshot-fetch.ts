@@ -32,6 +32,8 @@ export interface FetchOptions {
   readonly donor: number;
   readonly joiners: number;
   load(record: Uint8Array, isDeadline: boolean): void;
+  /** Loads these blocks from this node's old state. */
+  reuse(digests: Uint8Array): Steps;
   /** A chunk of this length is loaded. */
   loaded(bytes: number, isLast: boolean): void;
 }
@@ -99,6 +101,7 @@ export class SnapshotFetch {
 
   private *load(chunk: Chunk, length: number): Steps {
     const { options } = this;
+    if (chunk.reused !== undefined) yield* options.reuse(chunk.reused);
     for (const record of wholeRecords(chunk, this.cut)) {
       loadFrom(options.donor, () => options.load(record, chunk.deadlines));
       yield;

@@ -1,11 +1,12 @@
 import { Fifo } from '../base/fifo.js';
 import type { Steps } from '../base/turns.js';
 import type { JoinLink } from './join-link.js';
-import type { PieceRequest } from './messages.proto.js';
+import type { BlockList, PieceRequest } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { encoded } from './snapshot-blocks.js';
-import { chunksOf, encodeChunk } from './snapshot-chunks.js';
+import { chunksOf, chunksWithout, encodeChunk } from './snapshot-chunks.js';
 import type { ChunkContent } from './snapshot-chunks.js';
+import { keyOf, keysOf } from './snapshot-delta.js';
 
 /** The sizes of a piece that are tried, until the ring takes one as a frame. The first fits an Ethernet frame without encryption. */
 const PIECE_BYTES = [1328, 1264, 1136, 1024, 512, 256];
@@ -18,11 +19,16 @@ export class SnapshotSource<S> {
   private unread: Iterator<ChunkContent, void> | undefined;
   /** By joiner: the number of chunks that it has. */
   private readonly received: Map<number, number>;
+  /** By joiner, if they list the blocks of their old states. */
+  private readonly known: Map<number, { readonly keys: Set<string>; isComplete: boolean }>;
+  private isCopied = false;
 
   constructor(
     private readonly link: JoinLink,
     joiners: readonly number[],
+    haveOldStates: boolean,
   ) {
+    this.known = new Map(haveOldStates ? joiners.map((node) => [node, { keys: new Set(), isComplete: false }]) : []);
     this.received = new Map(joiners.map((node) => [node, 0]));
   }
 
@@ -30,9 +36,21 @@ export class SnapshotSource<S> {
   *copy(engine: EnginePort<S>, generation: number, deadlines: Iterable<Uint8Array>): Steps {
     const stable = engine.stableSnapshotInSteps(engine.state(), generation);
     const records = stable === undefined ? engine.snapshot(engine.state(), generation) : yield* stable;
-    this.unread = chunksOf(encoded(records), deadlines);
+    const lists = [...this.known.values()];
+    const isKnown = (digest: Uint8Array): boolean => lists.every(({ keys }) => keys.has(keyOf(digest)));
+    this.unread = lists.length > 0 ? chunksWithout(isKnown, records, deadlines) : chunksOf(encoded(records), deadlines);
     // The deadlines are stable in any case.
     while (stable === undefined && this.read()?.deadlines === false) yield;
+    this.isCopied = true;
+    this.offerWhenReady();
+  }
+
+  addKnown(node: number, { digests, last }: BlockList): void {
+    const list = this.known.get(node);
+    if (list === undefined) return;
+    for (const key of keysOf(digests)) list.keys.add(key);
+    list.isComplete = last;
+    this.offerWhenReady();
   }
 
   answer(node: number, { chunk, offset, received, byRing }: PieceRequest): void {
@@ -55,6 +73,11 @@ export class SnapshotSource<S> {
     this.received.set(node, Math.max(chunks, this.received.get(node) ?? 0));
     const needed = Math.min(...this.received.values());
     for (; this.first < needed && this.chunks.length > 0; this.first++) this.chunks.shift();
+  }
+
+  private offerWhenReady(): void {
+    if (this.isCopied && [...this.known.values()].every(({ isComplete }) => isComplete))
+      this.link.multicast({ offer: true });
   }
 
   /** Undefined after the last chunk. */

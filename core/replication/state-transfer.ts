@@ -10,6 +10,8 @@ import type { MemoryMode } from './memory-mode.js';
 import { Hello } from './messages.proto.js';
 import type { Chunk } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
+import { Rejoin } from './quorum/rejoin.js';
+import type { Rejoined, Side } from './quorum/rejoin.js';
 import { blocksOf, encoded } from './snapshot-blocks.js';
 import type { Block, SnapshotRecord } from './snapshot-blocks.js';
 import { NO_CONTENT, chunksOf, encodeChunk, loadFrom, wholeRecords } from './snapshot-chunks.js';
@@ -63,6 +65,8 @@ export interface TransferResult<S> {
   readonly generation: number;
   /** Set if the members without state have yet to fetch it. On those, the only branch and its deadlines are still empty. */
   readonly join: JoinRoles | undefined;
+  readonly rejoined: Rejoined | undefined;
+  readonly hellos: ReadonlyMap<number, Hello>;
 }
 
 export interface JoinRoles {
@@ -92,7 +96,7 @@ interface Staged<S> {
   complete: boolean;
 }
 
-type StagedBranch<S> = Branch<S> & { readonly lineage: string; readonly deadlines: Deadline[] };
+type StagedBranch<S> = Branch<S> & Side & { readonly deadlines: Deadline[] };
 
 /**
  * State transfer in synchronization. Every member first multicasts a hello. The member whose hello is ordered first within a lineage
@@ -134,6 +138,9 @@ export class StateTransfer<S> {
   private merged: S | undefined;
   /** The members without state will fetch it. */
   private isJoin = false;
+  private rejoin: Rejoin | undefined;
+  /** While this node fetches a state in place of its own: returns to that one, which is better than none. */
+  private restoreLineage: (() => void) | undefined;
   private readonly ready = new Set<number>();
   /** Bytes of all members' messages in this transfer so far. */
   bytes = 0;
@@ -141,7 +148,10 @@ export class StateTransfer<S> {
   constructor(
     private readonly context: PluginContext,
     private readonly engine: EnginePort<S>,
-    private readonly source: Pick<MemoryMode<S>, 'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends'>,
+    private readonly source: Pick<
+      MemoryMode<S>,
+      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum'
+    >,
   ) {}
 
   init(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
@@ -161,8 +171,23 @@ export class StateTransfer<S> {
     this.sendHello();
   }
 
+  get hasStateSetAside(): boolean {
+    return this.restoreLineage !== undefined;
+  }
+
+  /** The engine uses the state of the last activation. */
+  adopted(): void {
+    this.restoreLineage = undefined;
+  }
+
+  /** The ring has ended before this node has fetched the state. */
+  abandonJoin(): void {
+    this.forgetLineage();
+    this.restoreLineage?.();
+  }
+
   /** This node has no state. */
-  forgetLineage(): void {
+  private forgetLineage(): void {
     this.lineage = '';
     this.since = this.lastQuorate = this.activeRing = undefined;
   }
@@ -192,9 +217,16 @@ export class StateTransfer<S> {
     return this.allSent || (allKnown && this.allCatchUp);
   }
 
+  /** Call it at the end of the service's turn, when all members have the same hellos. */
+  considerRejoin(): void {
+    if (this.allCatchUp && [...this.hellos.values()].every(({ history }) => history !== undefined))
+      this.rejoin = Rejoin.of(this.branches([...this.staged]));
+  }
+
   /** At the end of the service's turn, the same on all members: whether activation has to wait for `isCaughtUp`. */
   get needsCatchUp(): boolean {
     if (this.isJoin) return false;
+    if (this.rejoin !== undefined) return true;
     return this.allCatchUp && (!this.allComplete || [...this.hellos.values()].some(({ resends }) => resends));
   }
 
@@ -211,6 +243,7 @@ export class StateTransfer<S> {
       if (!this.multicast(this.control[0]!)) return false;
       this.control.shift();
     }
+    if (this.rejoin !== undefined && this.rejoin.isAccepted !== false) return true;
     this.window ??= new TransferWindow(this.context.clock, BATCH_CHUNKS);
     return this.chunks === undefined || this.inFlight > 0 || this.sendBatch(this.chunks, this.window.size);
   }
@@ -248,11 +281,11 @@ export class StateTransfer<S> {
       return this.staged.get(this.hellos.get(node)?.lineage ?? '')?.delta?.request(sender, missing);
     }
     if (staged?.sender !== sender) return;
-    if (chunk.join !== undefined) {
-      this.isJoin = true;
-      // The sender may have begun with its state before it knew all members.
-      const state = staged.state === undefined ? undefined : this.engine.stage();
-      return void this.staged.set(lineage, { sender, state, deadlines: [], cut: [], complete: true });
+    if (chunk.join !== undefined) return this.leaveToJoin(lineage);
+    if (chunk.rejoin !== undefined) {
+      this.rejoin?.receive(chunk.rejoin, sender);
+      if (this.rejoin?.isAccepted === true) this.discardLeftOut(this.rejoin);
+      return;
     }
     if (chunk.blocks !== undefined) {
       const others = [...this.hellos].filter(([, hello]) => hello.lineage !== lineage);
@@ -291,13 +324,16 @@ export class StateTransfer<S> {
     const since = smallest(hellos.map((hello) => hello.since)) ?? begins;
     const { members, merged } = this;
     const join = this.isJoin ? this.joinRoles : undefined;
+    const rejoined = this.rejoin?.isAccepted === true ? this.rejoin.result : undefined;
+    const roles = { join, rejoined, hellos: new Map(this.hellos) };
+    if (rejoined?.nodes.includes(this.context.nodeId) === true) this.setStateAside();
     this.lastQuorate = latestRing(hellos.map(quorateRingOf));
     this.activeRing = { seq: ringId.seq, members };
     this.abort();
     this.lineage = formatRingId(ringId);
     this.since = since;
     this.settled = true;
-    return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation, join };
+    return { ringId, members, participants, branches, merged, deadlines, own, sequence, generation, ...roles };
   }
 
   /** Discards everything collected for the current ring. */
@@ -315,21 +351,46 @@ export class StateTransfer<S> {
     this.control = [];
     this.merged = undefined;
     this.isJoin = false;
+    this.rejoin = undefined;
     this.ready.clear();
     this.bytes = 0;
   }
 
-  private branches(): StagedBranch<S>[] {
+  private leaveToJoin(lineage: string): void {
+    const { sender, state: partial } = this.staged.get(lineage)!;
+    this.isJoin = true;
+    // The sender may have begun with its state before it knew all members.
+    const state = partial === undefined ? undefined : this.engine.stage();
+    this.staged.set(lineage, { sender, state, deadlines: [], cut: [], complete: true });
+  }
+
+  /** From here on, those members count as having no state. */
+  private discardLeftOut({ kept, leftOut }: Rejoin): void {
+    for (const { lineage, nodes } of leftOut) {
+      this.staged.delete(lineage);
+      for (const node of nodes) this.hellos.set(node, { ...this.hellos.get(node)!, lineage: '' });
+    }
+    if (!this.staged.get(kept.lineage)!.complete) this.leaveToJoin(kept.lineage);
+  }
+
+  private setStateAside(): void {
+    const { lineage, since, lastQuorate } = this;
+    this.restoreLineage = () => {
+      [this.lineage, this.since, this.lastQuorate] = [lineage, since, lastQuorate];
+      this.quorate = this.settled = false;
+    };
+  }
+
+  private branches(staged = [...this.staged].filter(([, { complete }]) => complete)): StagedBranch<S>[] {
     const allKnow = [...this.hellos.values()].every(({ now }) => now > 0);
     const allTrack = [...this.hellos.values()].every(({ catchesUp }) => catchesUp);
-    const complete = [...this.staged].filter(([, staged]) => staged.complete);
     return inMergeOrder(
-      complete.map(([lineage, { sender, state = this.engine.state(), deadlines }]) => {
+      staged.map(([lineage, { sender, state = this.engine.state(), deadlines }]) => {
         invariant(this.hellos.get(sender)?.lineage === lineage, 'a state comes from a member of its lineage', sender);
         const members = [...this.hellos].filter(([, hello]) => hello.lineage === lineage).sort(([a], [b]) => a - b);
         const hellos = members.map(([, hello]) => hello);
         return {
-          lineage,
+          ...{ lineage, sender, hellos },
           nodes: members.map(([node]) => node),
           quorate: hellos.some(({ quorate }) => quorate),
           ...(allKnow && {
@@ -346,6 +407,11 @@ export class StateTransfer<S> {
 
   /** Changes nothing but the stages, so that a new ring can abandon it after any step. */
   private *catchUp(): Generator<Step, void> {
+    const { rejoin, engine, context } = this;
+    if (rejoin !== undefined) {
+      yield* rejoin.negotiate(context.nodeId, engine.state(), engine.rejoinRules(), (one) => this.control.push(one));
+      if (rejoin.isAccepted === true) return void this.control.push({ ready: true });
+    }
     for (const [staged, records] of yield* this.compare()) {
       for (const record of records) {
         if (record === undefined) {
@@ -396,6 +462,7 @@ export class StateTransfer<S> {
 
   /** See `QuorumView.isProvisional`. The hello carries only the result, so members of all releases rank the branches alike. */
   private get ranksAsQuorate(): boolean {
+    if (this.source.quorum?.mayRankAsQuorate === false) return false;
     return this.wasQuorate && (this.lastQuorate !== undefined || this.context.quorum.isProvisional !== true);
   }
 
@@ -466,12 +533,13 @@ export class StateTransfer<S> {
   private sendHello(): void {
     const { context, engine, lineage, quorate, since, lastQuorate } = this;
     const { run, generation } = engine;
-    const { sequence, resends } = this.source;
+    const { sequence, resends, quorum } = this.source;
     const now = Number(context.machine.epochNs() / NS_IN_MS);
     const hello = Hello.encode({
       ...this.ringId!,
       ...{ run, lineage, sequence, quorate, announcement: engine.announcement(), generation, now, resends },
       ...(since !== undefined && { since }),
+      ...(quorum && { history: quorum.history }),
       catchesUp: true,
       fetches: true,
       clients: engine.clients.byOwner.size,

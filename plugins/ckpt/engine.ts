@@ -19,6 +19,7 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
+  RejoinRules,
   ReplyTo,
   SnapshotRecord,
   Steps,
@@ -40,6 +41,7 @@ import { OpenFlags, Operations, SERVICE, changed, replaced } from './operations.
 import { Queries } from './queries.js';
 import { ReadRouting } from './read-routing.js';
 import { RecordLoader, fromWire, recordsOf, stableRecordsOf } from './records.js';
+import { rejoinRules, replacedHandles } from './rejoin.js';
 import { SINCE } from './rules.js';
 import type { Section } from './section.js';
 import { CheckpointSpace } from './space.js';
@@ -66,9 +68,15 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   private readonly loaders = new WeakMap<CheckpointSpace, RecordLoader>();
   /** The result of a merge that is still in progress. */
   private merged: MergedSpace | undefined;
+  /** The state as of the last activation. */
+  private activeSpace = this.state;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new CheckpointSpace());
+    super(
+      context,
+      { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' },
+      new CheckpointSpace(),
+    );
     this.turns = turnsOf(context);
     this.queries = new Queries({
       nodeId: this.nodeId,
@@ -147,6 +155,11 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     return (this.merged = yield* mergeSpaces(branches)).space;
   }
 
+  /** @internal */
+  protected override createRejoinRules(): RejoinRules<CheckpointSpace> {
+    return rejoinRules(this.expiries);
+  }
+
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.adoptState();
     this.turns.inOrder(this.state.ownersGone(isGone, this.rules.has('stampsInOrder')));
@@ -166,7 +179,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
     if (!this.rules.has('anyTotal')) this.state.forgetAnyTotal();
     // The partitions' timers may refer to content that the merge discarded.
     if (merged) yield* this.state.restartTimers(this.expiries, this.machine.epochNs());
-    for (const { owner, handle } of merge?.replaced ?? []) this.notify(owner, replaced, { handle });
+    const handles =
+      merge?.replaced ?? (this.activeSpace === this.state ? [] : replacedHandles(this.activeSpace, this.state));
+    this.activeSpace = this.state;
+    for (const { owner, handle } of handles) this.notify(owner, replaced, { handle });
     this.followers.stateChanged(this.state);
     this.merged = undefined;
   }

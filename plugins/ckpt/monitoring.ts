@@ -4,7 +4,7 @@ import { printableName } from 'chorale/sdk/library';
 import type { CkptEngine } from './engine.js';
 
 export const monitoring: PluginMonitoring<CkptEngine> = {
-  status: ({ limits }) => withWarnings(limits.conditions),
+  status: ({ limits, quorumConditions }) => withWarnings([...limits.conditions, ...quorumConditions]),
   lists: [
     {
       name: 'checkpoints',

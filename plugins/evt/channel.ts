@@ -6,6 +6,9 @@ import type { ChannelRecord, PublishRequest, PublishedEvent } from './messages.p
 /** For work that takes a few lookups for each event. */
 export const EVENTS_PER_STEP = 256;
 
+/** The engine runs whose last event a channel remembers. */
+const MAX_PUBLISHERS = 64;
+
 export interface Retained {
   readonly event: PublishedEvent;
   readonly bytes: number;
@@ -16,6 +19,8 @@ export class Channel {
   unlinked = false;
   /** By `openKey`. */
   readonly opens = new Map<string, ChannelRecord['opens'][number]>();
+  /** By the prefix of its id: the last event that can no longer be delivered. A node that does not know it has missed it. */
+  readonly lastUnretained = new Map<number, bigint>();
 
   /** `ids`: the channel's own id and those of channels merged into it. `retained`: by event id, in publication order. */
   constructor(
@@ -29,15 +34,29 @@ export class Channel {
     return this.unlinked && this.opens.size === 0;
   }
 
-  record(): ChannelRecord {
-    const { name, ids, unlinked, opens } = this;
-    return { name: keyBytes(name), ids, unlinked, opens: [...opens.values()] };
+  noteUnretained(id: bigint): void {
+    const { lastUnretained } = this;
+    const prefix = Number(id >> 32n);
+    if (id > (lastUnretained.get(prefix) ?? 0n)) lastUnretained.set(prefix, id);
+    if (lastUnretained.size > MAX_PUBLISHERS) lastUnretained.delete(lastUnretained.keys().next().value!);
   }
 
-  static of({ name, ids, unlinked, opens }: ChannelRecord): Channel {
+  record(): ChannelRecord {
+    const { name, ids, unlinked, opens } = this;
+    return {
+      name: keyBytes(name),
+      ids,
+      unlinked,
+      opens: [...opens.values()],
+      lastUnretained: [...this.lastUnretained.values()],
+    };
+  }
+
+  static of({ name, ids, unlinked, opens, lastUnretained }: ChannelRecord): Channel {
     const channel = new Channel(nameKey(name), ids);
     channel.unlinked = unlinked;
     for (const open of opens) channel.opens.set(openKey(open.owner, open.channel), open);
+    for (const id of lastUnretained) channel.noteUnretained(id);
     return channel;
   }
 }

@@ -10,7 +10,16 @@ import {
   finishSteps,
 } from 'chorale/sdk/engine';
 import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
+import type {
+  Activation,
+  Branch,
+  OwnerId,
+  PluginContext,
+  RejoinRules,
+  Steps,
+  Turns,
+  OrderedContext,
+} from 'chorale/sdk/engine';
 import type { Nothing } from 'chorale/sdk/library';
 import { EventSpace } from './event-space.js';
 import type { RetentionEffects } from './event-space.js';
@@ -18,6 +27,7 @@ import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
 import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';
 import { recordListsOf } from './records.js';
+import { REJOIN_RULES } from './rejoin.js';
 import { SINCE } from './rules.js';
 import { Subscribers } from './subscribers.js';
 
@@ -46,9 +56,11 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     this.clock,
     () => this.limits.values,
   );
+  /** Those of the state since the last activation: the local subscribers were offered these events. */
+  private knownIds = this.state.ids;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new EventSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new EventSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'evt', () => this.participants);
     this.state.effects = this.effects;
@@ -118,6 +130,11 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     return mergeSpaces(branches);
   }
 
+  /** @internal */
+  protected override createRejoinRules(): RejoinRules<EventSpace> {
+    return REJOIN_RULES;
+  }
+
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.limits = this.limits;
     this.state.effects = this.effects;
@@ -134,7 +151,9 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
 
   protected override activated({ replaced }: Activation): void {
     this.limits.logWarnings();
-    if (replaced) this.turns.inOrder(this.subscribers.rebuild((owner, handle) => this.state.find(owner, handle)));
+    if (!replaced) return;
+    this.turns.inOrder(this.subscribers.rebuild((owner, handle) => this.state.find(owner, handle), this.knownIds));
+    this.knownIds = this.state.ids;
   }
 
   private *close(owner: OwnerId, handle: number): Steps<Nothing> {

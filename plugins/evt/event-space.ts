@@ -50,6 +50,14 @@ export class EventSpace {
       this.channels.add(channel);
       this.names.set(key, channel);
     }
+    this.addOpen(channel, owner, handle, flags);
+  }
+
+  wouldCreate({ name, flags }: OpenRequest): boolean {
+    return (flags & ChannelOpenFlags.CREATE) !== 0 && !this.names.has(nameKey(name));
+  }
+
+  addOpen(channel: Channel, owner: OwnerId, handle: number, flags: number): void {
     channel.opens.set(openKey(owner, handle), { owner, channel: handle, flags });
     this.opens.set(openKey(owner, handle), channel);
   }
@@ -89,7 +97,7 @@ export class EventSpace {
     if (retention > 0n) {
       this.retain(channel, event);
       this.effects?.retained(id, toMilliseconds(retention));
-    }
+    } else channel.noteUnretained(id);
     return event;
   }
 
@@ -170,6 +178,7 @@ export class EventSpace {
   private release(channel: Channel, id: bigint): void {
     this.retainedBytes -= channel.retained.get(id)!.bytes;
     channel.retained.delete(id);
+    channel.noteUnretained(id);
     this.events.delete(id);
     this.effects?.released(id, channel);
   }

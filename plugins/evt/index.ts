@@ -5,7 +5,9 @@ import { SERVICE } from './operations.js';
 
 export * from './client.js';
 
-const monitoring: PluginMonitoring<EvtEngine> = { status: ({ limits }) => withWarnings(limits.conditions) };
+const monitoring: PluginMonitoring<EvtEngine> = {
+  status: ({ limits, quorumConditions }) => withWarnings([...limits.conditions, ...quorumConditions]),
+};
 
 /** The Event Service: `service { name: chorale/evt }`. */
 export default definePlugin({

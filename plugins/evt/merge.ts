@@ -28,6 +28,7 @@ export function* mergeSpaces(branches: readonly Branch<EventSpace>[]): Steps<Eve
     const channel = new Channel(versions[0]!.channel.name, [...ids], yield* unite(versions, spaces));
     channel.unlinked = unlinked;
     for (const { branch, channel: version } of versions) {
+      for (const id of version.lastUnretained.values()) channel.noteUnretained(id);
       for (const [key, open] of version.opens) {
         if (speaksFor(branches[branch]!, open.owner, branches)) channel.opens.set(key, open);
       }

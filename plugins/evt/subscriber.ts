@@ -157,7 +157,7 @@ export class Subscriber {
   }
 
   /** One notice covers all losses until it is dispatched. */
-  private lose(subscription: Subscription): void {
+  lose(subscription: Subscription): void {
     if (subscription.lossPending) subscription.lastLossAt = this.clock.now();
     else this.notifyLoss(subscription, 0);
   }

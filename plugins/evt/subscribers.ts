@@ -2,6 +2,7 @@ import { openKey } from 'chorale/sdk/engine';
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import { EVENTS_PER_STEP, eachInSteps, sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
+import type { EventIds } from './event-ids.js';
 import { matches } from './filter.js';
 import { PublishedEvent } from './messages.proto.js';
 import type { SubscribeRequest, Taken } from './messages.proto.js';
@@ -147,7 +148,7 @@ export class Subscribers {
   }
 
   /** Rebinds the handles after synchronization has replaced the channel objects, whose events may differ. */
-  *rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined): Steps {
+  *rebuild(find: (owner: OwnerId, handle: number) => Channel | undefined, offered: EventIds): Steps {
     this.byChannel.clear();
     const lost = [...this.opens.values()].filter(({ owner, channel }) => find(owner, channel) === undefined);
     const ended = new Set(lost.flatMap(({ subscriptions }) => [...subscriptions]));
@@ -159,6 +160,8 @@ export class Subscribers {
       const before = open.at;
       const channel = find(open.owner, open.channel)!;
       this.place(open, channel);
+      const hasMissed = [...channel.lastUnretained.values()].some((id) => !offered.knows(id));
+      if (hasMissed) for (const subscription of open.subscriptions) open.subscriber.lose(subscription);
       let known = diffs.get(before);
       if (known?.channel !== channel) diffs.set(before, (known = yield* diffRetained(before, channel)));
       yield* eachInSteps(known.gone, (id) => open.had.delete(id));

@@ -10,8 +10,8 @@ import {
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
-import { printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, Client, OwnerId, PluginContext, Steps, Turns } from 'chorale/sdk/engine';
+import { CsError, printableName } from 'chorale/sdk/library';
+import type { Activation, Branch, Client, OwnerId, PluginContext, RejoinRules, Steps, Turns } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
 import { mergeSpaces } from './merge.js';
@@ -19,6 +19,7 @@ import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
 import { Operations, SERVICE, stripped, waiter } from './operations.js';
 import { recordListsOf } from './records.js';
+import { rejoinRules } from './rejoin.js';
 import { Resource } from './resource.js';
 import type { Lock } from './resource.js';
 import { SINCE } from './rules.js';
@@ -46,7 +47,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   private merged: Merge | undefined;
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new LockSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new LockSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'lck', () => this.participants);
     this.waiterNotices = new WaiterNotices({
@@ -136,6 +137,20 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     const branchOf = new Map(branches.flatMap(({ nodes }, index) => nodes.map((node) => [node, index] as const)));
     this.merged = { ...(yield* mergeSpaces(branches)), branchOf };
     return this.merged.space;
+  }
+
+  /** @internal */
+  protected override createRejoinRules(): RejoinRules<LockSpace> {
+    return rejoinRules(this.limits);
+  }
+
+  /** The quorate side will pass these locks on. A closed connection tells a C program too. */
+  protected override onQuorumLost(): void {
+    const holders = new Set<Client | undefined>();
+    for (const { granted } of this.state.resources.values())
+      for (const { owner, orphan } of granted) if (!orphan) holders.add(this.clientOf(owner));
+    const reason = new CsError('ERR_LIBRARY', `node ${this.nodeId} has lost quorum, and this handle its locks`);
+    for (const client of holders) client?.end?.(reason);
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {

@@ -6,7 +6,7 @@ import { LockMode } from './operations.js';
 import type { Lock, Resource } from './resource.js';
 
 export const monitoring: PluginMonitoring<LckEngine> = {
-  status: ({ limits }) => withWarnings(limits.conditions),
+  status: ({ limits, quorumConditions }) => withWarnings([...limits.conditions, ...quorumConditions]),
   lists: [
     {
       name: 'locks',

@@ -19,6 +19,7 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
+  RejoinRules,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
@@ -37,6 +38,7 @@ import { Queue } from './queue.js';
 import { Readers } from './readers.js';
 import type { Waiter } from './readers.js';
 import { recordListsOf } from './records.js';
+import { rejoinRules } from './rejoin.js';
 import { SINCE } from './rules.js';
 import { MsgSpace, checkedMessage } from './space.js';
 import type { MsgEffects } from './space.js';
@@ -98,7 +100,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   };
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, generation: latestGeneration(SINCE) }, new MsgSpace());
+    super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new MsgSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'msg', () => this.participants);
     this.state.effects = this.effects;
@@ -315,6 +317,11 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     const merged = yield* mergeSpaces(branches, this.rules);
     this.lost = merged.lost;
     this.state = merged.space;
+  }
+
+  /** @internal */
+  protected override createRejoinRules(): RejoinRules<MsgSpace> {
+    return rejoinRules(this.effects, (owner, id) => nodeOfOwner(owner) === this.nodeId && this.readers.closed({ id }));
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {

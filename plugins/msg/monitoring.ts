@@ -5,7 +5,7 @@ import type { MsgEngine } from './engine.js';
 import type { Queue } from './queue.js';
 
 export const monitoring: PluginMonitoring<MsgEngine> = {
-  status: ({ limits }) => withWarnings(limits.conditions),
+  status: ({ limits, quorumConditions }) => withWarnings([...limits.conditions, ...quorumConditions]),
   lists: [
     {
       name: 'queues',

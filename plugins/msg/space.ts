@@ -86,6 +86,10 @@ export class MsgSpace {
       if (queue.isOpen) throw new SaError('ERR_BUSY', 'the queue is already open');
     }
     if ((flags & OpenFlags.EMPTY) !== 0) while (queue.take() !== undefined) yield;
+    this.setReader(queue, owner, handle);
+  }
+
+  setReader(queue: Queue, owner: OwnerId, handle: number): void {
     Object.assign(queue, { owner, handle, closeTime: 0n });
     this.addHandle(queue);
     this.effects?.opened(queue);

@@ -29,3 +29,17 @@ const noClock: Clock = {
   now: () => 0,
   timer: (): Timer => ({ running: false, start: () => undefined, stop: () => undefined }),
 };
+
+/** The plugin on a node with this value of `ais.require_quorum`. `followers` gets the listeners for a change. */
+export function withRequireQuorum(
+  plugin: Plugin,
+  value: () => string | undefined,
+  followers: ((key: string) => void)[] = [],
+): Plugin {
+  const configuration = {
+    get: (key: string) => (key === 'ais.require_quorum' ? value() : undefined),
+    keys: () => [],
+    follow: (_prefix: string, changed: (key: string) => void) => void followers.push(changed),
+  };
+  return { ...plugin, create: (context) => plugin.create!({ ...context, configuration }) };
+}

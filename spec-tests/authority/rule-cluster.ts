@@ -43,6 +43,8 @@ export interface RuleClusterOptions {
   /** Further ones for each node. */
   readonly plugins?: () => readonly Plugin[];
   readonly capabilities?: Capabilities;
+  /** Further keys of cmap, as plugins see it. */
+  readonly keys?: Readonly<Record<string, string>>;
 }
 
 const WRITE_INTERVAL_MS = 700;
@@ -70,6 +72,7 @@ export class RuleCluster {
     const nodes = (this.nodeIds = Array.from({ length: size }, (_, at) => at + 1));
     const votes = new Map(nodes.map((node) => [node, options.votes?.[node - 1] ?? 1]));
     const cmanKeys = {
+      ...options.keys,
       ...{ 'totem.cluster_name': 'rules', 'quorum.expected_votes': size + deviceVotes },
       ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.nodeid`, node])),
       ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.name`, `n${node}`])),
@@ -241,7 +244,7 @@ export class RuleCluster {
     program.kill();
   }
 
-  private ended(node: number): void {
+  protected ended(node: number): void {
     this.pausedUntil.delete(node);
     this.programs.get(node)!.kill();
     this.programs.delete(node);

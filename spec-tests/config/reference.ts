@@ -22,7 +22,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['uidgid { }', /^uidgid\./],
   ['access { }', /^access\./],
   ['service { }', /^service\./],
-  ...['ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
+  ...['ais', 'ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
   ['resources { }', /^resources\./],
   ['pload { }', /^pload\./],
   ['nozzle { }', /^nozzle\./],

@@ -27,6 +27,8 @@ export interface StartNodeOptions {
   readonly totem?: Readonly<Record<string, string | number>>;
   /** Plugins to load, as named in `service` sections. */
   readonly services?: readonly string[];
+  /** `ais.require_quorum`: whether CKPT, EVT, LCK and MSG wait without quorum. Default: only after a start. */
+  readonly requireQuorum?: boolean;
   /** Also serves other programs on this host under this name, such as `chorale status -i NAME`. */
   readonly instance?: string;
   /** Receives each line of the node's log. Default: standard error. */
@@ -38,7 +40,19 @@ export interface StartNodeOptions {
 /** Also names plugins by the URLs of their files. It is a type of its own, because programs read the strings of the released one. */
 export type EmbeddedOptions = Omit<StartNodeOptions, 'services'> & { readonly services?: readonly (string | URL)[] };
 
-const OPTION_NAMES = ['name', 'nodes', 'key', 'stateDir', 'port', 'totem', 'services', 'instance', 'log', 'logLevel'];
+const OPTION_NAMES = [
+  'name',
+  'nodes',
+  'key',
+  'stateDir',
+  'port',
+  'totem',
+  'services',
+  'instance',
+  'log',
+  'logLevel',
+  'requireQuorum',
+];
 const DEFAULT_PORT = 5405;
 const MAX_LINKS = 8;
 const MAX_NODE_ID = 65_535;
@@ -52,7 +66,14 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
   if (!isRecord(options)) refuse('the options must be an object, such as { name, nodes, key, stateDir }');
   const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
   if (unknown !== undefined) refuse(`there is no option "${unknown}"; the options are ${OPTION_NAMES.join(', ')}`);
-  const { stateDir, instance, port = DEFAULT_PORT, services = [], logLevel = 'warning' } = options as EmbeddedOptions;
+  const {
+    stateDir,
+    instance,
+    port = DEFAULT_PORT,
+    services = [],
+    logLevel = 'warning',
+    requireQuorum,
+  } = options as EmbeddedOptions;
   for (const name of ['name', 'stateDir', 'instance'] as const) {
     if (options[name] !== undefined && !isText(options[name])) refuse(`"${name}" must be a string that is not empty`);
   }
@@ -62,6 +83,8 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
       `"services" must be a list of plugin names or files, such as new URL('./service.js', import.meta.url): the node's thread imports them`,
     );
   if (options.log !== undefined && typeof options.log !== 'function') refuse('"log" must be a function');
+  if (requireQuorum !== undefined && typeof requireQuorum !== 'boolean')
+    refuse('"requireQuorum" must be true or false');
   const levels = SEVERITIES.filter((severity) => severity !== 'trace');
   if (!levels.some((level) => level === logLevel)) refuse(`"logLevel" must be one of ${levels.join(', ')}`);
   const nodes = peersOf(options);
@@ -73,6 +96,7 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
   const totem = totemOf(options.totem ?? {});
   checkEncryption(totem, key !== undefined);
   return {
+    ...(requireQuorum !== undefined && { requireQuorum }),
     ...{ self, nodes, port, services: services.map(String), logLevel, totem, hasAddress: options.nodes !== undefined },
     ...(key !== undefined && { key }),
     ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),

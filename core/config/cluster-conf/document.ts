@@ -7,7 +7,7 @@ import { childrenOf } from './element.js';
 import type { ClusterElement } from './element.js';
 
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
-export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system'];
+export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system', 'ais'];
 
 /** An element as clients receive it: name, attributes and children, in document order. */
 export type DocumentNode = [name: string, attributes: Record<string, string>, children: DocumentNode[]];

@@ -56,6 +56,7 @@ class Converter {
         .map(({ items }) => lastOf(items))
         .filter((keys) => !isDefaultCman(keys))
         .map((keys) => this.element('service', keys)),
+      ...this.ais(),
       ...this.sections('system').map(({ items }) => this.element('system', lastOf(items))),
     ]);
   }
@@ -66,6 +67,12 @@ class Converter {
     const transport = { value: name === 'iba' ? 'rdma' : name, origin };
     const votes = [...this.keys('quorum')].filter(([key]) => VOTE_KEYS.includes(key));
     return this.element('cman', new Map([['transport', transport], ...votes]));
+  }
+
+  /** A cluster.conf implies `yes`. */
+  private ais(): ClusterElement[] {
+    const setting = this.keys('ais').get('require_quorum') ?? { value: 'at_start', origin: this.root.origin };
+    return setting.value === 'yes' ? [] : [this.element('ais', new Map([['require_quorum', setting]]))];
   }
 
   private nodes(): ClusterElement[] {

@@ -5,7 +5,7 @@ import type { Origin, Report } from '../errors.js';
 /** Quorum keys that cman also supports. */
 export const VOTE_KEYS: readonly string[] = ['expected_votes', 'two_node'];
 const NODE_KEYS = ['name', 'nodeid', 'ring0_addr', 'ring1_addr', 'quorum_votes'];
-const SECTIONS = ['totem', 'nodelist', 'quorum', 'logging', 'uidgid', 'service', 'system', 'cluster'];
+const SECTIONS = ['totem', 'nodelist', 'quorum', 'logging', 'uidgid', 'service', 'system', 'ais', 'cluster'];
 const FENCING_NOTE =
   "is not converted, and is left out; write it as <fencedevices> and each node's <fence>, which the manual's page on fencing describes";
 

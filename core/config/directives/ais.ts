@@ -1,10 +1,21 @@
 import { AIS_LIMITS, limitSettingsOf, minOf, parseSize, sizeText } from '../../base/ais-limits.js';
 import type { LimitSetting, LimitedService } from '../../base/ais-limits.js';
+import { directivesOf } from './directive.js';
 import type { DirectiveAt } from './directive.js';
 
 type LimitPath = {
   [Service in LimitedService]: `${Service}.${keyof (typeof AIS_LIMITS)[Service] & string}`;
 }[LimitedService];
+
+export const AIS_QUORUM_DIRECTIVES = directivesOf('ais', {
+  require_quorum: {
+    values: ['yes', 'at_start', 'no'],
+    default: 'at_start; yes in a cluster.conf',
+    meaning:
+      'Whether the calls of CKPT, EVT, LCK and MSG wait while the node has no quorum. With `at_start` they wait only until the node has had quorum or has received the state. See docs/programming/ais.md.',
+    own: true,
+  },
+});
 
 /** The limits of the SA Forum services, whose engines read them from cmap. */
 export const AIS_DIRECTIVES = (Object.keys(AIS_LIMITS) as LimitedService[]).flatMap((service) =>

@@ -1,5 +1,5 @@
 import { ACCESS_DIRECTIVES } from './access.js';
-import { AIS_DIRECTIVES } from './ais.js';
+import { AIS_DIRECTIVES, AIS_QUORUM_DIRECTIVES } from './ais.js';
 import { tableOf } from './directive.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
@@ -23,6 +23,7 @@ export const DIRECTIVES = tableOf([
   ...SATELLITES_DIRECTIVES,
   ...SATELLITE_DIRECTIVES,
   ...RINGS_DIRECTIVES,
+  ...AIS_QUORUM_DIRECTIVES,
   ...AIS_DIRECTIVES,
   ...ACCESS_DIRECTIVES,
 ]);

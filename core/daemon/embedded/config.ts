@@ -26,6 +26,7 @@ function sectionsOf({
   stateDir,
   totem,
   services,
+  requireQuorum,
   instance,
   logLevel,
   http,
@@ -43,6 +44,7 @@ function sectionsOf({
     of('totem', { ...defaults, ...relay, ...encryption, ...totem }, links),
     of('nodelist', {}, nodelist),
     of('quorum', { provider: 'corosync_votequorum' }),
+    ...(requireQuorum === undefined ? [] : [of('ais', { require_quorum: requireQuorum ? 'yes' : 'no' })]),
     of('logging', { to_stderr: 'yes', to_syslog: 'no', timestamp: 'off', logfile_priority: logLevel }),
     of('system', {
       state_dir: stateDir,

@@ -31,6 +31,11 @@ export class LeasedQuorum implements QuorumView {
     return this.context.service?.<Fencing>('fence')?.isProvisional === true;
   }
 
+  /** @internal No other ring has gone on in place of this one, although the leases of absent nodes may still run. */
+  get hasAuthority(): boolean {
+    return this.quorate && (this.lease ?? this.expectedLease)?.exclusiveAt !== Infinity;
+  }
+
   /** Why a node that the provider calls quorate has no authority. */
   get obstacle(): string | undefined {
     if (!this.context.quorum.quorate || this.lease?.exclusiveAt !== Infinity) return undefined;

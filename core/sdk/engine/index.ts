@@ -61,6 +61,8 @@ export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
 export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
+/** @internal */
+export type { RejoinRules } from '../../replication/quorum/rejoin.js';
 export { collectRecords } from '../../replication/records.js';
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';

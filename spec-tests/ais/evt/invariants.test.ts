@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
+import { SA_EVT_EVENTID_LOST } from '../../../plugins/evt/index.js';
 import type { EvtChannel } from '../../../plugins/evt/index.js';
 import { outcomeName } from '../cluster.js';
 import { EvtCluster, ms, published } from './cluster.js';
@@ -138,7 +139,9 @@ class Run {
   checkDelivered(): void {
     const texts = new Set(this.events.map(({ name, text }) => `${name} ${text}`));
     for (const { process } of this.workers) {
-      const got = process.delivered.map(({ subscription, data }) => `${NAMES[subscription]!} ${data}`);
+      const got = process.delivered
+        .filter(({ id }) => id !== SA_EVT_EVENTID_LOST)
+        .map(({ subscription, data }) => `${NAMES[subscription]!} ${data}`);
       expect(new Set(got).size, 'an event twice').to.equal(got.length);
       for (const one of got) expect(texts.has(one), `published: ${one.slice(0, 10)}`).to.equal(true);
       const ids = new Set(process.delivered.map(({ id }) => id));
@@ -263,9 +266,11 @@ describe('EVT in simulated clusters', () => {
     all.ais.cluster.partition();
     await all.ais.cluster.formed(1, 2, 3);
     await all.ais.quiet();
-    const sorted = of.map(({ texts }) => [...texts].sort());
+    const sorted = of.map(({ delivered }) =>
+      delivered.map(({ id, data }) => (id === SA_EVT_EVENTID_LOST ? 'LOST' : data)).sort(),
+    );
     expect(sorted).to.deep.equal([
-      ['left', 'old', 'right'],
+      ['LOST', 'left', 'old', 'right'],
       ['left', 'missed', 'old', 'right'],
       ['left', 'missed', 'right'],
     ]);

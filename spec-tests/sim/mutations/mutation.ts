@@ -56,6 +56,7 @@ export interface Mutation {
     | 'durable'
     | 'mistakes'
     | 'joins'
+    | 'ais-quorum'
     | 'names'
     | 'pin'
     | 'authority'

@@ -10,12 +10,14 @@ import lckPlugin, { LckLibrary, LockFlags, LockMode, LockStatus } from '../../..
 import type { LckResource } from '../../../plugins/lck/index.js';
 import msgPlugin, { CreationFlags as MsgFlags, MsgLibrary, OpenFlags as MsgOpen } from '../../../plugins/msg/index.js';
 import type { Msg } from '../../../plugins/msg/index.js';
-import { quorumPlugins } from '../../ais/quorum-plugins.js';
+import { quorumPlugins, withRequireQuorum } from '../../ais/quorum-plugins.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const SECOND = SA_TIME_ONE_SECOND;
 const AUTOMATIC = { dispatch: 'automatic' } as const;
+/** Restarted nodes serve at once. */
+const SERVICES = [ckptPlugin, evtPlugin, lckPlugin, msgPlugin].map((plugin) => withRequireQuorum(plugin, () => 'no'));
 const ROUNDS = 2;
 const SECTIONS = {
   creationFlags: CreationFlags.WR_ALL_REPLICAS,
@@ -65,7 +67,7 @@ class RestartRun extends ClusterRun {
     this.cluster = new SimulatedCluster({
       nodes: this.nodeIds,
       seed,
-      plugins: (node) => [...(quorum ? quorumPlugins(node, votes) : []), ckptPlugin, evtPlugin, lckPlugin, msgPlugin],
+      plugins: (node) => [...(quorum ? quorumPlugins(node, votes) : []), ...SERVICES],
     });
   }
 

@@ -66,6 +66,7 @@ const SCENARIOS: Record<
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  'ais-quorum': async (seed) => (await import('./ais-quorum-run.js')).runAisQuorum(seed),
   joins: async (seed) => (await import('./join-run.js')).runJoin(seed),
   names: async (seed) => (await import('./names-run.js')).runNames(seed),
   pin: async (seed) => (await import('./pin-run.js')).runPin(seed),
