@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import ts from 'typescript';
+import { fileURLToPath } from 'node:url';
+import { transformSync } from 'esbuild';
 import { programFile } from '../../support/program-file.js';
 import type { Mutation } from './mutation.js';
 
@@ -8,7 +8,7 @@ const root = new URL('../../../', import.meta.url);
 
 /** A module with a mutation in it. */
 export interface PatchedModule {
-  readonly url: string;
+  readonly path: string;
   /** The JavaScript that is loaded instead. */
   readonly code: string;
 }
@@ -30,20 +30,12 @@ export function mutatedSource({ id, file, find, replace }: Mutation): string {
 
 /** The mutated module, ready to be loaded. Throws as `mutatedSource`, and if the mutated text is no TypeScript. */
 export function patchModule(mutation: Mutation): PatchedModule {
-  const { outputText, diagnostics } = ts.transpileModule(mutatedSource(mutation), {
-    fileName: mutation.file,
-    reportDiagnostics: true,
-    compilerOptions: {
-      module: ts.ModuleKind.ESNext,
-      target: ts.ScriptTarget.ES2022,
-      verbatimModuleSyntax: true,
-      experimentalDecorators: true,
-    },
+  const { code } = transformSync(mutatedSource(mutation), {
+    sourcefile: `mutation ${mutation.id} of ${mutation.file}`,
+    loader: 'ts',
+    target: 'es2022',
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true, experimentalDecorators: true } },
   });
-  const wrong = diagnostics?.[0];
-  if (wrong !== undefined) {
-    throw new Error(`mutation ${mutation.id}: ${ts.flattenDiagnosticMessageText(wrong.messageText, ' ')}`);
-  }
   const loaded = programFile(fileURLToPath(new URL(mutation.file, root))).at(-1)!;
-  return { url: pathToFileURL(loaded).href, code: outputText };
+  return { path: loaded, code };
 }

@@ -7,9 +7,9 @@ import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/progr
 import { knownSeeds } from './known-seeds.js';
 import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
+import { Overlay } from './overlay.js';
 import { patchModule } from './patch.js';
-import type { PatchedModule } from './patch.js';
-import type { WorkerResult, WorkerStart, WorkerTask } from './worker.js';
+import type { WorkerResult, WorkerTask } from './worker.js';
 
 /** The result of the search for one mutation. */
 export interface Verdict {
@@ -45,7 +45,7 @@ class Worker {
   private child: ChildProcess | undefined;
   private turn: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly patched: PatchedModule | undefined) {}
+  constructor(private readonly overlay: Overlay | undefined) {}
 
   /** Runs a seed. Concurrent calls are queued. */
   run(task: WorkerTask): Promise<WorkerResult> {
@@ -61,12 +61,11 @@ class Worker {
   }
 
   private start(): ChildProcess {
-    const command = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
+    const program = programFile(fileURLToPath(new URL('./worker.ts', import.meta.url)));
+    const command = this.overlay?.argumentsFor(program) ?? program;
     const child = fork(command.pop()!, { execArgv: [...COMPILER_OPTIONS, ...HEAP_OPTIONS, ...command] });
     // The search shares its CPUs with other work.
     setPriority(child.pid!, Math.max(10, getPriority()));
-    const start: WorkerStart = { patched: this.patched };
-    child.send(start);
     return child;
   }
 
@@ -107,7 +106,7 @@ export class Control {
   async broken({ id, options, change, runs, fault }: Mutation, seed: number): Promise<readonly string[]> {
     const key = options === undefined && change === undefined ? `${seed} ${fault ?? runs ?? ''}` : `${seed} ${id}`;
     let result = this.known.get(key);
-    if (result === undefined) this.known.set(key, (result = this.worker.run({ id, seed })));
+    if (result === undefined) this.known.set(key, (result = this.worker.run({ id, seed, isMutated: false })));
     const { properties, text } = await result;
     if (properties.length > 0) console.error(`Seed ${seed} of ${id} fails without the mutation too: ${text}`);
     return properties;
@@ -140,12 +139,13 @@ export async function searchAll(mutations: readonly Mutation[], options: SearchO
 
 async function search(mutation: Mutation, control: Control, options: SearchOptions): Promise<Verdict> {
   const began = performance.now();
-  const worker = new Worker(patchModule(mutation));
+  const overlay = new Overlay(patchModule(mutation));
+  const worker = new Worker(overlay);
   let runs = 0;
   try {
     for (const seed of seedsFor(mutation, options)) {
       runs++;
-      const result = await worker.run({ id: mutation.id, seed });
+      const result = await worker.run({ id: mutation.id, seed, isMutated: true });
       // JSON that cannot be parsed is a mutation's effect, and no mistake in its code.
       if (/ReferenceError|TypeError|SyntaxError(?!.* JSON)/.test(result.text)) {
         throw new Error(`mutation ${mutation.id} is no program: ${result.text}`);
@@ -163,6 +163,7 @@ async function search(mutation: Mutation, control: Control, options: SearchOptio
     return { mutation, caught: undefined, runs, milliseconds: performance.now() - began };
   } finally {
     worker.stop();
+    overlay.remove();
   }
 }
 

@@ -1,19 +1,14 @@
-import { register } from 'node:module';
 import type { ServiceRunResult } from './cluster-run.js';
 import { mutations } from './table.js';
 import { ASSERTION } from './mutation.js';
 import type { Mutation } from './mutation.js';
-import type { PatchedModule } from './patch.js';
-
-/** The first message to a worker process: the mutated code, if any. */
-export interface WorkerStart {
-  readonly patched: PatchedModule | undefined;
-}
 
 /** One run of a seed, with the mutation's options. */
 export interface WorkerTask {
   readonly id: string;
   readonly seed: number;
+  /** Whether the process must have loaded a mutated module. */
+  readonly isMutated: boolean;
 }
 
 /** The result of a run: the broken properties in report order, and the first violation. */
@@ -108,36 +103,30 @@ async function runRing({ options, change }: Mutation, seed: number): Promise<Ser
   return runPlan(change === undefined ? plan : change(plan), { maxSteps: MAX_STEPS });
 }
 
-// The process that runs a mutated engine. Nothing of the engine is imported before the hook is in place.
-process.once('message', ({ patched }: WorkerStart) => {
-  const hook = import.meta.url.replace(/worker(\.\w+)$/, 'patch-hook$1');
-  if (patched !== undefined) register(hook, { data: patched });
-  process.on('message', (task: WorkerTask) => {
-    void run(task).catch((error: unknown) => {
-      process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () =>
-        process.exit(1),
-      );
-    });
+process.on('message', (task: WorkerTask) => {
+  void run(task).catch((error: unknown) => {
+    process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () =>
+      process.exit(1),
+    );
   });
-
-  async function run({ id, seed }: WorkerTask): Promise<void> {
-    const mutation = mutations.find((one) => one.id === id) as Mutation;
-    const { violations } = await (mutation.runs === undefined
-      ? runRing(mutation, seed)
-      : SCENARIOS[mutation.runs](seed, mutation));
-    if (patched !== undefined && !('mutated' in globalThis)) {
-      throw new Error(`mutation ${id}: its file is not part of the simulated node`);
-    }
-    const result: WorkerResult = {
-      seed,
-      properties: [
-        ...new Set(
-          violations.map(({ property, text }) => (text.includes('Invariant violated') ? ASSERTION : property)),
-        ),
-      ],
-      text: violations[0]?.text ?? '',
-    };
-    process.send!(result);
-  }
 });
+
+async function run({ id, seed, isMutated }: WorkerTask): Promise<void> {
+  const mutation = mutations.find((one) => one.id === id) as Mutation;
+  const { violations } = await (mutation.runs === undefined
+    ? runRing(mutation, seed)
+    : SCENARIOS[mutation.runs](seed, mutation));
+  if (isMutated && !('mutated' in globalThis)) {
+    throw new Error(`mutation ${id}: its file is not part of the simulated node`);
+  }
+  const result: WorkerResult = {
+    seed,
+    properties: [
+      ...new Set(violations.map(({ property, text }) => (text.includes('Invariant violated') ? ASSERTION : property))),
+    ],
+    text: violations[0]?.text ?? '',
+  };
+  process.send!(result);
+}
+
 process.on('disconnect', () => process.exit(0));
