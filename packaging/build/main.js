@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { beginBuild, isBuildCurrent } from './stamp.cjs';
+import { beginBuild, correctOutputTimes, isBuildCurrent } from './stamp.cjs';
 
 /** By its path, because TypeScript 6 has a command of the same name. */
 const COMPILER = 'node_modules/typescript-native/bin/tsc';
@@ -43,6 +43,7 @@ function build({ product, 'no-check': noCheck = product }) {
   if (product && isBuildCurrent('.')) return;
   const markComplete = beginBuild('.');
   node('--import', 'tsx', 'packaging/generate/main.ts');
+  const compilerBeganMs = Date.now();
   node(
     COMPILER,
     '-p',
@@ -52,6 +53,7 @@ function build({ product, 'no-check': noCheck = product }) {
     ...(noCheck ? ['--noCheck'] : []),
   );
   removeOrphans();
+  if (!product) correctOutputTimes('.', compilerBeganMs);
   copyPages();
   node('esbuild.config.js', ...(product ? ['--product'] : []));
   for (const command of ['chorale', 'choraled']) chmodSync(`dist/core/cli/${command}.js`, 0o755);
