@@ -1,5 +1,6 @@
 // @slow
 import { expect } from 'chai';
+import { transform } from 'esbuild';
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -64,11 +65,12 @@ describe('docs/programming/clients.md', () => {
 
   for (const { name, program, output } of [...examples, ...firstExamples]) {
     it(`shows what the example of ${name} prints`, async () => {
-      const file = join(ROOT, `.docs-${process.pid}-${name.replace(/\W/g, '-')}.mts`);
-      writeFileSync(file, program);
+      const file = join(ROOT, `.docs-${process.pid}-${name.replace(/\W/g, '-')}.mjs`);
+      // As a user's program does, it imports the clients from dist/.
+      writeFileSync(file, (await transform(program, { loader: 'ts', target: 'node20' })).code);
       try {
         const env = { ...process.env, CHORALE_RUN_DIR: directory, NO_COLOR: '1' };
-        const { stdout } = await run(process.execPath, ['--import', 'tsx', file], { cwd: ROOT, env, timeout: 60_000 });
+        const { stdout } = await run(process.execPath, [file], { cwd: ROOT, env, timeout: 60_000 });
         expect(stdout).to.equal(output);
       } finally {
         rmSync(file);

@@ -7,14 +7,15 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { generatePlan } from './harness/generate.js';
 import { readPlan, writePlan } from './harness/plan-file.js';
-import { programFile } from '../support/program-file.js';
+import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../support/program-file.js';
 import { spawnSync } from '../support/commands.js';
 
 const MAIN = new URL('./harness/command/main.ts', import.meta.url).pathname;
+const PROGRAM = [...COMPILER_OPTIONS, ...HEAP_OPTIONS, ...programFile(MAIN)];
 
 function sim(...args: string[]): Promise<{ code: number; out: string; err: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [...programFile(MAIN), ...args], (error, out, err) => {
+    execFile(process.execPath, [...PROGRAM, ...args], (error, out, err) => {
       resolve({ code: error === null ? 0 : Number(error.code), out, err });
     });
   });
@@ -78,7 +79,7 @@ describe('sim: npm run sim', function () {
   });
 
   it('an interrupted hunt ends with 130: it is no answer for all seeds', async () => {
-    const hunt = spawn(process.execPath, [...programFile(MAIN), '--seeds', '100000', '--jobs', '1']);
+    const hunt = spawn(process.execPath, [...PROGRAM, '--seeds', '100000', '--jobs', '1']);
     await once(hunt.stderr, 'data');
     hunt.kill('SIGINT');
     const [code] = (await once(hunt, 'close')) as [number];
@@ -88,7 +89,7 @@ describe('sim: npm run sim', function () {
   it('a reader that has had enough is no error', async () => {
     const { stdout, status } = spawnSync(
       'bash',
-      ['-c', `"$0" "$@" --seed 8 --log | head -1; exit \${PIPESTATUS[0]}`, process.execPath, ...programFile(MAIN)],
+      ['-c', `"$0" "$@" --seed 8 --log | head -1; exit \${PIPESTATUS[0]}`, process.execPath, ...PROGRAM],
       { encoding: 'utf8' },
     );
     expect(stdout.trim().split('\n')).to.have.length(1);

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { execFile } from 'node:child_process';
 import { expect } from 'chai';
+import { programFile } from '../support/program-file.js';
 
 const TEXT = readFileSync(new URL('./README.md', import.meta.url), 'utf8');
 
@@ -16,7 +17,7 @@ function mocha(file: string): Promise<{ code: number; out: string }> {
   return new Promise((resolve) => {
     execFile(
       process.execPath,
-      ['--import', 'tsx', ...args, '--timeout', `${EXAMPLE_MS}`, file],
+      ['--import', './spec-tests/support/sources.mjs', ...args, '--timeout', `${EXAMPLE_MS}`, file],
       { cwd: ROOT },
       (error, stdout, stderr) => resolve({ code: error === null ? 0 : Number(error.code ?? 1), out: stdout + stderr }),
     );
@@ -46,7 +47,7 @@ describe('spec-tests/sim/README.md', function () {
     expect(new Set(options).size).to.be.above(6);
     const help = await new Promise<string>((resolve) => {
       const main = new URL('./harness/command/main.ts', import.meta.url).pathname;
-      execFile(process.execPath, ['--import', 'tsx', main, '--help'], (_, stdout) => resolve(stdout));
+      execFile(process.execPath, [...programFile(main), '--help'], (_, stdout) => resolve(stdout));
     });
     for (const option of options) expect(help).to.contain(`${option} `);
   });

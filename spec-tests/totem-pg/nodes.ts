@@ -72,7 +72,7 @@ export function testRings(
 }
 
 const PATTERN_BYTES = 1_200_000;
-const pattern = Uint8Array.from({ length: PATTERN_BYTES + 256 }, (_, i) => (i * 7 + (i >> 8)) & 255);
+const pattern = new Uint8Array(PATTERN_BYTES + 256).map((_, i) => (i * 7 + (i >> 8)) & 255);
 
 /** A body of `length` bytes (at least 8) that says who sent it and which of its messages it is, and can be checked. */
 export function body(sender: number, index: number, length: number): Uint8Array {
@@ -87,8 +87,8 @@ export function body(sender: number, index: number, length: number): Uint8Array 
 export function indexOf({ sender, body: bytes }: Received): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const index = view.getUint32(4);
-  const expected = body(sender, index, bytes.length);
-  if (view.getUint32(0) !== sender || Buffer.compare(bytes, expected) !== 0) {
+  const expected = pattern.subarray((index & 255) + 8, (index & 255) + bytes.length);
+  if (view.getUint32(0) !== sender || Buffer.compare(bytes.subarray(8), expected) !== 0) {
     throw new Error(`message ${index} of node ${sender} (${bytes.length} bytes) is damaged`);
   }
   return index;

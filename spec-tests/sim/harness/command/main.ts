@@ -11,8 +11,6 @@ import { generatePlan } from '../generate.js';
 import type { PlanOptions } from '../generate.js';
 import { PlanFileError, readPlan, writePlan } from '../plan-file.js';
 import type { Plan } from '../plan.js';
-import { runPlan } from '../run.js';
-import { shrinkPlan } from '../shrink.js';
 import { hunt } from './lanes.js';
 import { Progress } from './progress.js';
 import { planLine, runLine, violationLines } from './report.js';
@@ -102,6 +100,8 @@ async function runOne(plan: Plan, replay: string, options: Options): Promise<voi
   process.stdout.write(`${planLine(plan)}\n`);
   const print = (at: number, node: number, severity: string, subsystem: string, text: string): boolean =>
     process.stdout.write(`${at.toFixed(2)} node ${node} ${subsystem} ${severity}: ${text}\n`);
+  // Loading the engine takes a second, and a search needs it only in its workers.
+  const { runPlan } = await import('../run.js');
   const result = await runPlan(plan, { traceFrames: diagram !== undefined, ...(log && { log: print }) });
   process.stdout.write(`${runLine(result)}\n`);
   if (diagram !== undefined) {
@@ -118,6 +118,7 @@ async function runOne(plan: Plan, replay: string, options: Options): Promise<voi
 }
 
 async function shrinkOne(plan: Plan, property: string, file: string | true): Promise<void> {
+  const { shrinkPlan } = await import('../shrink.js');
   const progress = new Progress();
   const shrunk = await shrinkPlan(plan, property, {
     onRun: (runs, { nodes, episodes, traffic }) => {
