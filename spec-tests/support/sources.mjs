@@ -1,9 +1,11 @@
 /** `node --import ./spec-tests/support/sources.mjs`: sources of the project are imported as they are, from their build where that is new. */
-import { SourceMap, register } from 'node:module';
+import module, { SourceMap } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { mapOf } from './sources-hooks.mjs';
+import { load, mapOf, resolve } from './sources-hooks.mjs';
 
-register('./sources-hooks.mjs', import.meta.url);
+// Since Node.js 22.15, hooks need no thread. They then also see `require`, with which Mocha loads a test file.
+if (module.registerHooks) module.registerHooks({ resolve, load });
+else module.register('./sources-hooks.mjs', import.meta.url);
 
 const POSITION = /(file:\/\/[^\s?#]+\.ts)(?:[?#]\S*?)?:(\d+):(\d+)/g;
 const maps = new Map();
