@@ -64,10 +64,12 @@ export interface Fencing {
    */
   demand(nodeId: number): void;
   /**
-   * Has a member fenced that is still on the ring, as an operator can. Call it on all nodes: only one of them sends the
+   * Has a member fenced that is still on the ring, unless that costs quorum. Call it on all nodes: only one of them sends the
    * request, and gets true. A request whose attempt fails is not repeated. `by` appears in the history.
    */
   request?(nodeId: number, by: string): boolean;
+  /** @internal The reason why `request` spares this member: the others would not keep quorum. */
+  obstacleToRequest?(nodeId: number): string | undefined;
   /** The configuration in use has a fence method or a watchdog for the node. */
   canFence?(nodeId: number): boolean;
   /**

@@ -7,7 +7,7 @@ export const WORKLOADS = defineConditions({
     notes:
       'It comes first, also during a start or a move, and says what the work waits for. The failure that caused it ' +
       'follows as `. Last error: …`. The command at its end shows more. Work that you have ' +
-      'locked, disabled, stopped or frozen is not wanted; a locked or drained node does not change that. At most ' +
+      'locked, disabled or stopped is not wanted, nor is a frozen service; a locked or drained node does not change that. At most ' +
       'ten are listed.',
   },
 });

@@ -1,5 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
+import type { Condition } from '../base/conditions.js';
 import type { Fencing } from '../base/fencing.js';
+import { SUPERVISION } from './conditions.js';
 
 const FIRST_PAUSE_MS = 5000;
 const MAX_PAUSE_MS = 30_000;
@@ -20,7 +22,7 @@ export interface StopFailureFencingOptions {
   failures(): ReadonlyMap<number, string>;
 }
 
-/** @internal Has nodes fenced that cannot stop a workload. A request that fails is repeated with growing pauses. */
+/** @internal Has nodes fenced that cannot stop a workload, if the others keep quorum. A request that fails is repeated with growing pauses. */
 export class StopFailureFencing {
   private readonly timer: Timer;
   private readonly requests = new Map<number, { readonly count: number; readonly nextAt: number }>();
@@ -32,6 +34,13 @@ export class StopFailureFencing {
   /** Call it when a stop may have failed, and after each synchronization. */
   wake(): void {
     this.timer.start(0);
+  }
+
+  get warnings(): Condition[] {
+    return [...this.options.failures()].flatMap(([node, name]) => {
+      const obstacle = this.options.fencing()?.obstacleToRequest?.(node);
+      return obstacle === undefined ? [] : SUPERVISION.raise('workload-fencing-withheld', { node, name, obstacle });
+    });
   }
 
   private check(): void {

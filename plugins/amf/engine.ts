@@ -18,6 +18,7 @@ import type {
   Activation,
   Client,
   Branch,
+  Condition,
   Departure,
   DepartureAnswer,
   Files,
@@ -62,9 +63,10 @@ import { AmfState } from './replicated-state.js';
 import { SINCE } from './rules.js';
 import { recordsOf } from './state-records.js';
 import { Definition } from './storage/definition.js';
+import { Supervision } from './supervision/index.js';
 
 /** Operations that run programs, or reveal passwords. */
-const COMMANDS = (['configure', 'administer', 'move', 'inspect', 'editable'] as const).map(
+const COMMANDS = (['configure', 'administer', 'move', 'freeze', 'inspect', 'editable'] as const).map(
   (name) => Operations[name].id,
 );
 const READINESS_MS = 100;
@@ -83,6 +85,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     [Operations.configure.id]: 'load a configuration',
     [Operations.administer.id]: 'change an administrative state',
     [Operations.move.id]: 'move a service instance',
+    [Operations.freeze.id]: 'freeze or unfreeze an application',
     [Operations.errorReport.id]: 'report an error of a component',
     [Operations.errorClear.id]: 'clear an error of a component',
   };
@@ -98,6 +101,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private readonly configurator: Configurator;
   private readonly outsideProbes: OutsideProbes;
   private readonly handover: Handover;
+  readonly supervision: Supervision;
   /** Components that have exited under a private model. The cluster learns of it when this node no longer serves. */
   private readonly exited: Client[] = [];
   /** Valid until the state changes, or at most for a moment: the nodelist changes without an event. */
@@ -122,6 +126,11 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.configurator = new Configurator(replica, this.lostNodes, this.duty, this.crashLoops);
     this.outsideProbes = new OutsideProbes(replica);
     this.handover = this.newHandover();
+    this.supervision = new Supervision(replica, this.crashLoops, (to) => {
+      this.lostNodes.stopFailures.wake();
+      this.configurator.replyWhenStored(to, Operations.freeze, {});
+    });
+    this.serveLocal(Operations.history, () => ({ json: JSON.stringify(this.supervision.history.stored.events) }));
     serveComponents({
       duty: this.duty,
       groups: this.groups,
@@ -135,6 +144,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
         }),
     });
     serveNodes(replica, {
+      supervision: this.supervision,
       duty: this.duty,
       lostNodes: this.lostNodes,
       announced: (on, life, retained) => {
@@ -156,13 +166,14 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       settle: () => this.settle(),
       replyWhenStored: (to) => this.configurator.replyWhenStored(to, Operations.administer, {}),
       reply: (to, operation, reply) => this.reply(to, operation, reply),
-      serve: (operation, handle) => this.serve(operation, handle),
+      serve: (operation, handle) => this.serveDated(operation, handle),
       serveLocal: (operation, handle) => this.serveLocal(operation, handle),
     });
   }
 
   start(): void {
     this.duty.resources.records.load();
+    this.supervision.history.stored.load();
   }
 
   get localWork(): LocalWork {
@@ -186,6 +197,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   get workloads(): Workload[] {
     const { circumstances } = this;
     return this.state.model?.cluster.applications.map((one) => workloadOf(one, circumstances)) ?? [];
+  }
+
+  get workloadWarnings(): Condition[] {
+    return [...this.lostNodes.stopFailures.warnings, ...this.supervision.warnings];
   }
 
   /** The lost nodes that keep their assignments until they are fenced. */
@@ -263,6 +278,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   override stop(): void {
     this.duty.resources.abandon();
+    this.supervision.history.stored.flush();
     super.stop();
   }
 
@@ -273,6 +289,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   protected override answersLocally<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean {
     this.checkGrant(operation, request, to);
+    if (operation.id === Operations.freeze.id) this.supervision.checkFreeze();
     return false;
   }
 
@@ -317,6 +334,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
   protected override merge(branches: readonly Branch<AmfState>[]): AmfState {
     this.lostNodes.merged(branches[0]!);
+    if (!branches[0]!.nodes.includes(this.nodeId)) this.supervision.history.stateReplaced();
     // A side that has kept its quorum, and is not fenced, may have started or stopped components meanwhile.
     if (hasDiverged(branches, this.nodeId) && this.duty.gate.isOpen) this.duty.gate.close();
     return branches[0]!.state;
@@ -324,6 +342,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   protected override activated({ participants, ringId }: Activation): void {
     this.ringId = formatRingId(ringId);
+    this.supervision.messageTime = undefined;
     this.lostNodes.synchronized(participants);
     this.membersChanged(undefined);
     this.afterSettling(() => {
@@ -333,10 +352,12 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       this.configurator.trials.wake();
       this.duty.synchronized();
       this.handover.synchronized();
+      this.supervision.synchronized();
     });
   }
 
   protected override nodeStopped(node: number): void {
+    this.supervision.messageTime = undefined;
     this.lostNodes.nodeStopped(node);
     this.membersChanged(undefined);
     this.configurator.inspection.membersChanged();
@@ -344,6 +365,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    this.supervision.messageTime = undefined;
     if (outOfReach) this.reviewRules();
     this.duty.privateModel?.unregistered(isGone);
     // The components of a node that is not fenced yet may still run.
@@ -360,6 +382,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   protected override expired(key: string): void {
+    this.supervision.messageTime = undefined;
     this.state.model?.expired(key);
     this.settle();
   }
@@ -374,6 +397,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       awaitingFence,
       failedLeftovers,
       (one) => outageOf(one, circumstances),
+      (one) => this.supervision.summaryOf(one, circumstances),
     );
   }
 
@@ -392,9 +416,19 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     else this.reply(to, operation, result);
   }
 
+  private serveDated<Q, R>(
+    operation: Operation<Q, R>,
+    handle: (request: Q, context: OrderedContext) => R | typeof LATER,
+  ): void {
+    this.serve(operation, (request, context) => {
+      this.supervision.messageTime = context.time;
+      return handle(request, context);
+    });
+  }
+
   /** Serves an operation that changes the model. The client gets its reply before any resulting callback is sent. */
   private change<Q>(operation: Operation<Q, Nothing>, handle: (request: Q, context: OrderedContext) => void): void {
-    this.serve(operation, (request, context) => {
+    this.serveDated(operation, (request, context) => {
       handle(request, context);
       this.reply(context, operation, {});
       this.settle();
@@ -422,6 +456,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     if (!this.rules.has('handovers')) this.state.departing.clear();
     if (!this.rules.has('storedDefinition')) this.state.definition = new Definition();
     if (!this.rules.has('retries')) this.state.model?.dropRetriesAndAdvice();
+    this.supervision.reviewRules();
     if (this.rules.has('orderedStops') || this.hadOrderedStops) this.state.model?.reconsider();
     this.hadOrderedStops = this.rules.has('orderedStops');
   }
@@ -472,6 +507,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       state.model!.members(this.servingNodes, () => false);
       changed = yield* state.model!.settleInSteps();
     }
+    yield* this.supervision.settled(changed);
     this.cachedReadiness = undefined;
     this.unsettled--;
     const { model } = state;
@@ -496,7 +532,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
       settle: () => this.settle(),
       membersChanged: (fresh, retained) => this.membersChanged(fresh, retained),
       command: (operation, request) => this.command(operation, request),
-      serve: (operation, handle) => this.serve(operation, handle),
+      serve: (operation, handle) => this.serveDated(operation, handle),
       fromNodes: (operation, handle) => this.fromNodes(operation, handle),
       conclude: (to, operation, result) => this.conclude(to, operation, result),
     };
@@ -539,6 +575,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private effectsOf(state: AmfState): Effects {
     return {
+      ...this.supervision.effects,
       rules: this.rules,
       usesFencing: () => this.lostNodes.usesFencing(this.participants.keys()),
       isDeparting: (member) => state.departing.has(member),

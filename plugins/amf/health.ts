@@ -40,11 +40,14 @@ function needsRepair(component: Component): boolean {
 }
 
 /** An application is down if any SI that is wanted runs nowhere. */
-export function workloadOf({ name: fullName, instances }: Application, circumstances: Circumstances): Workload {
+export function workloadOf(
+  { name: fullName, instances, isFrozen }: Application,
+  circumstances: Circumstances,
+): Workload {
   const name = fullName.slice('safApp='.length);
   const nodes = [...new Set(instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
   const idle = instances.length === 0 || instances.some(isWanted) ? 'not running' : 'locked';
-  const state = nodes.length > 0 ? `running on ${nodes.join(', ')}` : idle;
+  const state = nodes.length > 0 ? `${isFrozen ? 'frozen' : 'running'} on ${nodes.join(', ')}` : idle;
   for (const instance of instances) {
     const cause = outageOf(instance, circumstances);
     if (cause === undefined) continue;

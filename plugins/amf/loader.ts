@@ -8,7 +8,8 @@ import { isPlain } from './configuration/sections.js';
 import { formatOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Checked, ConfigurationText } from './messages.proto.js';
-import { firstPlanOf, planOf } from './reconfiguration.js';
+import { frozenError } from './model/freeze.js';
+import { firstPlanOf, isInterruptedBy, planOf } from './reconfiguration.js';
 import type { AmfState } from './replicated-state.js';
 import type { AmfRules } from './rules.js';
 
@@ -71,7 +72,9 @@ export class Loader {
   preview(source: ConfigurationText, to: ReplyTo): void {
     if (this.running + this.dependencies.queue.length >= MAX_PENDING)
       throw new SaError('ERR_TRY_AGAIN', 'other configurations are being checked; try again');
-    this.parse(this.withNodes(source), (result) => this.dependencies.queue.add(this.answerPreview(result, to)));
+    this.parse(this.withNodes(source), (result) =>
+      this.dependencies.queue.add(this.answerPreview(this.unlessFrozen(result), to)),
+    );
   }
 
   /** Parses on this node alone. */
@@ -104,6 +107,16 @@ export class Loader {
     }
   }
 
+  /** Only a command can be refused: a node does not serve until its file or the stored text is in use. */
+  private unlessFrozen(result: Accepted | SaError): Accepted | SaError {
+    const { model } = this.dependencies.state();
+    if (result instanceof SaError) return result;
+    const frozen = model?.cluster.applications.find(
+      (one) => one.isFrozen && isInterruptedBy(one, result.configuration),
+    );
+    return frozen ? frozenError(frozen) : result;
+  }
+
   private isVoid({ base, client }: Proposal): boolean {
     const { definition, configuration } = this.dependencies.state();
     return base === undefined ? client === undefined && configuration !== undefined : base !== definition.version;
@@ -115,7 +128,7 @@ export class Loader {
     const plan = this.loading.find((one) => isSameCall(one, client))?.plan;
     this.loading = this.loading.filter((one) => !isSameCall(one, client));
     const isVoid = this.isVoid(proposal);
-    const result = isVoid ? changedMeanwhile() : parsed;
+    const result = isVoid ? changedMeanwhile() : client === undefined ? parsed : this.unlessFrozen(parsed);
     if (result instanceof SaError) {
       if (client !== undefined) dependencies.answer(client, result);
       else if (!isVoid) dependencies.rejected(result.advice);

@@ -7,8 +7,10 @@ import { steadyLifeOf } from './model/retention.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './operations.js';
 import type { Replica } from './replica.js';
+import type { Supervision } from './supervision/index.js';
 
 interface Dependencies {
+  readonly supervision: Supervision;
   readonly duty: NodeDuty;
   readonly lostNodes: LostNodes;
   /** This node's own announcement that it serves, or no longer does, has been delivered. `retained` counts its SUs. */
@@ -16,7 +18,7 @@ interface Dependencies {
 }
 
 /** Serves what nodes report of themselves and their components. */
-export function serveNodes(replica: Replica, { duty, lostNodes, announced }: Dependencies): void {
+export function serveNodes(replica: Replica, { duty, supervision, lostNodes, announced }: Dependencies): void {
   const { fromNodes, state, rules } = replica;
   const serve = ({ on, life }: Serving, { node, owner }: OrderedContext, units = new Set<Unit>()): void => {
     const { serving } = state();
@@ -50,9 +52,10 @@ export function serveNodes(replica: Replica, { duty, lostNodes, announced }: Dep
     else state().departing.delete(node);
     state().model?.reconsider();
   });
-  fromNodes(Operations.reported, ({ reports, leftovers, resumption }, context) => {
+  fromNodes(Operations.reported, ({ reports, leftovers, resumption, ...rest }, context) => {
     if (resumption !== undefined) return resume(resumption, context);
     const { node } = context;
+    supervision.reported(rest, node);
     for (const report of reports)
       for (const model of [state().model, duty.privateModel])
         model?.ordered(report.component, report.order, report.ok, report);

@@ -11,8 +11,10 @@ import {
   Departing,
   Editable,
   ErrorReport,
+  Events,
   Fenced,
   Findings,
+  Freeze,
   HealthCheck,
   Inspect,
   Inspected,
@@ -81,6 +83,9 @@ export const Operations = {
   trials: local(34, Nothing, TrialStates),
   // Sent only by nodes, under the rule `probesEverywhere`.
   probed: ordered(35, ProbeResults, Nothing),
+  history: local(50, Nothing, Events),
+  // Under the rule `commonPolicy`.
+  freeze: ordered(51, Freeze, Outcome),
 } as const;
 
 export const callback = notice(1, Callback);

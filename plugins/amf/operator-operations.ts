@@ -9,6 +9,7 @@ import type { Editable, Move } from './messages.proto.js';
 import { entityOf, whyUnstable } from './model/administration.js';
 import { displacerOf } from './model/apart.js';
 import { Instance, Unit } from './model/entities.js';
+import { assertUnfrozen } from './model/freeze.js';
 import type { AmfModel } from './model/index.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './operations.js';
@@ -118,7 +119,7 @@ function isSettled({ model, next }: AmfState, name: string): boolean {
 }
 
 function* sendTree(to: ReplyTo, { reply, tree }: Dependencies): Steps {
-  reply(to, Operations.tree, { json: yield* jsonInSteps(yield* tree()), canEdit: true });
+  reply(to, Operations.tree, { json: yield* jsonInSteps(yield* tree()), canEdit: true, hasHistory: true });
 }
 
 function editable(dependencies: Dependencies): Editable {
@@ -158,6 +159,7 @@ function move(model: AmfModel, request: Move): void {
   if (!(instance instanceof Instance) || !(unit instanceof Unit) || unit.group !== instance.group)
     throw refuse(`${request.unit} is not an SU that protects ${request.instance}`);
   const { group } = instance;
+  assertUnfrozen([group]);
   if (group.configuration.model !== '2n') throw refuse(`${group.name} is not a 2N group: use "swap" or "lock"`);
   if (!model.isStable(group)) throw new SaError('ERR_TRY_AGAIN', whyUnstable(group.name, [group]));
   const [active] = instance.holders(HaState.ACTIVE);

@@ -32,6 +32,7 @@ export function outageOf(instance: Instance, circumstances: Circumstances): stri
   if (!isWanted(instance) || instance.state.leaves || runningUnitsOf(instance, circumstances).length > 0)
     return undefined;
   if (!circumstances.quorate) return 'this node is not quorate, and knows nothing of the other partitions';
+  if (instance.application.state.frozen === 'yes') return 'it is frozen, and starts after chorale amf unfreeze';
   const { units } = instance.group;
   const lost = units.find(({ node }) => circumstances.awaitingFence.includes(node.state.member!));
   if (lost !== undefined) return `it waits until ${hostOf(lost)} is fenced`;
@@ -68,7 +69,7 @@ export function unavailabilityOf(units: readonly Unit[]): string {
     if (unit.isLockedByOperator) return 'is locked';
     if (displacerOf(unit) !== undefined) return `runs ${displacerOf(unit)!.name}, which it is kept apart from`;
     if (unit.state.pauses) return 'is tried again after a pause';
-    if (unit.state.disabled || unit.node.state.disabled || unit.components.some(isFailed))
+    if (unit.state.disabled || unit.isNodeDisabled || unit.components.some(isFailed))
       return 'waits for chorale amf repaired';
     return 'is not ready or has no room';
   };

@@ -1,7 +1,9 @@
+import { frozenObstacle } from 'chorale/sdk/agents';
 import { stays } from 'chorale/sdk/engine';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import { displacerOf } from './model/apart.js';
 import type { AmfNode, Cluster, Component, Group, Instance, Unit } from './model/entities.js';
+import { faultOf } from './model/policy.js';
 import { waitsForProxy } from './model/proxies.js';
 import type { AmfState } from './replicated-state.js';
 import { Presence } from './states.js';
@@ -15,6 +17,8 @@ interface Candidate {
   /** Why it cannot take work now. */
   readonly obstacle: string | undefined;
   readonly needsOperator: boolean;
+  /** Its last start has failed. A drain tries it again, but no failure may rely on it. */
+  readonly isDoubtful: boolean;
 }
 
 /** The conditions under which an SG with work goes on. */
@@ -30,6 +34,7 @@ export class Readiness {
   /** Without the AMF nodes that have been removed from the cluster. */
   private readonly ids = new Map<AmfNode, number>();
   private readonly demands: readonly Demand[];
+  private readonly frozen: readonly Unit[];
   private readonly catchUp: DepartureAnswer;
   /** By node: the SIs that cannot run without it. */
   private readonly bound = new Map<number, Set<Instance>>();
@@ -48,13 +53,15 @@ export class Readiness {
     // Thousands of SGs usually have a few patterns.
     const demands = new Map<string, Demand>();
     for (const demand of cluster.groups.map((group) => this.demandOf(group))) {
-      const pattern = demand.candidates.map(({ nodeId, obstacle, needsOperator }) => [
+      const pattern = demand.candidates.map(({ nodeId, obstacle, needsOperator, isDoubtful }) => [
+        isDoubtful,
         nodeId,
         !obstacle,
         needsOperator,
       ]);
       demands.set(`${pattern.join()} ${demand.holders.join()}`, demand);
     }
+    this.frozen = cluster.units.filter((unit) => unit.group.application.isFrozen && unit.hasActiveAssignment);
     this.demands = [...demands.values()];
     const starting = [...this.ids].filter(([node, id]) => members.has(id) && this.isCatchingUp(node, id));
     const catchingUp = [...new Set(starting.map(([, id]) => id))];
@@ -63,11 +70,18 @@ export class Readiness {
   }
 
   check(departure: Departure): DepartureAnswer {
+    const frozen = this.frozen.find(({ node }) => !stays(departure, node.state.member!));
+    if (frozen !== undefined && departure.kind !== 'failure') {
+      const obstacle = frozenObstacle(frozen.group.application.name, frozen.node.configuration.name);
+      return { ...this.catchUp, obstacle, isPermanent: true };
+    }
     let answer = this.catchUp;
     for (const { group, candidates, holders } of this.demands) {
       const needed = Math.max(0, ...holders.map(([nodeId, units]) => (stays(departure, nodeId) ? 0 : units)));
       const remaining = candidates.filter(({ nodeId }) => stays(departure, nodeId));
-      const unready = remaining.filter(({ obstacle }) => obstacle !== undefined);
+      const unready = remaining.filter(
+        ({ obstacle, isDoubtful }) => obstacle !== undefined || (isDoubtful && departure.kind === 'failure'),
+      );
       if (remaining.length - unready.length >= needed) continue;
       // Other departing nodes may return in time for this one.
       const isPermanent = holders.some(
@@ -75,7 +89,10 @@ export class Readiness {
           !stays(departure, holder) &&
           candidates.filter(({ nodeId, needsOperator }) => nodeId !== holder && !needsOperator).length < units,
       );
-      const causes = [...new Set(unready.map(({ obstacle }) => obstacle))].join(', ') || 'its other nodes depart too';
+      const causes =
+        [
+          ...new Set(unready.map(({ obstacle, nodeId }) => obstacle ?? `its last start on node ${nodeId} has failed`)),
+        ].join(', ') || 'its other nodes depart too';
       const obstacle = `no other node is ready to take over ${group.name}: ${causes}`;
       const remedy = 'make another SU available, or stop the work with "chorale amf lock"';
       if (isPermanent) return { ...this.catchUp, obstacle: `${obstacle}; ${remedy}`, isPermanent };
@@ -123,9 +140,14 @@ export class Readiness {
       candidates: units.map((unit) => {
         const nodeId = this.ids.get(unit.node)!;
         const other = displacerOf(unit);
-        const fault = other === undefined ? faultOf(unit) : `${unit.name} is kept apart from ${other.name}`;
+        const fault = other === undefined ? lastingObstacleOf(unit) : `${unit.name} is kept apart from ${other.name}`;
         const obstacle = fault ?? this.delayOf(unit, nodeId, isBlocked);
-        return { nodeId, obstacle, needsOperator: fault !== undefined };
+        return {
+          nodeId,
+          obstacle,
+          needsOperator: fault !== undefined,
+          isDoubtful: faultOf(unit)?.cannot !== undefined,
+        };
       }),
     };
   }
@@ -135,10 +157,12 @@ export class Readiness {
     if (!this.members.has(nodeId)) return `AMF does not run on node ${nodeId}`;
     if (this.state.departing.has(nodeId)) return `node ${nodeId} is drained or stops`;
     if (!node.isUp) return `node ${nodeId} takes no work yet`;
-    if (state.disabled || node.state.disabled || state.leaves) return `${name} is being restarted`;
+    if (state.disabled || unit.isNodeDisabled || state.leaves) return `${name} is being restarted`;
     if (components.some(waitsForProxy)) return `${name} waits for a proxy`;
     if (components.some(isPending)) return `${name} is starting or taking an assignment`;
     if (components.some(({ isActive }) => isActive)) return undefined;
+    if (state.deadLink && unit.group.units.some((one) => one.hasActiveAssignment && !one.state.deadLink))
+      return `${state.deadLink} has no carrier on node ${nodeId}`;
     if (isBlocked) return 'the SG waits until another node is known to have stopped its components';
     return unit.isInService && !state.admitted ? `${name} has no assignment yet` : undefined;
   }
@@ -169,9 +193,17 @@ function stagesOf({ state, isRunning }: Component): boolean[] {
 }
 
 /** The reason why an SU gets no work until an operator acts. */
-function faultOf({ name, state, node, group, presence, isLockedByOperator }: Unit): string | undefined {
+function lastingObstacleOf({
+  name,
+  state,
+  node,
+  isNodeDisabled,
+  group,
+  presence,
+  isLockedByOperator,
+}: Unit): string | undefined {
   if (isLockedByOperator) return `${name} is locked`;
   const staysDisabled =
-    (state.disabled && !group.configuration.autoRepair) || (node.state.disabled && !node.configuration.autoRepair);
+    (state.disabled && !group.configuration.autoRepair) || (isNodeDisabled && !node.configuration.autoRepair);
   return staysDisabled || presence >= Presence.INSTANTIATION_FAILED ? `${name} has failed` : undefined;
 }

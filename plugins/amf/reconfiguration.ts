@@ -8,7 +8,7 @@ import type {
   InstanceConfiguration,
   UnitConfiguration,
 } from './configuration/types.js';
-import type { Cluster, Component, Group, Instance, Unit } from './model/entities.js';
+import type { Application, Cluster, Component, Group, Instance, Unit } from './model/entities.js';
 import { isFailed } from './model/life-cycle.js';
 import type { AmfModel } from './model/index.js';
 import { failureOf } from './model/trial.js';
@@ -233,6 +233,26 @@ export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<stri
   if (lines.length > 0) return lines;
   if (yield* isSameInSteps(configuration, next)) return ['nothing changes'];
   return ['settings change; nothing is restarted, and no SI moves'];
+}
+
+/** Whether the next configuration would restart or remove the application, or take it from its node. */
+export function isInterruptedBy({ name, groups, instances }: Application, next: ClusterConfiguration): boolean {
+  const counterpartOf = <T extends { name: string }>({ name }: T, all: readonly T[] = []): T | undefined =>
+    all.find((one) => one.name === name);
+  const later = next.applications.find((one) => `safApp=${one.name}` === name);
+  const keepsGroup = ({ configuration, units }: Group): boolean => {
+    const group = counterpartOf(configuration, later?.groups);
+    const keepsUnit = (unit: Unit): boolean => {
+      const other = counterpartOf(unit.configuration, group?.units);
+      return other === undefined ? !unit.hasActiveAssignment : canKeepRunning(unit.configuration, other);
+    };
+    return group?.model === configuration.model && units.every(keepsUnit);
+  };
+  const keepsInstance = ({ configuration }: Instance): boolean => {
+    const other = counterpartOf(configuration, later?.instances);
+    return other?.group === configuration.group && isSameJson(other.work, configuration.work);
+  };
+  return !groups.every(keepsGroup) || !instances.every(keepsInstance);
 }
 
 /** The plan for a cluster that has no configuration yet. */

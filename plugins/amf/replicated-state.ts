@@ -1,3 +1,4 @@
+import { forgetFault } from 'chorale/sdk/agents';
 import type { Steps } from 'chorale/sdk/engine';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Leftovers } from './leftovers.js';
@@ -66,6 +67,8 @@ export class AmfState {
       this.configuration = configuration;
       this.model = model;
       for (const unit of this.model.cluster.units) if (renewed.has(unit.name)) this.model.renew(unit);
+      for (const { name, group, node } of model.cluster.units)
+        if (renewed.has(name)) forgetFault(group.state, node.configuration.name);
     }
     let changed = (yield* updateWaits(this.model.cluster, releasing)) || isOther;
     for (const { name, state } of [...this.model.cluster.units, ...this.model.cluster.instances.values()]) {

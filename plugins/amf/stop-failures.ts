@@ -8,6 +8,7 @@ export function stopFailuresOf({ model, leftovers }: AmfState): Map<number, stri
   const failures = new Map<number, string>();
   for (const unit of model?.cluster.units ?? []) {
     const { node, components } = unit;
+    if (unit.group.application.state.frozen === 'yes') continue;
     const failed = asksForFencing(unit) && components.find(hasFailedToStop);
     if (failed && node.state.member !== undefined) failures.set(node.state.member, failed.name);
   }

@@ -8,7 +8,14 @@ const MAX_NAMES = 3;
 /** Warnings about quorum, and about components that keep failing, or that AMF has given up. */
 export function conditionsOf(
   applications: readonly ApplicationHealth[],
-  { quorum, recordFailure, unsavedCause, failedLeftovers = [], recordedPasswords = [] }: Partial<AmfEngine> = {},
+  {
+    quorum,
+    recordFailure,
+    unsavedCause,
+    failedLeftovers = [],
+    recordedPasswords = [],
+    workloadWarnings = [],
+  }: Partial<AmfEngine> = {},
 ): Condition[] {
   const failed = applications.flatMap((one) => one.failed);
   const looping = applications.flatMap((one) => one.crashLooping);
@@ -28,7 +35,7 @@ export function conditionsOf(
   if (recordedPasswords.length > 0) {
     warnings.push(AMF.raise('amf-passwords-recorded', { components: listOf(recordedPasswords) }));
   }
-  return warnings;
+  return [...warnings, ...workloadWarnings];
 }
 
 /** A name has commas, and a semicolon would begin the warning's remedy. */

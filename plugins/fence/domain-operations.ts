@@ -2,6 +2,7 @@ import { LATER, assertFromNode, runOfOwner } from 'chorale/sdk/engine';
 import type { PluginContext } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
+import { basisOf } from './budget.js';
 import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';
 import type { Report } from './reports.js';
@@ -71,7 +72,8 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
 
 /** Serves the clients' requests that change the domain. */
 export function serveRequests(server: OperationServer): void {
-  server.ordered(Operations.fence, ({ node, by, sinceMs }, domain, cause, { owner, call, sequence }) => {
+  server.ordered(Operations.fence, ({ node, by, sinceMs, basis }, domain, cause, { owner, call, sequence }) => {
+    if (basis !== undefined && domain.rules.has('quorumBudget') && basis !== basisOf(domain)) return {};
     const record = domain.state.records.get(node);
     if (sinceMs !== undefined) {
       const isDown = record?.state === 'fenced' && !domain.members.includes(node);

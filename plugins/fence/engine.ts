@@ -22,6 +22,7 @@ import type {
   ReplyTo,
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
+import { basisOf, quorumObstacle } from './budget.js';
 import type { ConfigurationSource } from './configuration/types.js';
 import { checkFencing } from './departure.js';
 import { serveDevices } from './device-operations.js';
@@ -172,8 +173,14 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     const sender = this.local.domain?.executorsAgainst(nodeId)[0];
     const isDue = this.context.quorum.quorate && this.stateOf(nodeId) === 'member' && this.canFence(nodeId);
     if (sender !== this.nodeId || !isDue) return false;
-    this.command(Operations.fence, { node: nodeId, by });
+    if (this.obstacleToRequest(nodeId) !== undefined) return false;
+    this.command(Operations.fence, { node: nodeId, by, basis: basisOf(this.local.domain!) });
     return true;
+  }
+
+  obstacleToRequest(nodeId: number): string | undefined {
+    const { domain } = this.local;
+    return domain && this.stateOf(nodeId) === 'member' ? quorumObstacle(this.context, domain, nodeId) : undefined;
   }
 
   canFence(nodeId: number): boolean {

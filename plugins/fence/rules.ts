@@ -10,6 +10,8 @@ export const SINCE = {
   dropsRepeatedStartup: 2,
   /** The members' lists decide who is fenced, any quorate node fences, and a victim that returns is spared: see README.md. */
   memberLists: 3,
+  /** A manager's request is void if the ring or its victims have changed since the votes were counted. */
+  quorumBudget: 4,
 } as const;
 
 export type FenceRules = Rules<keyof typeof SINCE>;

@@ -25,6 +25,11 @@ export const RGMANAGER = defineConditions({
     text: '{service} has failed to stop on {node}',
     remedy: 'run "chorale fence node" for that node, or stop the service by hand, then disable and enable it',
   },
+  'rgmanager-check-overdue': {
+    severity: 'warning',
+    text: 'the check of {resource} on this node has exceeded its timeout, so the resource may hang',
+    remedy: 'restart its service, and set __enforce_timeouts="1" to have such a check fail',
+  },
   'rgmanager-without-fencing': {
     severity: 'warning',
     text: 'the services of a failed node will not move: load chorale/fence, or set <rm fencing="no">',

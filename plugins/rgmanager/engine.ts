@@ -1,4 +1,5 @@
-import { StopFailureFencing } from 'chorale/sdk/agents';
+import { History, StopFailureFencing } from 'chorale/sdk/agents';
+import type { CarrierReport } from 'chorale/sdk/agents';
 import {
   LATER,
   LeasedQuorum,
@@ -27,6 +28,7 @@ import type {
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
+import { ServiceCarriers } from './local/carrier.js';
 import { Configurations } from './local/configurations.js';
 import { Drain, handoverStepOf } from './local/drain.js';
 import { Executor } from './local/executor.js';
@@ -35,6 +37,7 @@ import { Loader } from './local/loader.js';
 import type { Load } from './local/loader.js';
 import { Member } from './local/member.js';
 import { Retries } from './local/retries.js';
+import { applyCarrier } from './model/carrier.js';
 import { Cluster } from './model/cluster.js';
 import type { Effects } from './model/cluster.js';
 import { install, introduce, mergeStates, release } from './model/membership.js';
@@ -69,14 +72,17 @@ const STOP_MARGIN_MS = 60_000;
 /** The engine's access to the machine. A simulation replaces it. */
 export interface Environment {
   readonly load: Load;
-  createRunner(events: RunnerEvents): LocalRunner;
+  createRunner(events: RunnerEvents, isWatched: (address: string) => boolean): LocalRunner;
 }
 
 /** The resource manager. `model/` has the replicated rules and `local/` this node's part; this class connects them to the ring and the clients. */
 export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Manager {
   readonly administrativeRequests = { [Operations.request.id]: 'change a service' };
   readonly defersMessages = true;
+  /** The events that this engine has seen, for notifications. `past` also has those of other nodes and earlier daemons. */
   readonly history: ManagerEvent[] = [];
+  readonly past: History<ManagerEvent>;
+  private readonly carriers: ServiceCarriers;
   private readonly configurations: Configurations = new Configurations(
     this.log,
     () => this.state.policy.hash,
@@ -123,12 +129,24 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
       this.command(NodeOperations.saved, { version, hasFailed }),
     );
+    this.past = new History({
+      ...{ nodeId, clock: this.clock, log: this.log, store: context.store },
+      idOf: ({ timeMs, text }) => `${timeMs} ${text}`,
+      workloadOf: ({ service }) => service?.name,
+      send: (json) => this.command(NodeOperations.pastEvents, { json }),
+    });
+    this.carriers = new ServiceCarriers(
+      context,
+      configurations,
+      () => this.cluster,
+      (reports) => this.command(NodeOperations.carrier, { ring: this.ringId, json: JSON.stringify(reports) }),
+    );
     this.executor = new Executor({
       ...{ context, nodeId, configurations },
       cluster: () => this.cluster,
       fencing: () => this.member.fencing,
       obstacleTo: (service) => this.member.ineligible.get(service),
-      createRunner: (events) => environment.createRunner(events),
+      createRunner: (events) => environment.createRunner(events, (id) => this.carriers.isWatched(id)),
       report: (report) => this.report(report),
       changed: () => this.member.soon.schedule(),
       hardRecover: (service) => this.hardRecover(service),
@@ -159,7 +177,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   explain(service: string): Explanation | undefined {
     const record = this.state.services[fullNameOf(service)];
-    return record && explanationOf(this.cluster, record, this.view, this.history);
+    return record && explanationOf(this.cluster, record, this.view, this.past.events);
   }
 
   request(request: ManagerRequest, done: (result: RequestResult) => void): void {
@@ -176,7 +194,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   dump(): unknown {
-    return { ...this.status, history: this.history };
+    return { ...this.status, history: this.past.events };
   }
 
   // ServiceEngine
@@ -197,6 +215,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   start(): void {
     this.flags.load(this.log);
+    this.past.load();
     this.executor.holdings.load();
     this.loader.start();
     this.tools.start();
@@ -241,6 +260,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   override stop(): void {
+    this.past.flush();
     this.isolated();
     super.stop();
   }
@@ -285,6 +305,8 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     const { generation } = this;
     const rules = rulesOf(SINCE, () => generation);
     this.cluster = new Cluster(this.state, this.effects, rules);
+    if (rules.has('commonPolicy')) this.past.exchange();
+    else this.cluster.dropCommonPolicy();
     this.installParticipants();
     if (this.state.nodes[this.nodeId]?.presence === undefined)
       this.endCalls({ code: 'tryAgain', text: 'this node has rejoined the cluster: check the status, and try again' });
@@ -347,6 +369,15 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       const record = this.state.services[JSON.parse(json) as string];
       if (ring === this.ringId && record?.held === 'exhausted') delete record.held;
     });
+    this.fromNodes(NodeOperations.carrier, ({ ring, json }, node) => {
+      if (ring !== this.ringId) return;
+      for (const report of JSON.parse(json) as CarrierReport[]) applyCarrier(this.cluster, node, report);
+    });
+    this.serve(NodeOperations.pastEvents, ({ json }, context) => {
+      assertFromNode(context);
+      if (this.cluster.rules.has('commonPolicy')) this.past.delivered(json, context.node);
+      return LATER;
+    });
     this.fromNodes(NodeOperations.settled, () => {
       this.state.isSettling = false;
     });
@@ -369,6 +400,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     yield;
     this.member.update();
     this.retries.update();
+    this.carriers.watch.wake();
   }
 
   private isRetried({ policy }: ServiceRecord): boolean {
@@ -394,7 +426,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private serveClients(): void {
     const json = (value: unknown): { json: string } => ({ json: JSON.stringify(value) });
     this.serveLocal(Operations.status, () => json(this.status));
-    this.serveLocal(Operations.history, () => json(this.history));
+    this.serveLocal(Operations.history, () => json(this.past.events));
     this.serveLocal(Operations.follow, (_nothing, { owner }) => {
       this.followers.add(owner);
       return {};
@@ -446,6 +478,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   private publish(happened: ManagerEvent): void {
     if (this.history.push(happened) > MAX_HISTORY) this.history.shift();
+    this.past.add(happened);
     this.log.log(happened.severity, happened.text);
     for (const follower of this.followers) this.notify(follower, event, { json: JSON.stringify(happened) });
   }
@@ -482,6 +515,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       doesWithoutFencing,
       hasFencing: fencing !== undefined,
       isRetried,
+      nowMs: Number(this.context.machine.epochNs() / 1_000_000n),
+      fencingWarnings: this.stopFailures.warnings,
+      overdueChecks: this.executor.runner.overdueChecks,
     };
   }
 }

@@ -21,7 +21,8 @@ function environmentOf(context: PluginContext): Environment {
       const source = documentOf(keys);
       loadConfiguration(source, host, (configuration) => done(source.root, configuration));
     },
-    createRunner: (events) => new LocalRunner(new InstalledAgents(host), clock, log, events, context.turns),
+    createRunner: (events, isWatched) =>
+      new LocalRunner(new InstalledAgents(host, isWatched), clock, log, events, context.turns),
   };
 }
 

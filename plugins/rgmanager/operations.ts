@@ -20,6 +20,9 @@ export const NodeOperations = {
   settled: ordered(5, Nothing, Nothing, safe),
   /** The name of a service that no node could start, and whose pause has ended. Under the rule `retries`. */
   retry: ordered(6, OnRing, Nothing, safe),
+  /** CarrierReport[], and the messages of History. Under the rule `commonPolicy`. */
+  carrier: ordered(7, OnRing, Nothing, safe),
+  pastEvents: ordered(8, Json, Nothing),
 } as const;
 
 export const Operations = {

@@ -11,6 +11,10 @@ export const SINCE = {
   // Release 0.5.0
   /** A service that no node could start is tried again. */
   retries: 2,
+
+  // After release 0.5.0
+  /** Failures are counted for each node, all nodes check the carrier, and the members share a history. */
+  commonPolicy: 3,
 } as const;
 
 export type ManagerRules = Rules<keyof typeof SINCE>;

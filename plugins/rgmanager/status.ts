@@ -25,6 +25,10 @@ export interface LocalView {
   readonly nodeId: number;
   readonly quorate: boolean;
   readonly quorumWarning?: Condition | undefined;
+  readonly fencingWarnings: readonly Condition[];
+  readonly overdueChecks: readonly string[];
+  /** Milliseconds since 1970. */
+  readonly nowMs: number;
   readonly members: readonly number[];
   readonly hasFencing: boolean;
   readonly doesWithoutFencing: boolean;

@@ -1,7 +1,11 @@
+import { faultOn, supervisionWarnings } from 'chorale/sdk/agents';
+import type { Supervised } from 'chorale/sdk/agents';
 import type { Condition } from 'chorale/sdk/engine';
 import { RGMANAGER } from './conditions.js';
 import type { Cluster } from './model/cluster.js';
 import { lostNodes } from './model/membership.js';
+import { Placement } from './model/placement.js';
+import { isWanted } from './model/readiness.js';
 import type { LocalView } from './status.js';
 
 const MAX_NAMES = 5;
@@ -43,5 +47,24 @@ export function conditionsOf(cluster: Cluster, view: LocalView): Condition[] {
       }),
     );
   if (state.isLocked) warnings.push(RGMANAGER.raise('rgmanager-locked'));
-  return warnings;
+  for (const resource of view.overdueChecks.slice(0, MAX_NAMES))
+    warnings.push(RGMANAGER.raise('rgmanager-check-overdue', { resource }));
+  return [...warnings, ...view.fencingWarnings, ...supervisionWarnings(supervisedOf(cluster), view.nowMs)];
+}
+
+function supervisedOf(cluster: Cluster): Supervised[] {
+  const placement = new Placement(cluster);
+  const wanted = cluster.records.filter((record) => isWanted(cluster, record) && record.state !== 'disabled');
+  return wanted.map((record) => ({
+    manager: 'rgmanager',
+    name: record.policy.name,
+    isFrozen: cluster.has(record, 'frozen'),
+    nodes: cluster.state.policy.nodes
+      .filter(({ nodeId }) => cluster.isPresent(nodeId) && placement.isPermitted(record, nodeId))
+      .map(({ nodeId, name }) => ({
+        node: name,
+        fault: faultOn(record, name),
+        deadLink: cluster.deadLinkOn(nodeId, record),
+      })),
+  }));
 }

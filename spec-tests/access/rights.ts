@@ -65,8 +65,8 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
     read: 'haStateGet track',
     service: 'trackStop',
     operator:
-      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore trials probed',
-    admin: 'administer configure move',
+      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore trials probed history',
+    admin: 'administer configure move freeze',
   },
   fence: {
     service: 'status history follow',
@@ -74,7 +74,8 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
     admin: 'fence acknowledge unfence',
   },
   rgmanager: {
-    operator: 'status history follow explain preview introduce report release ordered saved settled retry',
+    operator:
+      'status history follow explain preview introduce report release ordered saved settled retry carrier pastEvents',
     admin: 'request',
   },
   cman: { operator: '0' },

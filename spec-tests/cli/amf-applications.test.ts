@@ -48,6 +48,13 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect((await amf('export')).stdout).to.equal(readFileSync(path('out.json'), 'utf8'));
   });
 
+  it('leaves a frozen application alone, and tells its history', async () => {
+    expect((await amf('freeze', 'shop')).stdout).to.include('shop is frozen');
+    expect((await amf('lock', 'shop')).stderr).to.include('run "chorale amf unfreeze shop" first');
+    expect((await amf('unfreeze', 'shop')).stdout).to.include('shop is supervised again');
+    expect((await amf('history', 'shop')).stdout).to.match(/shop runs on .*has frozen it.*has unfrozen it/s);
+  });
+
   it('changes a parameter, and removes the application', async () => {
     expect((await amf('set', 'shop', `state=${path('b')}`)).code).to.equal(0);
     expect([path('a'), path('b')].map(existsSync)).to.deep.equal([false, true]);

@@ -6,6 +6,7 @@ import { REPLICATION } from '../../core/replication/conditions.js';
 import { RINGS } from '../../core/rings/protocol/conditions.js';
 import { CPG } from '../../core/services/cpg/conditions.js';
 import { MAINTENANCE_CONDITIONS } from '../../core/services/maintenance/conditions.js';
+import { SUPERVISION } from '../../core/supervision/conditions.js';
 import { AMF } from '../../plugins/amf/conditions.js';
 import { FENCE } from '../../plugins/fence/conditions.js';
 import { RGMANAGER } from '../../plugins/rgmanager/conditions.js';
@@ -14,7 +15,7 @@ type Table = { readonly rows: Readonly<Record<string, ConditionDefinition>> };
 
 /** All tables of the product, by their section in the manual. */
 export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
-  Applications: [WORKLOADS],
+  Applications: [WORKLOADS, SUPERVISION],
   'Quorum and membership': [MEMBERSHIP],
   Maintenance: [MAINTENANCE_CONDITIONS],
   'This node': [NODE, MANAGEMENT, CPG],

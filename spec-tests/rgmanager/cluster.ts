@@ -100,6 +100,8 @@ export class ManagerCluster {
   readonly duplicates: string[] = [];
   behaviour: (call: Call) => Behaviour = () => 'works';
   canFence = true;
+  /** The output of `ip -brief address show`. */
+  links: (nodeId: number) => string = () => '';
   /** Their fencing has no effect, like the wait for a watchdog that was disarmed. */
   readonly presumed = new Set<number>();
   /** The nodes that have asked to reboot. */
@@ -321,6 +323,7 @@ export class ManagerCluster {
                 this.powerOff(victim);
                 this.fencings.push({ at: this.cluster.now, node: victim });
               }
+              if (command.program === 'ip') process.print(this.links(nodeId));
               process.exit(this.canFence ? 0 : 1);
             };
             this.cluster.program(nodeId).clock.timer(fence).start(AGENT_MS);

@@ -16,6 +16,7 @@ import { assertInactiveElsewhere, notStored } from './edit.js';
 import { entityOf } from './names.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
+import { addSupervisionCommands } from './supervision.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';
 
@@ -45,7 +46,12 @@ const OPERATIONS = [
   ['restart', AdminOperation.RESTART, 'restart a component, or all components of an SU', 'is restarted'],
   ['swap', AdminOperation.SI_SWAP, 'swap the active and standby SUs of an SI', 'is swapped', 'safSi='],
   ['adjust', AdminOperation.SG_ADJUST, 'reassign the SIs of an SG to its best-ranked SUs', 'is adjusted', 'safSg='],
-  ['repaired', AdminOperation.REPAIRED, 're-enable a failed SU or node', 'is used again'],
+  [
+    'repaired',
+    AdminOperation.REPAIRED,
+    're-enable a failed application, SU or node, and forget its failures',
+    'is used again',
+  ],
 ] as const;
 
 const amfFamily: CommandFamily = (program, context) => {
@@ -79,6 +85,7 @@ const amfFamily: CommandFamily = (program, context) => {
   ]);
   addShowing(amf, context);
   addApplicationCommands(amf, context);
+  addSupervisionCommands(amf, context);
   addOperations(amf, context);
   addConfiguration(amf, context);
 };

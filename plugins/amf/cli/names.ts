@@ -32,6 +32,9 @@ export function shortOf(name: string): string {
 export function entityOf(tree: Partial<AmfTree>, text: string, kind = ''): string {
   const names = namesOf(tree).filter((name) => name.startsWith(kind));
   if (names.includes(text)) return text;
+  // The SG, the SI and the components of an application from `add` can all have its name.
+  const application = tree.applications?.find(({ name }) => name === `safApp=${text}`);
+  if (kind === '' && application?.groups.every(({ independent }) => independent)) return application.name;
   const found = names.filter((name) => `/${pathOf(name)}`.endsWith(`/${text}`));
   if (found.length === 1) return found[0]!;
   const message =

@@ -37,7 +37,7 @@ export function treeLines(
   ];
 }
 
-function applicationLines({ name, admin, groups, instances }: Application, style: Style): string[] {
+function applicationLines({ name, admin, groups, instances, summary }: Application, style: Style): string[] {
   const units = groups.flatMap((group) =>
     group.units.map((unit) => [
       `${shortOf(group.name)}/${shortOf(unit.name)}`,
@@ -58,6 +58,9 @@ function applicationLines({ name, admin, groups, instances }: Application, style
     ...tableLines(['SU', 'node', 'state', 'SIs', 'components'], units, style).map(indented),
     '',
     ...tableLines(['SI', 'assignment', 'active', 'standby'], work, style).map(indented),
+    ...(summary?.state === 'degraded' || summary?.state === 'frozen'
+      ? [indented(style.yellow(`${summary.state}: ${printable(summary.reason)}`))]
+      : []),
     ...instances.flatMap(({ name: si, outage }) =>
       outage === undefined ? [] : indented(style.red(`${shortOf(si)} is running nowhere: ${printable(outage)}`)),
     ),

@@ -1,12 +1,20 @@
+import { forgetFault } from 'chorale/sdk/agents';
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState, Presence } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
 import type { Effects } from './effects.js';
 import type { Entity } from './entities.js';
+import { assertUnfrozen } from './freeze.js';
+import { faultOf } from './policy.js';
 import type { LifeCycle } from './life-cycle.js';
 import type { Recovery } from './error-recovery.js';
 
 const { UNLOCKED, LOCKED, LOCKED_INSTANTIATION, SHUTTING_DOWN } = AdminState;
+const KEEP_WORK_IN_PLACE: readonly AdminOperation[] = [
+  AdminOperation.UNLOCK,
+  AdminOperation.UNLOCK_INSTANTIATION,
+  AdminOperation.REPAIRED,
+];
 
 /** Administrative operations. Throws an SaError for one that is not possible. */
 export class Administration {
@@ -21,6 +29,10 @@ export class Administration {
 
   begin(operation: AdminOperation, name: string): void {
     const entity = entityOf(this.cluster, name);
+    if (!KEEP_WORK_IN_PLACE.includes(operation)) {
+      const affected = unitsOf(entity).filter((unit) => unit.hasActiveAssignment);
+      assertUnfrozen(entity instanceof Instance ? [entity.group] : affected.map(({ group }) => group));
+    }
     // An SG in a crash loop is never stable, and a lock is how an operator ends the loop.
     const overtakesStarts = isLock(operation) && this.effects.rules.has('locksCancelStarts');
     const isUnderWay = this.groupsOf(entity).some(
@@ -98,6 +110,7 @@ export class Administration {
     const running = components.filter((one) => one.isRunning);
     if (entity instanceof Instance || running.length === 0) throw badOperation(entity.name, 'does not run');
     for (const component of running) {
+      this.effects.explain?.(component.unit, 'an operator has restarted it');
       component.state.operator = true;
       this.lifeCycle.restart(component, true);
     }
@@ -135,7 +148,8 @@ export class Administration {
 
   private repaired(entity: Entity): void {
     const units = unitsOf(entity);
-    if (!this.isDisabled(entity.name)) throw badOperation(entity.name, 'is not disabled');
+    if (!this.isDisabled(entity.name) && !units.some(faultOf)) throw badOperation(entity.name, 'is not disabled');
+    for (const { group, node } of units) forgetFault(group.state, node.configuration.name);
     if (entity instanceof AmfNode) delete entity.state.disabled;
     for (const unit of units) this.recovery.repaired(unit);
   }

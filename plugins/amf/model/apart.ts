@@ -40,8 +40,10 @@ export function applicationsKeptApart(cluster: Cluster): Application[] {
 
 /** The application that keeps work away from this SU. */
 export function displacerOf({ cluster, group, node }: Unit): Application | undefined {
-  const others = relationsOf(cluster).avoids.get(group);
-  return others?.find((other) => occupies(other, node))?.application;
+  const { avoids, displaces } = relationsOf(cluster);
+  // A frozen application cannot give way.
+  const frozen = displaces.get(group)?.filter(({ application }) => application.isFrozen) ?? [];
+  return [...(avoids.get(group) ?? []), ...frozen].find((other) => occupies(other, node))?.application;
 }
 
 /** Whether another application has to leave the node before this SU starts anything. */

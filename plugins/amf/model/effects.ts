@@ -1,5 +1,5 @@
 import type { Severity } from 'chorale/sdk/engine';
-import type { AmfNode, Component, Group } from './entities.js';
+import type { AmfNode, Component, Group, Unit } from './entities.js';
 import type { AmfRules } from '../rules.js';
 
 /** The model's dependencies. They behave the same on every node. */
@@ -17,6 +17,12 @@ export interface Effects {
   timer(key: string, milliseconds: number): void;
   /** Logs on the given node, or on the first member if there is none. */
   log(severity: Severity, node: AmfNode | undefined, text: string): void;
+  /** The time of the message that is being applied, in milliseconds since 1970. */
+  timeMs?(): number;
+  /** For the history: a component has failed. `what` is a predicate, such as "has failed to start". */
+  recordFailure?(component: Component, what: string, cause: string): void;
+  /** For the history: the reason why an SU is about to stop. */
+  explain?(unit: Unit, reason: string): void;
   /** A unique id for an order or a call. */
   nextId(): number;
   /** Called when recovery from a component's error begins. */

@@ -16,6 +16,7 @@ import { AdminState, HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
 import type {
   AdminRecord,
+  ApplicationRecord,
   AssignmentRecord,
   ComponentRecord,
   GroupRecord,
@@ -175,7 +176,7 @@ export class AmfNode implements Administered {
 
 export class Application implements Administered {
   readonly name: string;
-  state: AdminRecord = unlocked();
+  state: ApplicationRecord = unlocked();
   readonly above: readonly Administered[];
   readonly groups: readonly Group[];
   readonly instances: readonly Instance[];
@@ -198,6 +199,11 @@ export class Application implements Administered {
       for (const one of this.instances) one.group.depth = Math.max(one.group.depth, levels.get(one.name) ?? 0);
     }
     for (const group of this.groups) group.instances.sort((a, b) => a.order - b.order);
+  }
+
+  /** Its components are not checked, recovered or moved. */
+  get isFrozen(): boolean {
+    return this.state.frozen !== undefined;
   }
 }
 
@@ -341,11 +347,20 @@ export class Unit implements Administered {
     );
   }
 
+  get isNodeDisabled(): boolean {
+    const { disabled, sparesIndependent } = this.node.state;
+    return disabled === true && !(sparesIndependent && this.group.isIndependent);
+  }
+
+  get hasActiveAssignment(): boolean {
+    return this.assignments.some(([, { ha, ends }]) => ha === HaState.ACTIVE && !ends);
+  }
+
   /** The SU is eligible for assignments. */
   get isInService(): boolean {
     const { presence } = this;
     const isThere = presence === Presence.INSTANTIATED || presence === Presence.RESTARTING;
-    const isEnabled = !this.node.state.disabled && !this.state.disabled;
+    const isEnabled = !this.isNodeDisabled && !this.state.disabled;
     return isThere && this.node.isUp && isEnabled && this.isUnlocked && this.state.awaits === undefined;
   }
 

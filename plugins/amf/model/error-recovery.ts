@@ -1,10 +1,12 @@
 import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/agents';
+import { asksForEscalation } from '../configuration/escalation.js';
 import type { Recovery as Reaction } from '../configuration/types.js';
 import { HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
 import type { AmfNode, Cluster, Component, Unit } from './entities.js';
 import type { LifeCycle } from './life-cycle.js';
 import { hasFailedToStop, isFailed, noteError } from './life-cycle.js';
+import { hasFailedTooOften } from './policy.js';
 
 /** Error recovery: applies the recommended recovery, and escalates when that has not helped before. */
 export class Recovery {
@@ -21,7 +23,7 @@ export class Recovery {
     const { state, unit, configuration } = component;
     const { node } = unit;
     if (state.presence === Presence.UNINSTANTIATED || isFailed(component) || state.operator || state.fails) return;
-    if (!node.isUp) return;
+    if (!node.isUp || unit.group.application.isFrozen) return;
     if (state.presence === Presence.TERMINATING) {
       // The component was terminating anyway.
       if (state.order?.kind === 'terminate') this.lifeCycle.restart(component, false);
@@ -33,10 +35,14 @@ export class Recovery {
     this.effects.log('warning', node, `${component.name} has failed: ${cause}`);
     this.effects.failed?.(component);
     noteError(component, cause);
+    this.effects.recordFailure?.(component, 'has failed', cause);
+    const keepsFailing = unit.group.isIndependent && hasFailedTooOften(component, cause, this.effects);
+    if (keepsFailing)
+      this.effects.explain?.(unit, `${configuration.name} keeps failing on ${node.configuration.name}: ${cause}`);
     switch (wanted) {
       case 'node_switchover':
         this.nodeRecoveries++;
-        node.state.disabled = true;
+        this.disable(node, false);
         this.fail(component);
         break;
       case 'node_failover':
@@ -52,7 +58,8 @@ export class Recovery {
         this.unitFailover(component);
         break;
       default:
-        this.restart(component);
+        if (keepsFailing) this.unitFailover(component);
+        else this.restart(component);
     }
   }
 
@@ -67,22 +74,29 @@ export class Recovery {
   }
 
   /** Kills all components on a node at once, and reassigns its SIs. */
-  nodeFailover(node: AmfNode): void {
-    this.effects.log('error', node, `${node.name} fails over: all its components are terminated`);
+  nodeFailover(node: AmfNode, sparesIndependent = false): void {
+    const exception = sparesIndependent ? ', except independent applications' : '';
+    this.effects.log('error', node, `${node.name} fails over: all its components are terminated${exception}`);
     this.nodeRecoveries++;
-    node.state.disabled = true;
-    for (const { components } of node.units) for (const component of components) this.end(component);
+    this.disable(node, sparesIndependent);
+    for (const { components } of disabledUnitsOf(node)) for (const component of components) this.end(component);
+  }
+
+  private disable({ state }: AmfNode, sparesIndependent: boolean): void {
+    if (!sparesIndependent) delete state.sparesIndependent;
+    else if (!state.disabled) state.sparesIndependent = true;
+    state.disabled = true;
   }
 
   /** Re-enables nodes whose SIs have been reassigned. Returns whether anything changed. */
   repairNodes(): boolean {
     let changed = false;
     for (const node of this.cluster.nodes) {
-      if (!node.state.disabled || !node.isUp || !node.units.every(isEmpty)) continue;
+      if (!node.state.disabled || !node.isUp || !disabledUnitsOf(node).every(isEmpty)) continue;
       if (!node.configuration.autoRepair) continue;
+      for (const unit of disabledUnitsOf(node)) this.repaired(unit);
       delete node.state.disabled;
       node.state.failovers = 0;
-      for (const unit of node.units) this.repaired(unit);
       this.effects.log('notice', node, `${node.name} is used again`);
       changed = true;
     }
@@ -92,8 +106,9 @@ export class Recovery {
   /** Re-enables an SU whose SIs have been reassigned. Returns whether it did. */
   repairUnit(unit: Unit): boolean {
     const { state, group, node } = unit;
+    if (group.application.state.frozen === 'yes') return false;
     if (state.disabled && group.configuration.retry) this.pauseBeforeRetry(unit);
-    if (!state.disabled || node.state.disabled || !node.isUp || !group.configuration.autoRepair) return false;
+    if (!state.disabled || unit.isNodeDisabled || !node.isUp || !group.configuration.autoRepair) return false;
     if (!isEmpty(unit) || unit.components.some(isFailed)) return false;
     this.repaired(unit);
     return true;
@@ -105,7 +120,7 @@ export class Recovery {
     if (!state.pauses) return void delete state.retries;
     delete state.pauses;
     this.effects.timer(`retry ${unit.name}`, RETRY_MEMORY_MS);
-    if (!unit.group.configuration.retry) return;
+    if (!unit.group.configuration.retry || unit.group.application.state.frozen === 'yes') return;
     const stuck = components.filter(hasFailedToStop);
     if (stuck.length === 0 && isEmpty(unit)) this.repaired(unit);
     for (const component of stuck) {
@@ -150,6 +165,7 @@ export class Recovery {
       this.unitFailover(component);
       return;
     }
+    if (unit.group.isIndependent) return this.lifeCycle.restart(component, true);
     if (unit.state.restarts < configuration.restartMax) {
       if (unit.state.restarts++ === 0) this.effects.timer(`restarts ${unit.name}`, configuration.restartProbation);
       this.lifeCycle.restart(component, true);
@@ -180,8 +196,10 @@ export class Recovery {
     const { unit } = component;
     const { node } = unit;
     const { failoverMax, failoverProbation } = node.configuration;
+    const isAsked = asksForEscalation(node.configuration);
+    if (unit.group.isIndependent && !isAsked) return this.fail(component);
     if (node.state.failovers >= failoverMax) {
-      this.nodeFailover(node);
+      this.nodeFailover(node, !isAsked && node.units.some(({ group }) => group.isIndependent));
       return;
     }
     if (node.state.failovers++ === 0) this.effects.timer(`node ${node.name}`, failoverProbation);
@@ -210,6 +228,10 @@ export class Recovery {
     this.nodeRecoveries++;
     node.state.reboots = true;
   }
+}
+
+function disabledUnitsOf({ units }: AmfNode): Unit[] {
+  return units.filter((unit) => unit.isNodeDisabled);
 }
 
 /** The SU has no assignments, and its failed components are cleaned up. */

@@ -6,6 +6,7 @@ import { noteFirstStart } from './first-start.js';
 import { isFailed } from './life-cycle.js';
 import { place } from './placement.js';
 import type { Placement } from './placement.js';
+import { usableUnits } from './policy.js';
 import { without } from './records.js';
 import type { AssignmentRecord } from './records.js';
 import { isWorking, servesAsProxy, sharesProgram } from './stop-order.js';
@@ -39,7 +40,8 @@ export class GroupPlan {
     if (!instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))) return false;
     if (this.conclude(group, instances)) return true;
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
-    const placement = place(group, admittedByTrial(group, keptApart(group, units)), instances.filter(isAssignable));
+    const usable = usableUnits(group, admittedByTrial(group, keptApart(group, units)));
+    const placement = place(group, usable, instances.filter(isAssignable));
     for (const phase of PHASES) {
       const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
       // The phases before this one only take work away.
@@ -59,7 +61,7 @@ export class GroupPlan {
   /** Whether assigning from scratch would make other SUs active. */
   isMisplaced(group: Group): boolean {
     const units = group.units.filter((unit) => unit.isInService);
-    const best = place(group, keptApart(group, units), group.instances.filter(isAssignable), true);
+    const best = place(group, usableUnits(group, keptApart(group, units)), group.instances.filter(isAssignable), true);
     return units.some((unit) =>
       group.instances.some((one) => best.of(unit, one) === ACTIVE && unit.state.assignments[one.name]?.ha !== ACTIVE),
     );
@@ -251,6 +253,7 @@ function isBeingProbed({ node, state, components, cluster }: Unit): boolean {
 
 /** Whether the SI may be assigned at all. */
 function isAssignable(instance: Instance): boolean {
+  if (instance.application.isFrozen && instance.holders(ACTIVE).length === 0) return false;
   return instance.isUnlocked && instance.works.length > 0 && !instance.state.unsponsored;
 }
 

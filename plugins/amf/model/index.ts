@@ -11,9 +11,11 @@ import { Calls } from './calls.js';
 import type { Effects } from './effects.js';
 import { Cluster } from './entities.js';
 import type { AmfNode, Application, Component, Group, Instance, Unit } from './entities.js';
+import { finishUnfreeze } from './freeze.js';
 import { GroupPlan } from './group-plan.js';
 import { LifeCycle, noteError } from './life-cycle.js';
 import { Recovery } from './error-recovery.js';
+import { noteCompletedOrder, noteFailedOrder } from './policy.js';
 import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
 import { failTrial, failTrialOf, isAssignedActive } from './trial.js';
@@ -188,6 +190,7 @@ export class AmfModel {
     if (!ok && !cancelled) noteError(component, cause);
     if (!ok && !cancelled && (!ineligible || component.configuration.agent?.trial?.spares))
       failTrialOf(component, cause);
+    if (!ok && !cancelled) noteFailedOrder(component, order, ineligible === true, cause, this.effects);
     if (cancelled && this.effects.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
     else if (ineligible && this.cluster.rules.has('eligibility')) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
@@ -389,6 +392,7 @@ export class AmfModel {
 
   private done(component: Component, order: Order, ok: boolean): void {
     this.lifeCycle.done(component, order, ok);
+    if (ok) noteCompletedOrder(component, order);
     if (component.unit.node.state.reboots) this.touched = 'all';
   }
 
@@ -407,6 +411,7 @@ export class AmfModel {
   /** One round. Each phase covers all due applications before the next begins, so that every release allocates the same ids. */
   private *advance(due: readonly Application[]): Steps<Set<Application>> {
     const changed = new Set<Application>();
+    for (const application of due) if (finishUnfreeze(application, this.effects)) changed.add(application);
     const groups = due.flatMap((application) => application.groups);
     for (const { units, application } of groups) {
       for (const unit of units) if (this.recovery.repairUnit(unit)) changed.add(application);
@@ -466,7 +471,7 @@ export class AmfModel {
   /** Auto-adjust: moves SIs back to better SUs after the probation period. */
   private adjust(group: Group): void {
     const { state, configuration } = group;
-    if (!configuration.autoAdjust || state.adjusts) return;
+    if (!configuration.autoAdjust || state.adjusts || group.application.isFrozen) return;
     if (!this.plan.isMisplaced(group)) delete state.adjustsSoon;
     else if (!state.adjustsSoon) {
       state.adjustsSoon = true;

@@ -132,7 +132,7 @@ export class LifeCycle {
       return true;
     }
     const isLockedOut = !mayStart(component) && this.effects.rules.has('locksCancelStarts');
-    if (!isWanted || isLockedOut || unit.state.disabled || node.state.disabled) {
+    if (!isWanted || isLockedOut || unit.state.disabled || unit.isNodeDisabled) {
       if (state.presence === UNINSTANTIATED) return false;
       this.enter(component, UNINSTANTIATED);
       return true;

@@ -1,4 +1,4 @@
-import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts, FaultRecord } from 'chorale/sdk/agents';
 import type { AdminState, CsiFlags, HaState, Presence, Transition } from '../states.js';
 
 /** A life-cycle action for the component's node, which reports the result by id. */
@@ -76,12 +76,14 @@ export interface UnitRecord {
   /** With `retry`: the number of recent retries, and whether the pause before the next one is running. */
   retries?: number;
   pauses?: true;
+  /** The interface for one of its addresses, if that has no carrier. */
+  deadLink?: string;
   restarts: number;
   unitRestarts: number;
   assignments: Record<string, AssignmentRecord>;
 }
 
-export interface GroupRecord {
+export interface GroupRecord extends FaultRecord {
   admin: AdminState;
   /** The SG has begun assigning SIs since the cluster started. */
   begun?: true;
@@ -118,6 +120,8 @@ export interface NodeRecord {
   /** The cluster node id; missing while the node is down. */
   member?: number;
   disabled?: true;
+  /** With `disabled`: the SUs of independent SGs go on. */
+  sparesIndependent?: true;
   failovers: number;
   /** The node must be rebooted. */
   reboots?: true;
@@ -129,6 +133,11 @@ export interface NodeRecord {
 
 export interface AdminRecord {
   admin: AdminState;
+}
+
+export interface ApplicationRecord extends AdminRecord {
+  /** `ending`: the nodes are probing what the operator has left. */
+  frozen?: 'yes' | 'ending';
 }
 
 export function without<T>(record: Readonly<Record<string, T>>, key: string): Record<string, T> {

@@ -17,12 +17,23 @@ export interface AmfTree {
   readonly applications: readonly ReturnType<typeof applicationTree>[];
 }
 
+/** An application in one row. */
+export interface ApplicationSummary {
+  /** `degraded`: it runs, but has failed recently, or one of its nodes lacks a carrier or cannot start it. */
+  readonly state: 'running' | 'degraded' | 'down' | 'frozen' | 'locked';
+  readonly nodes: readonly string[];
+  /** Milliseconds since 1970, if the history has the event. */
+  readonly sinceMs?: number;
+  readonly reason: string;
+}
+
 export function* treeOf(
   cluster: Cluster,
   assignmentOf: (instance: Instance) => Assignment,
   awaitingFence: readonly number[],
   leftovers: readonly FailedLeftovers[],
   outageOf: (instance: Instance) => string | undefined,
+  summaryOf?: (application: Application) => ApplicationSummary,
 ): Steps<AmfTree> {
   const applications: ReturnType<typeof applicationTree>[] = [];
   for (const application of cluster.applications) {
@@ -31,7 +42,7 @@ export function* treeOf(
       groups.push(groupTree(group));
       yield;
     }
-    applications.push(applicationTree(application, groups, assignmentOf, outageOf));
+    applications.push(applicationTree(application, groups, assignmentOf, outageOf, summaryOf?.(application)));
   }
   return {
     name: cluster.name,
@@ -60,11 +71,14 @@ function applicationTree(
   groups: ReturnType<typeof groupTree>[],
   assignmentOf: (instance: Instance) => Assignment,
   outageOf: (instance: Instance) => string | undefined,
+  summary: ApplicationSummary | undefined,
 ) {
   const { name, state, instances } = application;
   return {
     name,
     admin: nameOf(AdminState, state.admin),
+    ...(summary && { summary }),
+    ...(application.isFrozen && { frozen: true }),
     groups,
     instances: instances.map((instance) => ({
       name: instance.name,
@@ -83,11 +97,12 @@ function outageTree({ group }: Instance, cause: string | undefined): { outage?: 
   return cause === undefined ? {} : { outage: lastError === undefined ? cause : `${cause}. Last error: ${lastError}` };
 }
 
-function groupTree({ name, state, configuration, units }: Group) {
+function groupTree({ name, state, configuration, units, isIndependent }: Group) {
   const { admin, lastError } = state;
   return {
     name,
     model: configuration.model,
+    ...(isIndependent && { independent: true }),
     admin: nameOf(AdminState, admin),
     units: units.map(unitTree),
     ...(lastError !== undefined && { lastError }),

@@ -25,7 +25,7 @@ interface Dependencies {
   readonly processes: Processes;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Called at most once, after a successful start. */
+  /** Called after a successful start. */
   failed(component: string, life: number, cause: string): void;
   /** A probe has changed `evidence`. */
   probed(): void;
@@ -35,6 +35,13 @@ interface Dependencies {
 export class AgentResource extends Resource {
   private wasRefused = false;
   private isDegraded = false;
+  private isFrozen = false;
+  /** Counts the freezes that have ended. A check that overlaps one proves nothing. */
+  private freezes = 0;
+  /** Its recurring check, from its start until the next interruption. An interval of 0 means that none is due. */
+  private checks: { readonly intervalMs: number; run(): void } | undefined;
+  /** Repeats the report of a failure, which the cluster ignores during a freeze. */
+  private reportAgain: (() => void) | undefined;
   private action: { readonly name: string; readonly running: RunningAction } | undefined;
   /** Work that waits for the action to end. */
   private next: (() => void) | undefined;
@@ -76,7 +83,10 @@ export class AgentResource extends Resource {
     });
     const started = (result: ActionResult): void => {
       if (!hasSucceeded('start', result)) return void fail(result.text);
-      report = (cause) => this.dependencies.failed(name, life, cause);
+      report = (cause) => {
+        this.reportAgain = () => this.dependencies.failed(name, life, cause);
+        this.reportAgain();
+      };
       this.isHealthy = true;
       this.monitor(result.pid, fail);
       done(true);
@@ -157,10 +167,24 @@ export class AgentResource extends Resource {
     if (this.action?.name === 'start') this.action.running.kill();
   }
 
+  override updateChecks(isFrozen: boolean): void {
+    if (this.isFrozen && !isFrozen) {
+      this.freezes++;
+      this.reportAgain?.();
+    }
+    this.isFrozen = isFrozen;
+    // A check that is running takes the new settings when it ends.
+    if (this.checks?.intervalMs !== this.intervalMs) this.checks?.run();
+  }
+
+  private get intervalMs(): number {
+    return this.isFrozen ? 0 : this.definition.configuration.agent!.monitorInterval;
+  }
+
   /** Also ends the monitoring. */
   override interrupt(): void {
     super.interrupt();
-    this.next = undefined;
+    this.next = this.checks = this.reportAgain = undefined;
     this.watch?.stop();
     if (this.action?.name === 'monitor') this.action.running.kill();
   }
@@ -210,12 +234,17 @@ export class AgentResource extends Resource {
 
   /** `pid` is the main process of a systemd unit, whose exit needs no check to be noticed. */
   private monitor(pid: number | undefined, fail: (cause: string) => void): void {
-    const { monitorInterval: intervalMs } = this.definition.configuration.agent!;
-    if (intervalMs === 0) return;
     const check = (): void => {
       this.timer.stop();
       this.watch?.stop();
+      this.checks = undefined;
+      if (this.intervalMs === 0) return this.monitor(undefined, fail);
+      this.withAdvice(run);
+    };
+    const run = (): void => {
+      const { intervalMs, freezes } = this;
       this.run({ ...this.callOf('monitor', this.timeoutOf('monitorTimeout')), intervalMs }, (result) => {
+        if (this.isFrozen || this.freezes !== freezes) return check();
         const isDegraded = resourceStateOf(result) === 'degraded';
         if (isDegraded && !this.isDegraded)
           this.dependencies.log.log('warning', `${this.definition.name}: ${result.text}`);
@@ -230,7 +259,10 @@ export class AgentResource extends Resource {
       hasExited = true;
       check();
     };
-    this.after(intervalMs, () => this.withAdvice(check));
+    const { intervalMs } = this;
+    this.checks = { intervalMs, run: check };
+    if (intervalMs === 0) return;
+    this.after(intervalMs, check);
     if (pid !== undefined) this.watch = this.dependencies.processes.watch(pid, 0, this.current(exited));
   }
 

@@ -3,6 +3,7 @@ import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';
 import type { Cluster, Component, Group, Unit } from '../model/entities.js';
 import type { AmfModel } from '../model/index.js';
+import { isFailed } from '../model/life-cycle.js';
 import { isAlive } from '../model/stop-order.js';
 import { isServed } from '../model/work-state.js';
 import { HaState, nameOf } from '../states.js';
@@ -52,6 +53,8 @@ export class Handover {
   private announced: boolean | undefined;
   /** A step that repeats, as in a crash loop, is no progress. */
   private readonly seen = new Set<string>();
+  /** The SUs that have been seen to fail. The handover does not wait for their retries. */
+  private readonly failed = new Set<string>();
   private deadline = 0;
   private busyAt = 0;
 
@@ -94,6 +97,7 @@ export class Handover {
 
   private begin(): void {
     this.dependencies.duty.isWithdrawn = true;
+    this.failed.clear();
     this.restartTimeouts();
     this.proceed();
   }
@@ -147,7 +151,8 @@ export class Handover {
       const groups = model()?.cluster.groups.filter(({ name }) => required.has(name)) ?? [];
       const short = groups.find(({ name, instances }) => instances.filter(isServed).length < required.get(name)!);
       if (short !== undefined && this.progresses(groups, false)) return;
-      problem = short && `no other node has taken over ${short.name} from node ${nodeId}: see "chorale amf"`;
+      const reason = short?.state.lastError === undefined ? '' : `${short.state.lastError}; `;
+      problem = short && `no other node has taken over ${short.name} from node ${nodeId}: ${reason}see "chorale amf"`;
     }
     this.drain = this.step = undefined;
     done(problem);
@@ -157,7 +162,9 @@ export class Handover {
   private progresses(groups: readonly Group[], awaitsRing: boolean): boolean {
     const { clock, duty, isSynchronizing } = this.dependencies;
     const now = clock.now();
-    const busy = groups.flatMap(({ units }) => units.flatMap(({ components }) => components.filter(isBusy)));
+    const busy = groups.flatMap((group) =>
+      this.awaitedUnits(group).flatMap(({ components }) => components.filter(isBusy)),
+    );
     if (busy.length > 0) {
       const more = busy.length > 1 ? `, and ${busy.length - 1} more components are busy` : '';
       this.step = `${duty.privateModel === undefined ? '' : 'without a switchover, '}${activityOf(busy[0]!)}${more}`;
@@ -166,6 +173,13 @@ export class Handover {
     }
     if (busy.length > 0 || awaitsRing || isSynchronizing()) this.busyAt = now;
     return now < this.deadline && now - this.busyAt < BLOCKED_MS;
+  }
+
+  private awaitedUnits({ units }: Group): readonly Unit[] {
+    const own = units.filter(({ node }) => node.state.member === this.dependencies.nodeId);
+    const others = units.filter((unit) => !own.includes(unit) && unit.node.isUp && unit.isUnlocked);
+    for (const { name, components } of others) if (components.some(isFailed)) this.failed.add(name);
+    return others.length > 0 && others.every(({ name }) => this.failed.has(name)) ? own : units;
   }
 
   private restartTimeouts(): void {

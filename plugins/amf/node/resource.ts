@@ -62,6 +62,9 @@ export abstract class Resource {
   /** Stops it without an order. */
   abstract drain(isGentle: boolean, done: ActionDone): void;
 
+  /** Applies the settings of a new `definition` to its checks, and suspends them while it is frozen. */
+  updateChecks?(isFrozen: boolean): void;
+
   /** Kills its processes and its action in progress. */
   kill?(): void;
 

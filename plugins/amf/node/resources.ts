@@ -157,6 +157,10 @@ export class Resources {
     if (this.records.has(name) && !isSameJson(before, configuration)) this.records.save(name, resource.definition);
   }
 
+  updateChecks({ name, unit }: Component): void {
+    this.resources.get(name)?.updateChecks?.(unit.group.application.isFrozen);
+  }
+
   carryOut(component: Component, kind: Order['kind'], report: OrderDone): void {
     const known = this.resources.get(component.name);
     const isRecorded = known?.evidence === 'recorded' && kind !== 'instantiate';

@@ -32,6 +32,7 @@ export class Supervisor {
   update(component: Component): void {
     if (component.unit.node.state.member !== this.dependencies.nodeId) return;
     this.resources.refresh(component);
+    this.resources.updateChecks(component);
     const { order, presence, unclean } = component.state;
     if (component.isProxied && !unclean) {
       if (presence === Presence.UNINSTANTIATED) this.proxied.delete(component.name);

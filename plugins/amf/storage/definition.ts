@@ -1,4 +1,5 @@
 import type { Cluster } from '../model/entities.js';
+import { unfreeze } from '../model/freeze.js';
 import { AdminState } from '../states.js';
 import type { Trial } from './trial-records.js';
 
@@ -23,6 +24,8 @@ export interface DefinitionRecord {
   readonly nodes?: string | undefined;
   /** The administrative states other than UNLOCKED, by entity. */
   readonly locks: Readonly<Record<string, AdminState>>;
+  /** The frozen applications. Releases up to 0.5.0 pass it on. */
+  readonly frozen?: readonly string[] | undefined;
   /** By node: the digest of its own file when it last took part in a change of the text. */
   readonly files: Readonly<Record<number, string>>;
   /** The nodes that took part in the last one. */
@@ -104,6 +107,7 @@ export class Definition {
       ...{ digest, file, nodes },
       // This forgets the entities that have been removed.
       ...(settled && hasItsText && { locks: locksOf(settled) }),
+      ...(settled?.rules.has('commonPolicy') && hasItsText && record?.frozen && { frozen: frozenOf(settled) }),
       ...(files && { files: { ...record?.files, ...files }, members: Object.keys(files).map(Number) }),
     });
   }
@@ -111,6 +115,10 @@ export class Definition {
   administered(ring: string, cluster: Cluster, name: string): void {
     const others = Object.entries(this.record?.locks ?? {}).filter(([one]) => one !== name);
     this.change(ring, { locks: { ...Object.fromEntries(others), ...locksOf(cluster) } });
+  }
+
+  freezeChanged(ring: string, cluster: Cluster): void {
+    this.change(ring, { frozen: frozenOf(cluster) });
   }
 
   /** Takes over a stored record. Returns true if the text in use stays, and replaces the stored one. */
@@ -127,12 +135,22 @@ export class Definition {
   }
 
   /** Gives the entities their recorded administrative states. */
-  applyLocks({ administered }: Cluster): void {
+  applyLocks(cluster: Cluster): void {
+    const { administered } = cluster;
+    this.applyFreezes(cluster);
     const locks = this.record?.locks;
     if (locks === undefined) return;
     for (const { name, state } of administered) {
       const admin = locks[name] ?? AdminState.UNLOCKED;
       if (admin !== recorded(state.admin)) state.admin = admin;
+    }
+  }
+
+  applyFreezes({ applications, rules }: Cluster): void {
+    if (!rules.has('commonPolicy')) return;
+    for (const application of applications) {
+      if (this.record?.frozen?.includes(application.name)) application.state.frozen = 'yes';
+      else unfreeze(application);
     }
   }
 
@@ -153,6 +171,10 @@ export function isSameStamp(one: Stamp | undefined, other: Stamp | undefined): b
 /** A restart of all nodes completes a shutdown. */
 function recorded(admin: AdminState): AdminState {
   return admin === AdminState.SHUTTING_DOWN ? AdminState.LOCKED : admin;
+}
+
+function frozenOf({ applications }: Cluster): string[] {
+  return applications.flatMap(({ name, state }) => (state.frozen === 'yes' ? name : []));
 }
 
 function locksOf({ administered }: Cluster): Record<string, AdminState> {

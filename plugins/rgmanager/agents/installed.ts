@@ -1,11 +1,12 @@
-import { AgentRunner, OcfCode } from 'chorale/sdk/agents';
+import { AgentRunner, OcfCode, deadLinkOf, readLinks } from 'chorale/sdk/agents';
 import type { ResourceAction } from 'chorale/sdk/agents';
 import type { Logger, Store } from 'chorale/sdk/engine';
+import { monitoredAddressOf } from '../configuration/addresses.js';
 import { flagOf } from '../configuration/findings.js';
 import type { Host } from '../configuration/load.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
 import { MAPPINGS, mappedPath } from './mappings.js';
-import { checkLink, prepare } from './queries.js';
+import { prepare } from './queries.js';
 
 /** An OCF agent needs a time limit, even where the configuration has none. */
 const ADVISED_TIMEOUT_MS = 60_000;
@@ -19,7 +20,11 @@ type Command = Pick<ResourceAction, 'agent' | 'action' | 'parameters' | 'environ
 export class InstalledAgents implements ResourceAgents {
   private readonly runner: AgentRunner;
 
-  constructor(private readonly host: Host & { readonly log: Logger; readonly store?: Store }) {
+  /** `isWatched`: a lost carrier moves the service of this address. Otherwise it fails the address's check. */
+  constructor(
+    private readonly host: Host & { readonly log: Logger; readonly store?: Store },
+    private readonly isWatched: (id: string) => boolean = () => false,
+  ) {
     this.runner = new AgentRunner(host.processes, host.clock, host.store);
   }
 
@@ -67,10 +72,13 @@ export class InstalledAgents implements ResourceAgents {
     let running = this.runner.run({ ...command, ...options }, ({ code, remains, text }) => {
       if (code !== OcfCode.Success)
         return done({ code: isKilled ? undefined : code, ...(remains && { remains }), text: withoutColors(text) });
-      if (isKilled || !watchesLink(call)) return done({ code, text });
-      running = checkLink(this.host.processes, resource.parameters['address']!, (problem) =>
-        done(problem === undefined ? { code, text } : { code: OcfCode.Error, text: problem }),
-      );
+      const address = isKilled || action === 'stop' || isProbe ? undefined : monitoredAddressOf(resource);
+      if (address === undefined || this.isWatched(resource.id)) return done({ code, text });
+      running = readLinks(this.host.processes, (links) => {
+        const link = links && deadLinkOf(address, links);
+        if (link === undefined) return done({ code, text });
+        done({ code: OcfCode.Error, text: `the link of ${link} is down: repair it, or set monitor_link="0"` });
+      });
     });
     return () => {
       isKilled = true;
@@ -144,9 +152,4 @@ function withoutColors(text: string): string {
 function isConfirmed({ resource: { type, actions }, references }: AgentCall): boolean {
   const isChecked = actions.some(({ name, intervalMs }) => name === 'status' && intervalMs > 0);
   return references === 0 && isChecked && !['clusterfs', 'netfs', 'nfsexport'].includes(type);
-}
-
-function watchesLink({ resource: { agent, type, parameters }, action, isProbe }: AgentCall): boolean {
-  const isAddress = agent.kind === 'mapped' && type === 'ip';
-  return isAddress && action !== 'stop' && isProbe !== true && flagOf(parameters['monitor_link']) !== false;
 }

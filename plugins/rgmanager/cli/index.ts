@@ -89,7 +89,7 @@ function addEvents(family: Command, context: CommandContext): void {
   const { io } = context;
   withJson(family.command('history'))
     .summary('past events')
-    .description('Shows the last 500 events that this node has seen, oldest first.')
+    .description('Shows up to 500 past events of the cluster, oldest first.')
     .action(async (json: JsonOption) => {
       const events = await query(context, (client) => client.history());
       show(io, json, events, () => events.map((event) => eventLine(event, io.style)).join('\n') || 'no events');

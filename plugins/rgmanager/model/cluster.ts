@@ -54,6 +54,10 @@ export class Cluster {
     return this.state.nodes[nodeId]?.presence?.configurations[this.state.policy.hash]?.includes(policy.name) === false;
   }
 
+  deadLinkOn(nodeId: number, { policy }: ServiceRecord): string | undefined {
+    return this.state.nodes[nodeId]?.deadLinks?.[policy.name];
+  }
+
   nameOf(nodeId: number): string {
     return this.state.policy.nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`;
   }
@@ -111,6 +115,12 @@ export class Cluster {
     if (changesFlags && (code === 'success' || code === 'warning'))
       this.state.unsaved.push({ caller: waiter.caller, result, version: this.state.flagsVersion });
     else this.effects.answer(waiter.caller, result);
+  }
+
+  /** A member of an earlier release would neither follow nor update these fields. */
+  dropCommonPolicy(): void {
+    for (const record of this.records) delete record.faults;
+    for (const node of Object.values(this.state.nodes)) delete node.deadLinks;
   }
 
   /** Gives the results whose flags survive a restart of all nodes. */

@@ -1,3 +1,4 @@
+import { penaltyOf } from 'chorale/sdk/agents';
 import type { FailoverDomain } from '../configuration/types.js';
 import type { ResultCode } from '../types.js';
 import type { Cluster } from './cluster.js';
@@ -96,9 +97,17 @@ export class Placement {
   candidates(record: ServiceRecord): number[] {
     const loadOf = (nodeId: number): number => (this.owned.get(nodeId)?.length ?? 0) * (this.packs ? -1 : 1);
     const isLast = (nodeId: number): number => Number(nodeId === record.lastOwner);
+    const isCutOff = (nodeId: number): number => Number(this.cluster.deadLinkOn(nodeId, record) !== undefined);
+    const penalty = (nodeId: number): number => (record.faults ? penaltyOf(record, this.cluster.nameOf(nodeId)) : 0);
     return this.ready
       .filter((nodeId) => this.obstacleOn(record, nodeId) === undefined)
-      .sort((a, b) => this.rank(record, a) - this.rank(record, b) || isLast(b) - isLast(a) || loadOf(a) - loadOf(b));
+      .sort((a, b) => this.rank(record, a) - this.rank(record, b) || isLast(b) - isLast(a) || loadOf(a) - loadOf(b))
+      .sort((a, b) => isCutOff(a) - isCutOff(b) || penalty(a) - penalty(b));
+  }
+
+  /** The candidates other than the owner that clients can reach. */
+  successors(record: ServiceRecord): number[] {
+    return this.candidates(record).filter((id) => id !== record.owner && !this.cluster.deadLinkOn(id, record));
   }
 
   /** The node that has come up, and to which the running service must move. */
@@ -106,7 +115,7 @@ export class Placement {
     const { owner, arrivals = [] } = record;
     const domain = this.domainOf(record);
     if (domain === undefined || (domain.nofailback && this.isInDomain(record, owner))) return undefined;
-    const candidates = this.candidates(record);
+    const candidates = this.successors(record);
     const best = Math.min(...candidates.map((nodeId) => this.rank(record, nodeId)));
     const isBetter = (rank: number): boolean =>
       rank < this.rank(record, owner) && (rank === best || !this.isInDomain(record, owner));

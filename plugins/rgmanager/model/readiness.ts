@@ -1,7 +1,9 @@
+import { faultOn, frozenObstacle } from 'chorale/sdk/agents';
 import { stays } from 'chorale/sdk/engine';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';
+import type { Obstacle } from './placement.js';
 import { nodesIn } from './state.js';
 import type { ServiceRecord } from './state.js';
 
@@ -9,6 +11,8 @@ import type { ServiceRecord } from './state.js';
 interface Demand {
   readonly holder: number;
   readonly targets: readonly number[];
+  /** The targets on which its last start has failed. A drain tries them again, but no failure may rely on them. */
+  readonly doubtful?: readonly number[];
   readonly obstacle: string;
   readonly isPermanent: boolean;
   /** The service is the operator's business, so it does not count against the cluster's tolerance of failures. */
@@ -39,8 +43,10 @@ export class Readiness {
   check(departure: Departure): DepartureAnswer {
     const remains = (nodeId: number): boolean => stays(departure, nodeId);
     const unmet = this.demands.filter(
-      ({ holder, targets, isUnmanaged }) =>
-        !remains(holder) && !targets.some(remains) && !(isUnmanaged && departure.kind === 'failure'),
+      ({ holder, targets, doubtful, isUnmanaged }) =>
+        !remains(holder) &&
+        !targets.filter((id) => departure.kind !== 'failure' || !doubtful?.includes(id)).some(remains) &&
+        !(isUnmanaged && departure.kind === 'failure'),
     );
     const worst = unmet.find(({ isPermanent }) => isPermanent) ?? unmet[0];
     return { ...this.catchUp, ...(worst && { obstacle: worst.obstacle, isPermanent: worst.isPermanent }) };
@@ -81,11 +87,22 @@ export class Readiness {
     const wait = cluster.isPresent(holder) ? placement.obstacle(record)?.text : 'that node is lost, and not fenced';
     if (wait !== undefined) return { holder, targets: [], obstacle: `${subject}: ${wait}`, isPermanent: false };
     const alternatives = this.alternativesOf(record);
-    const obstacles = alternatives.map((nodeId) => placement.obstacleOn(record, nodeId));
+    const cutOff = (nodeId: number): Obstacle | undefined =>
+      cluster.deadLinkOn(nodeId, record) && !cluster.deadLinkOn(holder, record)
+        ? { code: 'tryAgain', text: `${cluster.nameOf(nodeId)} has no carrier` }
+        : undefined;
+    const obstacles = alternatives.map((nodeId) => placement.obstacleOn(record, nodeId) ?? cutOff(nodeId));
+    const doubtful = alternatives.filter((nodeId) => faultOn(record, cluster.nameOf(nodeId))?.cannot);
     const isPermanent = obstacles.every((one) => one?.code === 'domain');
     const causes = obstacles.flatMap((one) => one?.text ?? []).join(', ') || 'its other nodes depart too';
     const obstacle = `${subject}: ${causes}${isPermanent ? '; correct that, or disable the service' : ''}`;
-    return { holder, targets: alternatives.filter((_, at) => obstacles[at] === undefined), obstacle, isPermanent };
+    return {
+      holder,
+      targets: alternatives.filter((_, at) => obstacles[at] === undefined),
+      doubtful,
+      obstacle,
+      isPermanent,
+    };
   }
 }
 
@@ -104,5 +121,5 @@ export function failureTextOf(cluster: Cluster, { policy }: ServiceRecord, nodeI
 }
 
 export function frozenTextOf(cluster: Cluster, { policy, owner }: ServiceRecord): string {
-  return `${policy.name} is frozen on ${cluster.nameOf(owner)}, and would not move; unfreeze it`;
+  return frozenObstacle(policy.name, cluster.nameOf(owner));
 }

@@ -1,3 +1,4 @@
+import { noteSuccess } from 'chorale/sdk/agents';
 import type { Cluster } from './cluster.js';
 import { Placement, isUp } from './placement.js';
 import { setReason } from './reasons.js';
@@ -93,6 +94,7 @@ class Pass {
     }
     const state = idleStateOf(cluster, record);
     if (state !== record.state) this.restore(record, state);
+    if (state === 'disabled') delete record.faults;
     if (state === 'disabled' || isFailed || record.held !== undefined || record.isRemoved === true) return;
     if (cluster.has(record, 'frozen') || placement.obstacle(record) !== undefined) return;
     const candidates = placement.candidates(record);
@@ -176,6 +178,7 @@ class Pass {
   }
 
   private adopt(record: ServiceRecord, nodeId: number): void {
+    noteSuccess(record, this.cluster.nameOf(nodeId), 'start');
     remove(record.copies, nodeId);
     this.take(record, nodeId);
     delete record.plan;

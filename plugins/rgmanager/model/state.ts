@@ -1,3 +1,4 @@
+import type { FaultRecord } from 'chorale/sdk/agents';
 import type { ManagerRequest, RequestResult, ServiceState } from '../types.js';
 import { NO_POLICY } from './policy.js';
 import type { Policy, ServicePolicy } from './policy.js';
@@ -68,7 +69,7 @@ export interface Waiter {
   readonly from: number;
 }
 
-export interface ServiceRecord {
+export interface ServiceRecord extends FaultRecord {
   policy: ServicePolicy;
   state: ServiceState;
   /** 0: none. A node stays the owner until it reports a stop or is fenced. */
@@ -147,6 +148,8 @@ export interface NodeRecord {
   /** The last `flagsVersion` that it has written to its disk, or has failed to. */
   saved: number;
   hasDiskError: boolean;
+  /** By service: the interface for one of its addresses that has no carrier. */
+  deadLinks?: Record<string, string>;
 }
 
 /** `failed` has the id of the node on which a stop has failed; the others 1. */

@@ -1,5 +1,7 @@
+import { countFailure, noteInability, noteSuccess } from 'chorale/sdk/agents';
 import type { ManagerEvent } from '../types.js';
 import type { Cluster } from './cluster.js';
+import { Placement } from './placement.js';
 import { nodesIn, remove } from './state.js';
 import type { Plan, Report, ServiceRecord, Task } from './state.js';
 
@@ -73,7 +75,7 @@ function found(cluster: Cluster, record: ServiceRecord, nodeId: number, { findin
   const node = cluster.nameOf(nodeId);
   if (finding === 'outdated') record.update = 'stopChanged';
   else if (finding === 'failed') {
-    if (!cluster.has(record, 'frozen')) recover(cluster, record, `it has failed on ${node}: ${text}`);
+    if (!cluster.has(record, 'frozen')) recover(cluster, record, 'it', text);
   } else if (record.partial !== (finding === 'partial')) {
     record.partial = !record.partial;
     if (record.partial) cluster.enter(record, 'started', `a non-critical part has failed on ${node}`, 'warning');
@@ -82,16 +84,19 @@ function found(cluster: Cluster, record: ServiceRecord, nodeId: number, { findin
 }
 
 /** Applies the recovery policy. */
-function recover(cluster: Cluster, record: ServiceRecord, cause: string): void {
+function recover(cluster: Cluster, record: ServiceRecord, subject: string, text = ''): void {
   const { owner, policy } = record;
   const { recovery, restartLimit: limit } = policy;
   const isRecent = (timeMs: number): boolean => limit?.withinMs === 0 || cluster.timeMs - timeMs < limit!.withinMs;
   record.restartTimes = limit === undefined ? [] : record.restartTimes.filter(isRecent);
   const restarts = recovery === 'restart' || recovery === 'restart-disable';
   const isExceeded = restarts && limit !== undefined && record.restartTimes.length >= limit.count;
-  const reason = isExceeded ? `${cause}, after ${limit.count} restarts there` : cause;
+  const keepsFailing = countOnOwner(cluster, record, text, isExceeded);
+  const cause = `${subject} has failed on ${cluster.nameOf(owner)}: ${text}`;
+  const repeats = keepsFailing && restarts ? ', and keeps failing there' : '';
+  const reason = isExceeded ? `${cause}, after ${limit.count} restarts there` : cause + repeats;
   const plan: Plan = { excluded: [], fallback: owner, isRecovery: true };
-  if (restarts && !isExceeded) {
+  if (restarts && !isExceeded && !keepsFailing) {
     record.restartTimes.push(cluster.timeMs);
     restartOnOwner(cluster, record, plan);
   } else if (recovery === 'relocate' || recovery === 'restart') plan.excluded.push(owner);
@@ -100,9 +105,19 @@ function recover(cluster: Cluster, record: ServiceRecord, cause: string): void {
   beginStop(cluster, record, reason, plan, 'error');
 }
 
+/** Returns whether the service has failed too often there. A written `max_restarts` replaces that limit. */
+function countOnOwner(cluster: Cluster, record: ServiceRecord, cause: string, isExceeded: boolean): boolean {
+  if (!cluster.rules.has('commonPolicy')) return false;
+  const { recovery, restartLimit } = record.policy;
+  const mayMove = recovery === 'relocate' || (recovery === 'restart' && (restartLimit === undefined || isExceeded));
+  const canMove = mayMove && new Placement(cluster).successors(record).length > 0;
+  return countFailure(record, { node: cluster.nameOf(record.owner), timeMs: cluster.timeMs, cause }, canMove);
+}
+
 function succeeded(cluster: Cluster, record: ServiceRecord, nodeId: number, { kind }: Task): void {
   switch (kind) {
     case 'start':
+      noteSuccess(record, cluster.nameOf(nodeId), 'start');
       // A request may have asked for a stop meanwhile.
       if (record.state !== 'starting') return;
       delete record.plan;
@@ -130,7 +145,8 @@ function failed(cluster: Cluster, record: ServiceRecord, nodeId: number, { kind 
   if (kind === 'stop' || kind === 'stopChanged') return stopFailed(cluster, record, nodeId, text);
   if (kind === 'convalesce') return cluster.answer(record, 'failure', text);
   if (record.state === 'stopping') return;
-  if (kind === 'startChanged') return recover(cluster, record, `its update has failed on ${node}: ${text}`);
+  if (kind === 'startChanged') return recover(cluster, record, 'its update', text);
+  if (cluster.rules.has('commonPolicy')) noteInability(record, { node, timeMs: cluster.timeMs, cause: text }, 'start');
   const plan = record.plan ?? { excluded: [] };
   plan.excluded.push(nodeId);
   beginStop(cluster, record, `it has failed to start on ${node}: ${text}`, plan, 'error');

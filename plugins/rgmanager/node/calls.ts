@@ -55,6 +55,7 @@ export class Calls {
   /** By resource id. Two services that stop a shared resource at once would each leave it to the other. */
   private readonly locks = new Map<string, Slots>();
   private readonly holders = new Map<string, Set<Instance>>();
+  readonly overdue = new Set<Step>();
   private readonly timers = new Set<Timer>();
   private isClosed = false;
 
@@ -155,10 +156,14 @@ export class Calls {
           `${step.action} of ${resource.id} is still running after ${limitMs / 1000} s; ${remedy}`,
         );
       }),
+      ...(pool === this.checks && !isEnforced
+        ? [this.after(timeoutMs || MIN_OVERDUE_MS, () => this.overdue.add(step))]
+        : []),
       ...(pool === this.starts ? [this.after(START_SLOT_MS, leave)] : []),
     ];
     const kill = this.agents.run({ ...rest, resource, depth, timeoutMs, references }, (result) => {
       if (this.isClosed) return;
+      this.overdue.delete(step);
       for (const timer of timers) {
         timer.stop();
         this.timers.delete(timer);

@@ -47,6 +47,11 @@ export class LocalRunner {
     this.calls = new Calls(agents, clock, log);
   }
 
+  /** The resources whose check has exceeded a timeout that is not enforced. */
+  get overdueChecks(): string[] {
+    return [...this.calls.overdue].map(({ instance }) => instance.resource.id);
+  }
+
   configure({ statusPollMs, statusChildMax }: Pick<RmSettings, 'statusPollMs' | 'statusChildMax'>): void {
     const isChanged = statusPollMs !== this.pollMs;
     this.pollMs = statusPollMs;

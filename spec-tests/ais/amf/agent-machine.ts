@@ -25,6 +25,8 @@ export class AgentMachine {
   began: (action: string, name: string) => void = () => undefined;
   /** A check finds only what was started under the same OCF_RESOURCE_INSTANCE, as with a pid file of that name. */
   knowsInstances = false;
+  /** The output of `ip -brief address show`. */
+  links: () => string = () => '';
   /** By resource: the instance that has started it last. */
   private readonly instances = new Map<string, string | undefined>();
   readonly capabilities;
@@ -87,6 +89,7 @@ export class AgentMachine {
         const running = processes.start(command, listener);
         const process = this.machine.processes.started.at(-1)!;
         if (command.holdsInput) queueMicrotask(() => process.print('ready\n'));
+        else if (command.program === 'ip') queueMicrotask(() => (process.print(this.links()), process.exit(0)));
         else if (command.arguments![0] === 'meta-data')
           queueMicrotask(() => (process.print(METADATA), process.exit(0)));
         else this.act(command.arguments![0]!, process, () => process.running);

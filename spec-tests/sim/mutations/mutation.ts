@@ -26,6 +26,7 @@ export interface Mutation {
     | 'applications'
     | 'agents'
     | 'stacks'
+    | 'policy'
     | 'service-recovery'
     | 'handover'
     | 'cman'

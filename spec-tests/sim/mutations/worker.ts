@@ -30,6 +30,7 @@ const SCENARIOS: Record<
   restarts: async (seed) => (await import('./restart-run.js')).runRestarts(seed),
   applications: async (seed) => (await import('./application-run.js')).runApplications(seed),
   handover: async (seed) => (await import('./handover-run.js')).runHandover(seed),
+  policy: async (seed) => (await import('./policy-run.js')).runPolicy(seed),
   stacks: async (seed) => (await import('./stack-run.js')).runStacks(seed),
   'service-recovery': async (seed) => (await import('./service-recovery-run.js')).runServiceRecovery(seed),
   agents: async (seed) => (await import('./agent-run.js')).runAgents(seed),

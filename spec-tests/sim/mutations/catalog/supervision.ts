@@ -5,6 +5,8 @@ import { RULES } from '../supervision-rules.js';
 const ofAmf = mutationsOf('stack', 'plugins/amf', 'stacks');
 const ofCore = mutationsOf('supervision', 'core/supervision', 'stacks');
 const ofManager = mutationsOf('recovery', 'plugins/rgmanager', 'service-recovery');
+const ofPolicy = mutationsOf('policy', 'core/supervision', 'policy');
+const ofPolicyUser = mutationsOf('policy', 'plugins', 'policy');
 
 /** Bugs in the rules that AMF and the resource manager have in common (docs/concepts/supervision.md). */
 export const supervisionMutations: readonly Mutation[] = [
@@ -108,5 +110,80 @@ export const supervisionMutations: readonly Mutation[] = [
     "record.held !== 'stopped';",
     'record.held === undefined;',
     [RULES.warning],
+  ),
+  ofPolicy(
+    'carrier-ignored',
+    'a lost carrier moves the address',
+    'carrier.ts',
+    'count >= CHECKS_BEFORE_MOVE',
+    'false',
+    [RULES.carrier],
+  ),
+  ofPolicy(
+    'carrier-hasty',
+    'a restart of the switch moves nothing',
+    'carrier.ts',
+    'CHECKS_BEFORE_MOVE = 4',
+    'CHECKS_BEFORE_MOVE = 1',
+    [RULES.carrier],
+  ),
+  ofPolicy('never-moves', 'the third failure moves the work', 'faults.ts', 'count >= MOVING_FAILURE', 'false', [
+    RULES.moves,
+  ]),
+  ofPolicy(
+    'two-nodes-take-turns',
+    'a node that was given up comes last',
+    'faults.ts',
+    '? fault.timeMs : 0',
+    '? 0 : 0',
+    [RULES.moves],
+  ),
+  ofPolicyUser(
+    'neighbour-stopped',
+    'a failover does not count against the node',
+    'amf/model/error-recovery.ts',
+    'const isAsked = asksForEscalation(node.configuration);',
+    'const isAsked = true;',
+    [RULES.isolation],
+  ),
+  ofPolicyUser(
+    'standby-trusted',
+    'no failure relies on a broken standby',
+    'amf/readiness.ts',
+    "isDoubtful && departure.kind === 'failure'",
+    'false',
+    [RULES.reported],
+  ),
+  ofPolicyUser(
+    'drain-awaits-retries',
+    'a drain tries each node once',
+    'amf/node/handover.ts',
+    'this.failed.add(name);',
+    ';',
+    [RULES.drain],
+  ),
+  ofPolicyUser(
+    'frozen-checked',
+    'a frozen resource is not checked',
+    'amf/node/agent-resource.ts',
+    'this.isFrozen = isFrozen;',
+    '',
+    [RULES.freeze],
+  ),
+  ofPolicy(
+    'history-not-shared',
+    'a node learns the events that it has missed',
+    'history.ts',
+    'senders.size < 2',
+    'true',
+    [RULES.history],
+  ),
+  ofPolicyUser(
+    'fencing-unlimited',
+    'fencing keeps quorum',
+    'fence/engine.ts',
+    'this.obstacleToRequest(nodeId) !== undefined',
+    'false',
+    [RULES.budget],
   ),
 ];

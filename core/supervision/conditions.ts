@@ -1,0 +1,30 @@
+import { defineConditions } from '../base/conditions.js';
+
+export const SUPERVISION = defineConditions({
+  'workload-fencing-withheld': {
+    severity: 'critical',
+    text: 'node {node} has failed to stop {name}, and is not fenced for that, because {obstacle}',
+    remedy: 'stop it by hand, or bring the other nodes back',
+    notes: 'Recovery [never costs quorum](../concepts/supervision.md#when-a-stop-fails).',
+  },
+  'workload-failing': {
+    severity: 'warning',
+    text: '{name} has failed {times} on {node}: {cause}; see chorale {manager} history',
+    notes: 'It lasts for a minute after a first [failure](../concepts/supervision.md#failures), and ten after another.',
+  },
+  'workload-cannot-start': {
+    severity: 'warning',
+    text: '{name} could not start on {node}: {cause}; correct that, and move it there',
+    notes: 'It lasts until a start there succeeds, or [you clear it](../concepts/supervision.md#failures).',
+  },
+  'workload-no-carrier': {
+    severity: 'warning',
+    text: 'clients cannot reach {name} on {node}, because {link} has no carrier there; check the cable and the switch',
+    notes: 'The work [moves to a node with a carrier](../concepts/supervision.md#a-lost-carrier), if there is one.',
+  },
+  'workload-frozen': {
+    severity: 'warning',
+    text: '{name} is frozen, and has no checks, recovery or failover; end that with chorale {manager} unfreeze',
+    notes: 'See [maintenance](../concepts/supervision.md#freezing).',
+  },
+});

@@ -1,0 +1,89 @@
+import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf } from 'chorale/sdk/agents';
+import type { Failure } from 'chorale/sdk/agents';
+import { Presence } from '../states.js';
+import { keptApart } from './apart.js';
+import type { Effects } from './effects.js';
+import type { Cluster, Component, Group, Unit } from './entities.js';
+import { isFailed } from './life-cycle.js';
+import type { Order } from './records.js';
+import { isNeeded } from './work-state.js';
+
+/** Counts a failed check in an independent SG. Returns whether its work has to move. */
+export function hasFailedTooOften(component: Component, cause: string, effects: Effects): boolean {
+  const { unit } = component;
+  // One fault can fail the checks of several components.
+  if (unit.components.some((one) => one !== component && one.state.presence === Presence.RESTARTING)) return false;
+  return countFailure(unit.group.state, failureOf(component, cause, effects), successorOf(unit) !== undefined);
+}
+
+/** Records a failed order, before the life cycle applies it. `isProbe`: the node has neither started nor found the component. */
+export function noteFailedOrder(
+  component: Component,
+  { kind }: Order,
+  isProbe: boolean,
+  cause: string,
+  effects: Effects,
+): void {
+  const action = kind === 'instantiate' ? 'start' : isProbe ? 'probe' : 'stop';
+  effects.recordFailure?.(component, action === 'probe' ? 'cannot be probed' : `has failed to ${action}`, cause);
+  if (action !== 'stop' && component.configuration.agent !== undefined && effects.rules.has('commonPolicy'))
+    noteInability(component.unit.group.state, failureOf(component, cause, effects), action);
+}
+
+/** Call it after the life cycle has applied an order that succeeded. */
+export function noteCompletedOrder({ unit }: Component, { kind }: Order): void {
+  if (unit.group.state.faults === undefined) return;
+  const { components, duties, group, node } = unit;
+  if (components.some((one) => one.state.unclean || isFailed(one))) return;
+  const isWhole = components.every((one) => one.isRunning || !isNeeded(one, duties.get(one.configuration.name)));
+  noteSuccess(group.state, node.configuration.name, kind === 'instantiate' && isWhole ? 'start' : 'probe');
+}
+
+export function faultOf({ group, node }: Unit): ReturnType<typeof faultOn> {
+  return faultOn(group.state, node.configuration.name);
+}
+
+/** The best other SU that could take this one's work, and that clients can reach. */
+export function successorOf(unit: Unit): Unit | undefined {
+  const others = unit.group.units.filter((one) => one !== unit && one.isInService && !one.state.deadLink);
+  return bestOf(
+    keptApart(
+      unit.group,
+      others.filter((one) => !one.hasActiveAssignment),
+    ),
+  )[0];
+}
+
+/** Narrows the SUs in service to those that the placement may use. A standby of agents has no state, so any SU can replace it. */
+export function usableUnits(group: Group, units: readonly Unit[]): readonly Unit[] {
+  const { isFrozen } = group.application;
+  if (!isFrozen && !group.isIndependent) return units;
+  const isPair = group.configuration.model === '2n';
+  const active = units.filter((unit) => unit.hasActiveAssignment);
+  if (isFrozen && (!isPair || active.length === 0)) return active;
+  if (!isPair) return units;
+  const { swap } = group.state;
+  const best = bestOf(units.filter((unit) => !active.includes(unit)));
+  const swapped = units.filter(({ name }) => name === swap?.active || name === swap?.standby);
+  return units.filter((unit) => [...active, ...best, ...(swapped.length === 2 ? swapped : [])].includes(unit));
+}
+
+/** A member of an earlier release would neither follow nor update these fields. */
+export function dropCommonPolicy({ nodes, applications, groups, units }: Cluster): void {
+  for (const { state } of nodes) delete state.sparesIndependent;
+  for (const { state } of applications) delete state.frozen;
+  for (const { state } of groups) delete state.faults;
+  for (const { state } of units) delete state.deadLink;
+}
+
+function bestOf(units: readonly Unit[]): Unit[] {
+  const reachable = units.filter(({ state }) => state.deadLink === undefined);
+  const choice = reachable.length > 0 ? reachable : units;
+  const penalties = choice.map(({ group, node }) => penaltyOf(group.state, node.configuration.name));
+  const least = Math.min(...penalties);
+  return choice.filter((_, at) => penalties[at] === least);
+}
+
+function failureOf({ unit }: Component, cause: string, effects: Effects): Failure {
+  return { node: unit.node.configuration.name, timeMs: effects.timeMs?.() ?? 0, cause };
+}

@@ -1,0 +1,57 @@
+import { CarrierWatch, floatingAddressOf } from 'chorale/sdk/agents';
+import type { CarrierReport, Reachable } from 'chorale/sdk/agents';
+import type { Processes } from 'chorale/sdk/engine';
+import type { Unit } from '../model/entities.js';
+import { successorOf } from '../model/policy.js';
+import { Operations } from '../operations.js';
+import type { Replica } from '../replica.js';
+
+/** Gives the carrier check this node's SUs, and applies the reports of all nodes. */
+export class UnitCarriers {
+  readonly watch: CarrierWatch;
+
+  constructor(private readonly replica: Replica) {
+    this.watch = new CarrierWatch({
+      clock: replica.context.clock,
+      processes: replica.context.capability<Processes>('processes'),
+      workloads: () => this.unitsOn(replica.context.nodeId).flatMap((unit) => this.workloadOf(unit) ?? []),
+      report: (reports) => replica.command(Operations.reported, { reports: [], carrier: JSON.stringify(reports) }),
+    });
+  }
+
+  delivered(reports: readonly CarrierReport[], nodeId: number): void {
+    const units = new Map(this.unitsOn(nodeId).map((unit) => [unit.name, unit]));
+    for (const { name, deadLink, leaves } of reports) {
+      const unit = units.get(name);
+      if (unit === undefined) continue;
+      if (deadLink === undefined) delete unit.state.deadLink;
+      else unit.state.deadLink = deadLink;
+      this.replica.state().model!.reconsider();
+      const target = leaves ? this.targetOf(unit) : undefined;
+      if (target === undefined) continue;
+      unit.group.state.swap = { active: target.name, standby: name };
+      this.replica.effects().explain?.(unit, `${deadLink} has no carrier on ${unit.node.configuration.name}`);
+    }
+  }
+
+  private workloadOf(unit: Unit): Reachable | undefined {
+    const addresses = unit.components.flatMap(({ configuration: { agent } }) =>
+      agent?.monitorInterval ? (floatingAddressOf(agent.name, agent.parameters) ?? []) : [],
+    );
+    const { deadLink } = unit.state;
+    if (addresses.length === 0 && deadLink === undefined) return undefined;
+    return { name: unit.name, addresses, deadLink, canLeave: () => this.targetOf(unit) !== undefined };
+  }
+
+  private targetOf(unit: Unit): Unit | undefined {
+    const { group } = unit;
+    if (group.configuration.model !== '2n' || group.application.isFrozen || !unit.hasActiveAssignment) return undefined;
+    // The retries of a broken standby must not hold it.
+    return this.replica.state().model!.isStable(group, (one) => one !== unit) ? successorOf(unit) : undefined;
+  }
+
+  private unitsOn(nodeId: number): Unit[] {
+    const nodes = this.replica.rules.has('commonPolicy') ? (this.replica.state().model?.cluster.nodes ?? []) : [];
+    return nodes.flatMap(({ state, units }) => (state.member === nodeId ? units : []));
+  }
+}

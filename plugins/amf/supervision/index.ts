@@ -1,0 +1,124 @@
+import { supervisionWarnings } from 'chorale/sdk/agents';
+import type { CarrierReport } from 'chorale/sdk/agents';
+import { LATER } from 'chorale/sdk/engine';
+import type { Condition, ReplyTo, Steps } from 'chorale/sdk/engine';
+import { SaError } from 'chorale/sdk/library';
+import type { Freeze, Reports } from '../messages.proto.js';
+import type { Effects } from '../model/effects.js';
+import type { Application } from '../model/entities.js';
+import { freeze, unfreeze } from '../model/freeze.js';
+import { dropCommonPolicy } from '../model/policy.js';
+import type { ApplicationSummary } from '../model/tree.js';
+import type { CrashLoops } from '../node/crash-loops.js';
+import { Operations } from '../operations.js';
+import type { Circumstances } from '../outages.js';
+import { isInterruptedBy } from '../reconfiguration.js';
+import type { Replica } from '../replica.js';
+import { UnitCarriers } from './carrier.js';
+import { ApplicationHistory, shortNameOf } from './history.js';
+import { summaryOf, supervisedOf } from './summary.js';
+
+/** Connects the engine to the policy that AMF shares with the resource manager: carrier, failures, freeze and history. */
+export class Supervision {
+  readonly history: ApplicationHistory;
+  /** The time of the message that is being applied, in nanoseconds. Other changes are dated by this node's clock. */
+  messageTime: bigint | undefined;
+  readonly effects: Pick<Effects, 'timeMs' | 'recordFailure' | 'explain'> = {
+    timeMs: () => this.timeMs,
+    recordFailure: (...failure) => this.history.failed(...failure),
+    explain: (unit, reason) => this.history.explain(unit, reason),
+  };
+  private readonly carriers: UnitCarriers;
+
+  constructor(
+    private readonly replica: Replica,
+    private readonly crashLoops: CrashLoops,
+    /** Answers a `freeze` that has been applied. */
+    changed: (to: ReplyTo) => void,
+  ) {
+    this.history = new ApplicationHistory(replica, () => this.timeMs);
+    this.carriers = new UnitCarriers(replica);
+    replica.serve(Operations.freeze, (request, context) => {
+      this.setFrozen(request, replica.hostOf(context.node));
+      changed(context);
+      replica.settle();
+      return LATER;
+    });
+  }
+
+  get warnings(): Condition[] {
+    return supervisionWarnings(this.replica.state().model?.cluster.applications.map(supervisedOf) ?? [], this.nowMs);
+  }
+
+  summaryOf(application: Application, circumstances: Circumstances): ApplicationSummary {
+    const name = shortNameOf(application);
+    const units = application.groups.flatMap((group) => group.units);
+    return summaryOf(application, circumstances, {
+      nowMs: this.nowMs,
+      isLooping: units.some(({ components }) => components.some((one) => this.crashLoops.isLooping(one))),
+      last: (...kinds) => this.history.stored.latest((one) => one.application === name && kinds.includes(one.kind)),
+    });
+  }
+
+  /** Throws if this node must not multicast `freeze`. */
+  checkFreeze(): void {
+    this.assertUpgraded();
+    if (!this.replica.context.quorum.quorate)
+      throw new SaError('ERR_BAD_OPERATION', 'this node has no quorum: see "chorale status"');
+  }
+
+  private assertUpgraded(): void {
+    if (!this.replica.rules.has('commonPolicy'))
+      throw new SaError('ERR_BAD_OPERATION', 'a member runs an earlier release: upgrade all nodes first');
+  }
+
+  reviewRules(): void {
+    const { model, definition } = this.replica.state();
+    if (model === undefined) return;
+    if (this.replica.rules.has('commonPolicy')) definition.applyFreezes(model.cluster);
+    else dropCommonPolicy(model.cluster);
+  }
+
+  synchronized(): void {
+    if (this.replica.rules.has('commonPolicy')) this.history.stored.exchange();
+  }
+
+  *settled(changed: readonly Application[]): Steps {
+    if (changed.length > 0) this.carriers.watch.wake();
+    for (const application of changed) {
+      this.history.observe(application);
+      yield;
+    }
+  }
+
+  reported({ history, carrier }: Pick<Reports, 'history' | 'carrier'>, nodeId: number): void {
+    if (history !== undefined) this.history.stored.delivered(history, nodeId);
+    if (carrier !== undefined) this.carriers.delivered(JSON.parse(carrier) as CarrierReport[], nodeId);
+  }
+
+  private setFrozen({ application: name, on }: Freeze, host: string): void {
+    this.assertUpgraded();
+    const state = this.replica.state();
+    const { model, next, definition } = state;
+    const application = model?.cluster.applications.find((one) => one.name === name);
+    if (model === undefined || application === undefined)
+      throw new SaError('ERR_NOT_EXIST', `there is no ${name}; "chorale amf" shows all names`);
+    if (on && next !== undefined && isInterruptedBy(application, next))
+      throw new SaError('ERR_TRY_AGAIN', `${name} is being changed; try again when that is done`);
+    const isChange = on !== (application.state.frozen === 'yes');
+    (on ? freeze : unfreeze)(application);
+    definition.freezeChanged(this.replica.ringId(), model.cluster);
+    model.reconsider();
+    // The id of the event contains this number.
+    state.lastId++;
+    if (isChange) this.history.freezeChanged(application, on, host);
+  }
+
+  private get timeMs(): number {
+    return this.messageTime === undefined ? this.nowMs : Number(this.messageTime / 1_000_000n);
+  }
+
+  private get nowMs(): number {
+    return Number(this.replica.context.machine.epochNs() / 1_000_000n);
+  }
+}

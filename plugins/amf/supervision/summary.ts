@@ -1,0 +1,48 @@
+import { supervisionWarnings } from 'chorale/sdk/agents';
+import type { Supervised } from 'chorale/sdk/agents';
+import { workloadOf } from '../health.js';
+import type { Application } from '../model/entities.js';
+import { faultOf } from '../model/policy.js';
+import type { ApplicationSummary } from '../model/tree.js';
+import { hostOf, isWanted, runningUnitsOf } from '../outages.js';
+import type { Circumstances } from '../outages.js';
+import { shortNameOf } from './history.js';
+import type { ApplicationEvent } from './history.js';
+
+export function supervisedOf(application: Application): Supervised {
+  const units = application.groups.flatMap((group) => (group.instances.some(isWanted) ? group.units : []));
+  const troubled = units.filter(
+    (unit) => (faultOf(unit) || unit.state.deadLink) && unit.node.isUp && !unit.isLockedByOperator,
+  );
+  return {
+    manager: 'amf',
+    name: shortNameOf(application),
+    isFrozen: application.isFrozen,
+    nodes: troubled.map((unit) => ({ node: hostOf(unit), fault: faultOf(unit), deadLink: unit.state.deadLink })),
+  };
+}
+
+export function summaryOf(
+  application: Application,
+  circumstances: Circumstances,
+  {
+    nowMs,
+    isLooping,
+    last,
+  }: { nowMs: number; isLooping: boolean; last(...kinds: ApplicationEvent['kind'][]): ApplicationEvent | undefined },
+): ApplicationSummary {
+  const nodes = [...new Set(application.instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
+  const summary = (state: ApplicationSummary['state'], event?: ApplicationEvent, reason = event?.reason ?? '') => ({
+    ...{ state, nodes, reason },
+    ...(event && { sinceMs: event.timeMs }),
+  });
+  const change = last('started', 'stopped');
+  const stop = change?.kind === 'stopped' ? change : undefined;
+  const { outage } = workloadOf(application, circumstances);
+  if (outage !== undefined)
+    return summary('down', stop, outage.cause + (outage.lastError ? `. Last error: ${outage.lastError}` : ''));
+  if (application.isFrozen) return summary('frozen', last('frozen'));
+  if (nodes.length === 0) return summary(application.instances.some(isWanted) ? 'down' : 'locked', stop);
+  const [warning] = supervisionWarnings([supervisedOf(application)], nowMs);
+  return summary(warning || isLooping ? 'degraded' : 'running', last('started'), warning?.text);
+}

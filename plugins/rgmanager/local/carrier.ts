@@ -1,0 +1,43 @@
+import { CarrierWatch } from 'chorale/sdk/agents';
+import type { CarrierReport, Reachable } from 'chorale/sdk/agents';
+import type { PluginContext, Processes } from 'chorale/sdk/engine';
+import { watchedAddressesOf } from '../configuration/addresses.js';
+import { successorOf } from '../model/carrier.js';
+import type { Cluster } from '../model/cluster.js';
+import type { Configurations } from './configurations.js';
+
+/** Gives the carrier check this node's services. */
+export class ServiceCarriers {
+  readonly watch: CarrierWatch;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly configurations: Configurations,
+    private readonly cluster: () => Cluster,
+    report: (reports: CarrierReport[]) => void,
+  ) {
+    const processes = context.capability<Processes>('processes');
+    this.watch = new CarrierWatch({ clock: context.clock, processes, workloads: () => this.workloads(), report });
+  }
+
+  isWatched(resource: string): boolean {
+    const { rules, records } = this.cluster();
+    const policy = records.find((one) => one.policy.resources.includes(resource))?.policy;
+    const service = policy && rules.has('commonPolicy') ? this.configurations.definitionOf(policy.name) : undefined;
+    return service !== undefined && watchedAddressesOf(service).some(({ id }) => id === resource);
+  }
+
+  private workloads(): Reachable[] {
+    const { nodeId } = this.context;
+    const cluster = this.cluster();
+    if (!cluster.rules.has('commonPolicy')) return [];
+    return cluster.records.flatMap((record) => {
+      const { name } = record.policy;
+      const service = this.configurations.definitionOf(name);
+      const addresses = service === undefined ? [] : watchedAddressesOf(service);
+      const deadLink = cluster.deadLinkOn(nodeId, record);
+      if (addresses.length === 0 && deadLink === undefined) return [];
+      return { name, addresses, deadLink, canLeave: () => successorOf(cluster, record, nodeId) !== undefined };
+    });
+  }
+}
