@@ -5,7 +5,7 @@ import type { ReplyTo, Workers } from 'chorale/sdk/engine';
 import { resourcesDigestOf, withoutAdvice } from './configuration/agents.js';
 import { withoutEscalationMarks } from './configuration/escalation.js';
 import { digestOf, mayUseAllNodes } from './configuration/text.js';
-import type { ClusterConfiguration } from './configuration/types.js';
+import type { ApplicationConfiguration, ClusterConfiguration } from './configuration/types.js';
 import { Inspection } from './inspection.js';
 import { Loader } from './loader.js';
 import type { Proposal } from './loader.js';
@@ -20,7 +20,7 @@ import { candidatesOf } from './storage/candidates.js';
 import type { Candidates } from './storage/candidates.js';
 import type { DefinitionRecord } from './storage/definition.js';
 import { Storage } from './storage/storage.js';
-import { trialsAfter, withTrials } from './storage/trial-records.js';
+import { isOpen, trialsAfter, withTrials } from './storage/trial-records.js';
 import { Trials } from './trials.js';
 
 /** Puts a loaded or restored configuration to use, and keeps the stored definition in step with it. */
@@ -105,18 +105,23 @@ export class Configurator {
       this.replica
         .effects()
         .log('warning', undefined, `the change of ${judged.application} is rolled back: ${verdict.failure}`);
-    definition.annotate(
-      trialsAfter(definition.trials, proposal, configuration),
-      this.unprobedIn(configuration, proposal),
-    );
+    const trials = trialsAfter(definition.trials, proposal, configuration);
+    definition.annotate(trials, this.unprobedIn(configuration, proposal, trials.some(isOpen)));
   }
 
-  private unprobedIn({ applications }: ClusterConfiguration, { unprobed }: Proposal): string[] {
-    const [before, names] = [new Set(this.replica.state().definition.record?.unprobed), new Set(unprobed?.split(','))];
+  /** See `DefinitionRecord.unprobed`. The operator's word outlasts a `set`, and its rollback. */
+  private unprobedIn(next: ClusterConfiguration, { unprobed, trial }: Proposal, mayRollBack: boolean): string[] {
+    const { definition, configuration } = this.replica.state();
+    const [before, names] = [new Set(definition.record?.unprobed), new Set(unprobed?.split(','))];
     if (before.size + names.size === 0) return [];
-    return applications.flatMap(({ name, groups }) =>
-      groups.flatMap((group) => resourcesDigestOf(group) ?? []).filter((one) => names.has(name) || before.has(one)),
+    const digestsOf = ({ groups }: ApplicationConfiguration): string[] =>
+      groups.flatMap((group) => resourcesDigestOf(group) ?? []);
+    const changed = configuration?.applications.find(({ name }) => name === trial?.application);
+    if (changed !== undefined && digestsOf(changed).some((one) => before.has(one))) names.add(changed.name);
+    const kept = next.applications.flatMap((one) =>
+      digestsOf(one).filter((it) => names.has(one.name) || before.has(it)),
     );
+    return [...new Set([...kept, ...(mayRollBack ? before : [])])];
   }
 
   private restore(record: DefinitionRecord): void {

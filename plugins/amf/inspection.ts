@@ -15,7 +15,7 @@ import { NOT_ISOLATED, withReadOnly } from './read-only.js';
 import type { OwnFile } from './storage/own-file.js';
 
 export const MAX_AGENTS = 64;
-export const PROBE_MS = 20_000;
+export const PROBE_MS = 45_000;
 /** Above the timeouts of the agents. */
 const ANSWER_MS = 60_000;
 

@@ -88,11 +88,12 @@ describe("amf add with Debian's agents and programs", function () {
         await serves();
         expect(await nodesWith(present)).to.deep.equal([2]);
         await hosts.exec(2, fault);
-        await hosts.exec(
-          2,
-          `for _ in $(seq 60); do sleep 1; (${present}) & wait $! && exit; done; chorale status; false`,
+        // rsyncd does not start beside its stale pid file, and has to move.
+        await eventually(
+          'the recovery',
+          async () => (await nodesWith(present)).length === 1 && succeeds(CLIENT, client),
+          90_000,
         );
-        await serves();
       } finally {
         await amf(`remove ${name}`);
       }

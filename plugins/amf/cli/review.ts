@@ -87,7 +87,8 @@ export async function review(change: Change, members: Members, options: ReviewOp
     ...(absent ? [`${absent} is down or lacks AMF, and is not probed: a copy there is stopped when it returns`] : []),
   ];
   const spared = options.takeOver || options.force ? [] : fresh.map(({ name }) => name);
-  return { warnings, spared, hasOutsideCopy: copies.hasOutsideCopy };
+  // `set` has not probed the whole stack.
+  return { warnings, spared, hasOutsideCopy: copies.hasOutsideCopy || (options.force === true && before.length > 0) };
 }
 
 /** A resource that another application has too could be active on two nodes. */

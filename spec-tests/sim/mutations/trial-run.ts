@@ -138,6 +138,14 @@ class TrialRun extends ClusterRun {
     this.expect(FOREIGN, this.lab.active, ['own on 3']);
     this.lab.machine(3).active.clear();
     await this.expectActive(FOREIGN, 'own');
+    // As `load --force` does, which a later change and its rollback must not undo.
+    await this.ask((amf) =>
+      amf.perform(Operations.configure, { file: 'f', text: JSON.stringify({ applications }), unprobed: 'web' }),
+    );
+    this.lab.machine(3).active.add('own');
+    this.fail((action, name) => name === 'bad' && action === 'start');
+    await this.change('web', 'bad', { nodes: ['1', '2'] });
+    await this.expectActive(OUTCOME, 'own', 'own');
   }
 
   private async everywhere(): Promise<void> {
