@@ -76,7 +76,7 @@ export const STACKS: readonly Stack[] = [
     name: 'iscsi-storage',
     prepareOnce: 'truncate -s 8M /srv/lun1 /srv/lun2',
     prepare: 'tgtd >/dev/null 2>&1; until tgtadm --op show --mode target; do sleep 0.1; done',
-    line: `@iSCSITarget implementation=tgt iqn=${IQN} ${lun(1)} ${lun(2)} ${CHECK} ${ADDRESS}`,
+    line: `@iSCSITarget implementation=tgt tid=1 iqn=${IQN} ${lun(1)} ${lun(2)} ${CHECK} ${ADDRESS}`,
     client: `: </dev/tcp/${VIP}/3260`,
     // The controller and the disks have six different identifiers, which are the same on each node.
     present: `tgtadm --op show --mode target | grep -E 'SCSI (ID|SN)' | sort -u >/run/ids; [ $(wc -l </run/ids) = 6 ]
@@ -124,7 +124,7 @@ export const STACKS: readonly Stack[] = [
   },
   {
     name: 'router',
-    line: `@iface-macvlan interface=eth0 name=uplink @IPaddr2 ip=10.79.0.1 cidr_netmask=24 nic=uplink
+    line: `@iface-macvlan device=eth0 name=uplink @IPaddr2 ip=10.79.0.1 cidr_netmask=24 nic=uplink
       @Route destination=10.80.0.0/24 device=uplink source=10.79.0.1 ${CHECK}`,
     write: 'ip address add 10.80.0.3/24 dev eth0; ip route add 10.79.0.0/24 dev eth0 src 10.80.0.3',
     // Only a host with the route can answer.
