@@ -6,6 +6,8 @@ export interface LimitSetting {
   readonly released?: number;
   /** The value is a size, not a count. */
   readonly isBytes?: true;
+  /** The value limits the overhead of one container. If it is set, the service's total leaves room for it. */
+  readonly isOverhead?: true;
   readonly meaning: string;
 }
 
@@ -13,8 +15,30 @@ const KIB = 2 ** 10;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 
-/** @internal The memory that a queued message and a retained event are assumed to take besides their data. */
-export const OVERHEAD_BYTES = { message: 256, event: KIB } as const;
+/** @internal The heap that an item is assumed to take besides its data. All members must use the same values. */
+export const OVERHEAD_BYTES = {
+  /** A message that is stored encoded, as most of a long queue are. */
+  message: 256,
+  event: KIB,
+  /** Any other message, a request that awaits its reply, a section, a lock, an open handle or a subscription. */
+  item: KIB,
+  /** A pattern, a filter, or a queue's place in a group. */
+  part: 256,
+  /** A checkpoint, channel, lock resource or queue group. */
+  container: 2 * KIB,
+  queue: 8 * KIB,
+} as const;
+
+/** The overhead of one service may take this part of the smallest heap, and its handles the second. */
+export const HEAP_SHARES = { state: 1 / 4, handles: 1 / 16 } as const;
+
+/** A tiny `max_bytes` still admits some items. */
+export const MIN_OVERHEAD_BYTES = MIB;
+
+/** More items than this heap admits would not fit into a Map. */
+export const MAX_HEAP_BYTES = 32 * GIB;
+
+const ALSO_OVERHEAD = 'It also limits their overhead.';
 
 const count = (value: number, meaning: string): LimitSetting => ({
   default: value,
@@ -33,15 +57,19 @@ const bytes = (value: number, meaning: string): LimitSetting => ({
 
 export const AIS_LIMITS = {
   ckpt: {
-    max_bytes: bytes(GIB, 'Bytes in the sections of all checkpoints.'),
+    max_bytes: bytes(GIB, `Bytes in the sections of all checkpoints. ${ALSO_OVERHEAD}`),
     max_checkpoints: count(10_000, 'Checkpoints in the cluster.'),
   },
   evt: {
-    max_bytes: bytes(256 * MIB, 'Bytes of all retained events: data, patterns, publisher name, and 64 for each.'),
+    max_bytes: bytes(
+      256 * MIB,
+      `Bytes of all retained events: data, patterns, publisher name, and 64 for each. ${ALSO_OVERHEAD}`,
+    ),
     max_channel_overhead: {
       ...bytes(128 * MIB, 'Bytes to manage the retained events of one channel, at 1 KiB each: 131,072 by default.'),
       released: 10_000 * OVERHEAD_BYTES.event,
       max: 4 * GIB,
+      isOverhead: true,
     },
     max_channels: count(4096, 'Channels in the cluster.'),
     max_waiting_bytes: {
@@ -57,14 +85,16 @@ export const AIS_LIMITS = {
     },
   },
   lck: {
+    max_bytes: bytes(GIB, 'Bytes of overhead of all resources, at 2 KiB each, and of their locks, at 1 KiB.'),
     max_resource_locks: count(4096, 'Locks and pending requests of one resource.'),
   },
   msg: {
-    max_bytes: bytes(GIB, 'Bytes of the priority areas of all queues, whether used or not.'),
+    max_bytes: bytes(GIB, `Bytes of the priority areas of all queues, whether used or not. ${ALSO_OVERHEAD}`),
     max_queue_overhead: {
       ...bytes(256 * MIB, 'Bytes to manage the messages of one queue, at 256 each: 1,048,576 by default.'),
       released: 65_536 * OVERHEAD_BYTES.message,
       max: 4 * GIB,
+      isOverhead: true,
     },
     max_queues: count(4096, 'Queues in the cluster.'),
     max_groups: count(1024, 'Queue groups in the cluster.'),

@@ -20,6 +20,8 @@ export interface PluginMachine {
   readonly bootNs: bigint;
   /** The name of a process on this machine, up to 15 characters; empty if it is unknown. */
   processName?(pid: number): string;
+  /** @internal The limit of the node's JavaScript heap; undefined in the simulator. */
+  heapBytes?(): number | undefined;
 }
 
 const NS_IN_MS = 1_000_000;
@@ -64,6 +66,10 @@ export class StoredPluginMachine implements PluginMachine {
 
   processName(pid: number): string {
     return this.reading(`machine.process.${pid}`) ?? '';
+  }
+
+  heapBytes(): number | undefined {
+    return Number(this.reading('machine.heap')) || undefined;
   }
 
   private readBoot(): bigint {

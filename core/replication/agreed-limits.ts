@@ -1,9 +1,17 @@
-import { limitSettingsOf, minOf, sizeText } from '../base/ais-limits.js';
+import {
+  HEAP_SHARES,
+  MAX_HEAP_BYTES,
+  MIN_OVERHEAD_BYTES,
+  limitSettingsOf,
+  minOf,
+  sizeText,
+} from '../base/ais-limits.js';
 import type { LimitName, LimitSetting, LimitedService } from '../base/ais-limits.js';
 import type { Condition } from '../base/conditions.js';
 import { attempt } from '../base/errors.js';
 import { nodeList } from '../base/node-list.js';
 import type { PluginContext } from '../host/plugin.js';
+import { SaError } from '../protocol/ais/error.js';
 import { REPLICATION } from './conditions.js';
 import type { Participant } from './state-transfer.js';
 
@@ -14,9 +22,19 @@ export interface ServiceCapacity<S extends LimitedService> {
   readonly isFixed: boolean;
   /** Returns the cause of a refusal, which names the setting. */
   reached(name: LimitName<S>): string;
+  /** Returns the cause of a refusal if the state may not grow to this total of `OVERHEAD_BYTES`. */
+  overheadRefusal(total: number): string | undefined;
+  /**
+   * Throws ERR_NO_RESOURCES if `what` the clients have open may not grow to this total. It is counted apart from the state, so that
+   * a program can always open a full one to empty it.
+   */
+  checkHandles(total: number, what?: string): void;
 }
 
 type LimitValues<S extends LimitedService> = Readonly<Record<LimitName<S>, number>>;
+
+/** `heap_bytes` is missing in the announcement of 0.5.0, which does not count overhead. */
+type Announced<S extends LimitedService> = Partial<LimitValues<S>> & { readonly heap_bytes?: number };
 
 /** A C program gets only the error code, so the log has the cause, at most this often for each limit. */
 const LOG_INTERVAL_MS = 60_000;
@@ -24,7 +42,13 @@ const LOG_INTERVAL_MS = 60_000;
 /** @internal The limits of a state that no engine has adopted yet. */
 export function defaultCapacity<S extends LimitedService>(service: S): ServiceCapacity<S> {
   const values = valuesOf(service, (_name, setting) => setting.default);
-  return { values, isFixed: false, reached: (name) => `the limit ${service}.${name} is reached` };
+  return {
+    values,
+    isFixed: false,
+    reached: (name) => `the limit ${service}.${name} is reached`,
+    overheadRefusal: () => undefined,
+    checkHandles: () => undefined,
+  };
 }
 
 /**
@@ -38,6 +62,7 @@ export function defaultCapacity<S extends LimitedService>(service: S): ServiceCa
  */
 export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S> {
   private own: LimitValues<S>;
+  private heapBytes: number | undefined;
   private agreement: Agreement<S> | undefined;
   private logged: readonly string[] = [];
   private readonly refusalLoggedAt = new Map<string, number>();
@@ -53,7 +78,9 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
 
   get announcement(): Uint8Array {
     const shared = limitSettingsOf(this.service).filter(([, { released }]) => released !== undefined);
-    return new TextEncoder().encode(JSON.stringify(Object.fromEntries(shared.map(([name]) => [name, this.own[name]]))));
+    const settings = Object.fromEntries(shared.map(([name]) => [name, this.own[name]]));
+    this.heapBytes ??= Math.min(this.context.machine.heapBytes?.() ?? Infinity, MAX_HEAP_BYTES);
+    return new TextEncoder().encode(JSON.stringify({ ...settings, heap_bytes: this.heapBytes }));
   }
 
   get values(): LimitValues<S> {
@@ -98,14 +125,38 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
     this.logged = warnings;
   }
 
-  reached(name: LimitName<S>): string {
-    const { clock, log, nodeId } = this.context;
+  overheadRefusal(total: number): string | undefined {
+    const { maxOverhead, heap } = this.agreed;
+    if (total > maxOverhead) return this.reached('max_bytes' as LimitName<S>, ' by the overhead of the items');
+    return total > heap * HEAP_SHARES.state ? this.heapReached('items') : undefined;
+  }
+
+  checkHandles(total: number, what = 'open handles'): void {
+    if (total > this.agreed.heap * HEAP_SHARES.handles) throw new SaError('ERR_NO_RESOURCES', this.heapReached(what));
+  }
+
+  reached(name: LimitName<S>, how = ''): string {
     const { released, values } = this.agreed;
     const [, setting] = limitSettingsOf(this.service).find(([key]) => key === name)!;
     const remedy = this.isFixed
       ? `it is fixed until ${nodeList(released)} is upgraded`
       : 'raise it on each node that has this value';
-    const text = `the limit ${this.service}.${name}, ${textOf(setting, values[name])}, is reached; ${remedy}`;
+    const value = textOf(setting, values[name]);
+    return this.logRefusal(name, `the limit ${this.service}.${name}, ${value}, is reached${how}; ${remedy}`);
+  }
+
+  private heapReached(what: string): string {
+    const { announced, heap } = this.agreed;
+    const nodes = [...announced].flatMap(([node, { heap_bytes }]) => (heap_bytes === heap ? node : []));
+    return this.logRefusal(
+      what,
+      `the ${what} fill their share of the heap of ${nodeList(nodes)}, ${sizeText(heap)}, whatever ${this.service}.max_bytes allows; ` +
+        'use fewer, or raise --max-old-space-size in NODE_OPTIONS there',
+    );
+  }
+
+  private logRefusal(name: string, text: string): string {
+    const { clock, log, nodeId } = this.context;
     if (clock.now() - (this.refusalLoggedAt.get(name) ?? -Infinity) >= LOG_INTERVAL_MS) {
       this.refusalLoggedAt.set(name, clock.now());
       log.log('warning', `Service ${this.service} on node ${nodeId} refuses calls: ${text}`);
@@ -145,9 +196,12 @@ export class AgreedLimits<S extends LimitedService> implements ServiceCapacity<S
 
 interface Agreement<S extends LimitedService> {
   readonly participants: ReadonlyMap<number, Participant>;
-  readonly announced: ReadonlyMap<number, Partial<LimitValues<S>>>;
+  readonly announced: ReadonlyMap<number, Announced<S>>;
   /** The members that announce no settings. */
   readonly released: readonly number[];
+  /** The smallest heap, and the overhead that the settings allow. Both are Infinity unless all members count overhead. */
+  readonly heap: number;
+  readonly maxOverhead: number;
   readonly values: LimitValues<S>;
 }
 
@@ -156,19 +210,29 @@ function agree<S extends LimitedService>(
   participants: ReadonlyMap<number, Participant>,
   own: LimitValues<S>,
 ): Agreement<S> {
-  const announced = new Map<number, Partial<LimitValues<S>>>();
+  const announced = new Map<number, Announced<S>>();
   const released: number[] = [];
   for (const [node, { announcement }] of participants) {
     const entries = attempt(() => Object.entries(JSON.parse(new TextDecoder().decode(announcement)) as object));
     if (entries === undefined) released.push(node);
-    else
-      announced.set(node, Object.fromEntries(entries.filter(([, value]) => isCount(value))) as Partial<LimitValues<S>>);
+    else announced.set(node, Object.fromEntries(entries.filter(([, value]) => isCount(value))) as Announced<S>);
   }
   const values = valuesOf(service, (name, { released: fixed }) => {
     if (fixed === undefined || participants.size === 0) return own[name];
     return released.length > 0 ? fixed : Math.min(...[...announced.values()].map((one) => one[name] ?? fixed));
   });
-  return { participants, announced, released, values };
+  const heap = Math.min(...[...participants.keys()].map((node) => announced.get(node)?.heap_bytes ?? 0)) || Infinity;
+  const maxOverhead = heap === Infinity ? Infinity : maxOverheadOf(service, values);
+  return { participants, announced, released, values, heap, maxOverhead };
+}
+
+function maxOverheadOf<S extends LimitedService>(service: S, values: LimitValues<S>): number {
+  const allowances = limitSettingsOf(service).map(([name, setting]) => {
+    if (name === 'max_bytes') return values[name];
+    // Twice, because such a setting counts neither the container nor names and patterns.
+    return setting.isOverhead === true && values[name] !== setting.default ? 2 * values[name] : 0;
+  });
+  return Math.max(MIN_OVERHEAD_BYTES, ...allowances);
 }
 
 function valuesOf<S extends LimitedService>(

@@ -1,4 +1,4 @@
-import { nodeOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, nodeOfOwner } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, SaErrorCode, invalid } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';
@@ -39,6 +39,24 @@ const NO_SECTION = 'there is no section with this id';
 
 export const DEFAULT_ID = '';
 
+/** A checkpoint's view of the totals and limits of all checkpoints. */
+export interface Room {
+  /** The data bytes still available, and the cause for refusing more. */
+  bytes(): number;
+  refusal(): string;
+  /** Throws ERR_NO_SPACE. */
+  checkOverhead(more: number): void;
+  grown(bytes: number, overhead: number): void;
+}
+
+/** For a checkpoint that is in no space. */
+const UNLIMITED: Room = {
+  bytes: () => Infinity,
+  refusal: () => '',
+  checkOverhead: () => undefined,
+  grown: () => undefined,
+};
+
 /** A checkpoint with its sections and open handles. A method that throws has changed nothing. */
 export class Checkpoint {
   /** By `openKey`. */
@@ -54,8 +72,9 @@ export class Checkpoint {
   active: string | undefined;
   /** Total size of all sections. */
   bytes = 0;
-  /** The bytes still available under the limit for all checkpoints, and the cause for refusing more. */
-  room = { bytes: (): number => Infinity, refusal: (): string => '' };
+  /** The heap that the checkpoint and its sections are assumed to take. */
+  overhead: number = OVERHEAD_BYTES.container;
+  room = UNLIMITED;
 
   constructor(
     /** Unique in the cluster. */
@@ -69,7 +88,7 @@ export class Checkpoint {
   /** For a merge. The copy shares the sections and the handles, and has its own history. */
   copy(): Checkpoint {
     const history = new History([...this.history.changes]);
-    return Object.assign(new Checkpoint(this.id, this.name, this.created), this, { history });
+    return Object.assign(new Checkpoint(this.id, this.name, this.created), this, { history, room: UNLIMITED });
   }
 
   /** With the current retention duration. */
@@ -126,6 +145,7 @@ export class Checkpoint {
     if (this.sections.size >= maxSections)
       throw noSpace(`the checkpoint has reached maxSections, ${maxSections}; delete some`);
     this.checkRoom(this.bytes + data.length);
+    this.room.checkOverhead(overheadOf(wanted));
     const section = new Section(wanted === DEFAULT_ID ? this.generateId() : wanted, expiration);
     section.overwrite(data);
     section.lastUpdate = time;
@@ -134,13 +154,13 @@ export class Checkpoint {
   }
 
   deleteSection(section: Section): void {
-    this.bytes -= section.size;
+    this.grow(-section.size, -overheadOf(section.id));
     this.sections.delete(section.id);
   }
 
   add(section: Section): void {
     this.sections.set(section.id, section);
-    this.bytes += section.size;
+    this.grow(section.size, overheadOf(section.id));
   }
 
   /** Adds sections created in other partitions. The limits are not enforced, so that the merge loses no data. */
@@ -188,7 +208,7 @@ export class Checkpoint {
       yield* section.write(offset, data);
       section.lastUpdate = time;
     }
-    this.bytes = total;
+    this.grow(total - this.bytes, 0);
   }
 
   /** Throws ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NO_SPACE. */
@@ -199,7 +219,7 @@ export class Checkpoint {
     this.checkRoom(total);
     section.overwrite(data);
     section.lastUpdate = time;
-    this.bytes = total;
+    this.grow(total - this.bytes, 0);
   }
 
   /** Returns views of the sections' data, not copies. Throws ElementError. */
@@ -251,6 +271,18 @@ export class Checkpoint {
     return { open: this.opens.size, sections: sections.size, bytes, changes, changedBy, unlinked, ...active };
   }
 
+  /** A merge may still add sections to a checkpoint that it has deleted. */
+  removed(): void {
+    this.room.grown(-this.bytes, -this.overhead);
+    this.room = UNLIMITED;
+  }
+
+  private grow(bytes: number, overhead: number): void {
+    this.bytes += bytes;
+    this.overhead += overhead;
+    this.room.grown(bytes, overhead);
+  }
+
   /** Whether the checkpoint may grow to `total` bytes. */
   private hasRoom(total: number): boolean {
     return total <= this.bytes || (total <= this.maxBytes && total - this.bytes <= this.room.bytes());
@@ -295,6 +327,11 @@ export class Checkpoint {
 export function idKey(bytes: Uint8Array): string {
   if (bytes.length > MAX_ID_BYTES) throw invalid(`a section id of ${bytes.length} bytes is too long`);
   return bytes.length === 0 ? '' : (Reflect.apply(String.fromCharCode, undefined, bytes) as string);
+}
+
+/** The key of a section's timer has the id too. */
+function overheadOf(sectionId: string): number {
+  return OVERHEAD_BYTES.item + 2 * sectionId.length;
 }
 
 function noSpace(advice: string): SaError {

@@ -17,6 +17,10 @@ export class Iteration {
     this.ids = ids.toReversed();
   }
 
+  get size(): number {
+    return this.ids.length;
+  }
+
   /** The last `unread` sections of the last reply are returned again. */
   putBack(unread: number): void {
     this.ids.push(...this.returned.reverse().slice(0, unread));

@@ -1,5 +1,6 @@
+import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
 import { BELOW_WRAP, SaError, nextNumber } from 'chorale/sdk/library';
-import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import type { OwnerId, ServiceCapacity, Steps } from 'chorale/sdk/engine';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';
 import { PART_BYTES } from './operations.js';
@@ -45,11 +46,21 @@ export class LocalReads {
   }
 
   /** Throws ERR_NO_RESOURCES. */
-  iterate(owner: OwnerId, iteration: number, handle: number, ids: readonly string[]): void {
+  iterate(
+    owner: OwnerId,
+    iteration: number,
+    handle: number,
+    ids: readonly string[],
+    limits: ServiceCapacity<'ckpt'>,
+  ): void {
     const { iterations } = this.reader(owner);
     if (iterations.size >= MAX_ITERATIONS) {
       throw new SaError('ERR_NO_RESOURCES', `a client can have at most ${MAX_ITERATIONS} iterations; finalize some`);
     }
+    let total = overheadOf(ids.length);
+    for (const reader of this.readers.values())
+      for (const { size } of reader.iterations.values()) total += overheadOf(size);
+    limits.checkHandles(total, 'open iterations');
     iterations.set(iteration, new Iteration(handle, ids));
   }
 
@@ -79,4 +90,9 @@ export class LocalReads {
     if (reader === undefined) this.readers.set(owner, (reader = { iterations: new Map(), rests: new Map() }));
     return reader;
   }
+}
+
+/** An iteration has a reference to the id of each section. */
+function overheadOf(sections: number): number {
+  return OVERHEAD_BYTES.item + 8 * sections;
 }

@@ -88,7 +88,7 @@ export class Queries {
       throw invalid(`${chosen} is not a SectionsChosen value`);
     if (!host.isLocal(owner)) return {};
     const ids = yield* checkpoint.chosen(chosen as SectionsChosen, time);
-    if (host.isLocal(owner)) this.reads.iterate(owner, iteration, handle, ids);
+    if (host.isLocal(owner)) this.reads.iterate(owner, iteration, handle, ids, host.state().limits);
     return {};
   }
 

@@ -1,11 +1,11 @@
-import { defaultCapacity, openKey, finishSteps } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity, finishSteps, openKey } from 'chorale/sdk/engine';
 import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { Expiries, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';
 import { checkAttributes, sameCheckpoint } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
 import { Checkpoint, DEFAULT_ID } from './checkpoint.js';
-import type { Open } from './checkpoint.js';
+import type { Open, Room } from './checkpoint.js';
 import { OpenFlags } from './operations.js';
 import { Section } from './section.js';
 import { Transfers } from './transfers.js';
@@ -35,10 +35,18 @@ export class CheckpointSpace {
 
   limits = defaultCapacity('ckpt');
 
-  private readonly room: Checkpoint['room'] = {
-    bytes: () =>
-      this.limits.values.max_bytes - [...this.checkpoints.values()].reduce((sum, { bytes }) => sum + bytes, 0),
+  /** The totals of all checkpoints. */
+  private bytes = 0;
+  private overhead = 0;
+
+  private readonly room: Room = {
+    bytes: () => this.limits.values.max_bytes - this.bytes,
     refusal: () => this.limits.reached('max_bytes'),
+    checkOverhead: (more) => this.checkOverhead(more),
+    grown: (bytes, overhead) => {
+      this.bytes += bytes;
+      this.overhead += overhead;
+    },
   };
 
   /** Opens a checkpoint, or creates it. ERR_BAD_FLAGS, ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_EXIST, ERR_NO_SPACE. */
@@ -50,6 +58,7 @@ export class CheckpointSpace {
     const isCreate = (open.flags & OpenFlags.CREATE) !== 0;
     if (isCreate !== (attributes !== undefined)) throw invalid('pass creation attributes if and only if CREATE is set');
     if (attributes !== undefined) checkAttributes(attributes);
+    this.limits.checkHandles((this.opens.size + 1) * OVERHEAD_BYTES.item);
     let checkpoint = this.names.get(name);
     if (checkpoint === undefined) {
       if (attributes === undefined)
@@ -57,6 +66,7 @@ export class CheckpointSpace {
       if (this.checkpoints.size >= this.limits.values.max_checkpoints) {
         throw new SaError('ERR_NO_SPACE', this.limits.reached('max_checkpoints'));
       }
+      this.checkOverhead(OVERHEAD_BYTES.container + OVERHEAD_BYTES.item);
       // A checkpoint outlives the handle that created it, whose number is used again after a wrap.
       let id = key;
       while (uniqueIds && this.checkpoints.has(id)) id += '+';
@@ -167,6 +177,7 @@ export class CheckpointSpace {
   add(checkpoint: Checkpoint): void {
     this.checkpoints.set(checkpoint.id, checkpoint);
     checkpoint.room = this.room;
+    this.room.grown(checkpoint.bytes, checkpoint.overhead);
     if (!checkpoint.unlinked) this.names.set(checkpoint.name, checkpoint);
     for (const [key, open] of checkpoint.opens) this.opens.set(key, { open, checkpoint });
   }
@@ -202,6 +213,11 @@ export class CheckpointSpace {
     }
   }
 
+  private checkOverhead(more: number): void {
+    const refusal = this.limits.overheadRefusal(this.overhead + more);
+    if (refusal !== undefined) throw new SaError('ERR_NO_SPACE', refusal);
+  }
+
   private startTimer(key: string, delay: SaTime): void {
     this.lastStamp++;
     this.timers?.start(key, toMilliseconds(delay), this.lastStamp);
@@ -215,6 +231,7 @@ export class CheckpointSpace {
   private remove(checkpoint: Checkpoint): void {
     this.timers?.stop(checkpoint.id);
     this.checkpoints.delete(checkpoint.id);
+    checkpoint.removed();
     if (this.names.get(checkpoint.name) === checkpoint) this.names.delete(checkpoint.name);
     this.cleanUp(this.stopSectionTimers(checkpoint));
   }

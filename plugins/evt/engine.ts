@@ -185,6 +185,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   private *subscribe(owner: OwnerId, request: SubscribeRequest): Steps<Nothing> {
     checkFilters(request);
     const channel = this.state.opened(owner, request.channel, ChannelOpenFlags.SUBSCRIBER);
+    if (this.isLocal(owner)) this.limits.checkHandles(this.subscribers.overheadWith(request), 'subscriptions');
     if (this.isLocal(owner) && !(yield* this.subscribers.subscribe(owner, channel, request))) {
       throw new SaError('ERR_EXIST', 'a subscription with this number exists');
     }

@@ -27,6 +27,7 @@ export class EventSpace {
   /** The channel of each retained event. */
   private readonly events = new Map<bigint, Channel>();
   private retainedBytes = 0;
+  private retainedOverhead = 0;
   /** The channel to which the next event records belong. */
   private lastLoaded: Channel | undefined;
 
@@ -40,12 +41,14 @@ export class EventSpace {
     if (this.opens.has(openKey(owner, handle)) || flags === 0 || flags > 7) {
       throw invalid('the handle is open already, or the flags are invalid');
     }
+    this.limits.checkHandles((this.opens.size + 1) * OVERHEAD_BYTES.item);
     let channel = this.names.get(key);
     if (channel === undefined) {
       if ((flags & ChannelOpenFlags.CREATE) === 0) {
         throw new SaError('ERR_NOT_EXIST', 'there is no channel of this name; create it with CREATE');
       }
       this.checkLimit('max_channels', this.channels.size + 1);
+      this.checkOverhead(OVERHEAD_BYTES.container);
       channel = new Channel(key, [this.ids.next(runOfOwner(owner))]);
       this.channels.add(channel);
       this.names.set(key, channel);
@@ -91,6 +94,7 @@ export class EventSpace {
     if (retention > 0n) {
       this.checkLimit('max_channel_overhead', (channel.retained.size + 1) * OVERHEAD_BYTES.event);
       this.checkLimit('max_bytes', this.retainedBytes + bytesOf(request));
+      this.checkOverhead(overheadOf(request));
     }
     const id = this.ids.next(runOfOwner(owner));
     const event = { id, time, patterns, priority, retention, publisher, data };
@@ -147,9 +151,10 @@ export class EventSpace {
     this.channels.add(channel);
     if (!channel.unlinked) this.names.set(channel.name, channel);
     for (const key of channel.opens.keys()) this.opens.set(key, channel);
-    yield* eachInSteps(channel.retained, ([id, { bytes }]) => {
+    yield* eachInSteps(channel.retained, ([id, { event, bytes }]) => {
       this.events.set(id, channel);
       this.retainedBytes += bytes;
+      this.retainedOverhead += overheadOf(event);
     });
   }
 
@@ -168,15 +173,27 @@ export class EventSpace {
     if (wanted > this.limits.values[name]) throw new SaError('ERR_NO_RESOURCES', this.limits.reached(name));
   }
 
+  private get overhead(): number {
+    return this.retainedOverhead + this.channels.size * OVERHEAD_BYTES.container;
+  }
+
+  private checkOverhead(more: number): void {
+    const refusal = this.limits.overheadRefusal(this.overhead + more);
+    if (refusal !== undefined) throw new SaError('ERR_NO_RESOURCES', refusal);
+  }
+
   private retain(channel: Channel, event: PublishedEvent): void {
     const bytes = bytesOf(event);
     channel.retained.set(event.id, { event, bytes });
     this.events.set(event.id, channel);
     this.retainedBytes += bytes;
+    this.retainedOverhead += overheadOf(event);
   }
 
   private release(channel: Channel, id: bigint): void {
-    this.retainedBytes -= channel.retained.get(id)!.bytes;
+    const { event, bytes } = channel.retained.get(id)!;
+    this.retainedBytes -= bytes;
+    this.retainedOverhead -= overheadOf(event);
     channel.retained.delete(id);
     channel.noteUnretained(id);
     this.events.delete(id);
@@ -199,6 +216,10 @@ export class EventSpace {
     }
     this.channels.delete(channel);
   }
+}
+
+function overheadOf({ patterns }: PublishedEvent | PublishRequest): number {
+  return OVERHEAD_BYTES.event + patterns.length * OVERHEAD_BYTES.part;
 }
 
 function fits(patterns: readonly Uint8Array[]): boolean {

@@ -1,4 +1,4 @@
-import { openKey } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, openKey } from 'chorale/sdk/engine';
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import { EVENTS_PER_STEP, eachInSteps, sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';
@@ -35,6 +35,8 @@ export class Subscribers {
   private readonly opens = new Map<string, LocalOpen>();
   private readonly byChannel = new Map<Channel, Set<LocalOpen>>();
   private readonly byOwner = new Map<OwnerId, Set<LocalOpen>>();
+  /** The `overheadOf` all subscriptions. */
+  private overhead = 0;
 
   constructor(
     private readonly outlet: Outlet,
@@ -45,6 +47,11 @@ export class Subscribers {
   /** The number of undispatched events per local client. */
   get waiting(): ReadonlyMap<OwnerId, number> {
     return new Map([...this.subscribers].map(([owner, { length }]) => [owner, length]));
+  }
+
+  /** The memory that the subscriptions would take with this one. */
+  overheadWith(request: SubscribeRequest): number {
+    return this.overhead + overheadOf(request);
   }
 
   /** Subscribes to future and retained events. Returns false if the subscription number is in use. */
@@ -66,6 +73,7 @@ export class Subscribers {
       at: channel,
     };
     open.subscriptions.add(subscription);
+    this.overhead += overheadOf(subscription);
     this.opens.set(key, open);
     this.byOwner.set(owner, (this.byOwner.get(owner) ?? new Set<LocalOpen>()).add(open));
     this.place(open, channel);
@@ -80,6 +88,7 @@ export class Subscribers {
     const subscription = subscriber.subscriptions.get(number)!;
     const open = this.opens.get(openKey(owner, subscription.channel))!;
     open.subscriptions.delete(subscription);
+    this.overhead -= overheadOf(subscription);
     yield* subscriber.drop((one) => one === subscription);
     // Its queued retained events may match another subscription.
     if (!open.isComplete) yield* this.catchUp(open);
@@ -177,6 +186,7 @@ export class Subscribers {
   }
 
   private forget(open: LocalOpen): void {
+    for (const subscription of open.subscriptions) this.overhead -= overheadOf(subscription);
     this.opens.delete(openKey(open.owner, open.channel));
     this.byOwner.get(open.owner)?.delete(open);
     const opens = this.byChannel.get(open.at);
@@ -234,4 +244,8 @@ function dropped(open: LocalOpen, event: bigint): void {
   const count = had.get(event) ?? 0;
   if (count > 1) had.set(event, count - 1);
   else had.delete(event);
+}
+
+function overheadOf({ filters }: Pick<Subscription, 'filters'>): number {
+  return filters.reduce<number>((sum, { pattern }) => sum + OVERHEAD_BYTES.part + pattern.length, OVERHEAD_BYTES.item);
 }

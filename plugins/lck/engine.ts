@@ -68,7 +68,11 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     });
     this.serve(Operations.lock, (request, to) => {
       const patient = request.patient && this.rules.has('patientRequests');
-      const status = this.state.lock(to, patient === request.patient ? request : { ...request, patient });
+      const status = this.state.lock(
+        to,
+        patient === request.patient ? request : { ...request, patient },
+        this.rules.has('freesOrphanNumbers'),
+      );
       return status === undefined ? LATER : { status };
     });
     this.serve(Operations.unlock, ({ lock }, { owner }) => {

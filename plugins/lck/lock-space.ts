@@ -1,4 +1,4 @@
-import { defaultCapacity, openKey } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity, openKey } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
@@ -33,7 +33,10 @@ export class LockSpace {
   limits = defaultCapacity('lck');
   /** By owner and handle. */
   private readonly opens = new Map<OwnerId, Map<number, Resource>>();
+  private openCount = 0;
+  /** By `lockKey`. An orphan gives way to a later lock with its number. */
   private readonly locks = new Map<string, Place>();
+  private lockCount = 0;
   /** The locks and requests of each process, excluding orphans. */
   private readonly processes = new Map<string, Set<Place>>();
   /** The pending requests among them. */
@@ -50,6 +53,9 @@ export class LockSpace {
     const found = this.resources.get(key);
     if (found === undefined && !create)
       throw new SaError('ERR_NOT_EXIST', 'there is no lock resource of this name; create it with RESOURCE_CREATE');
+    this.limits.checkHandles((this.openCount + 1) * OVERHEAD_BYTES.item);
+    const refusal = found === undefined ? this.overheadRefusal(OVERHEAD_BYTES.container) : undefined;
+    if (refusal !== undefined) throw new SaError('ERR_NO_RESOURCES', refusal);
     const resource = found ?? new Resource(key);
     this.resources.set(key, resource);
     resource.opens.set(openKey(owner, handle), { owner, resource: handle, process, ...(opener && { opener }) });
@@ -65,13 +71,15 @@ export class LockSpace {
   }
 
   /** Returns the status, or undefined if the request is queued. Throws ERR_BAD_HANDLE, or ERR_INVALID_PARAM if it is malformed. */
-  lock(to: ReplyTo, asked: LockRequest): LockStatus | undefined {
+  lock(to: ReplyTo, asked: LockRequest, freesOrphanNumbers = true): LockStatus | undefined {
     const { resource: handle, lock, mode, flags, signal, patient } = asked;
     const { owner, call } = to;
     const resource = this.resourceOf(owner, handle);
     const { process } = resource.opens.get(openKey(owner, handle))!;
     const request: Lock = { resource: handle, lock, mode, flags, signal, patient, owner, call, orphan: false, process };
-    if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || this.locks.has(lockKey(request))) {
+    const earlier = this.locks.get(lockKey(request))?.lock;
+    const isInUse = earlier !== undefined && !(earlier.orphan && freesOrphanNumbers);
+    if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || isInUse) {
       throw invalid('invalid lock mode, flags or lock number');
     }
     if (resource.granted.size + resource.queue.size >= this.limits.values.max_resource_locks) {
@@ -79,6 +87,7 @@ export class LockSpace {
       this.limits.reached('max_resource_locks');
       return LockStatus.NO_MORE;
     }
+    if (this.overheadRefusal(OVERHEAD_BYTES.item) !== undefined) return LockStatus.NO_MORE;
     const blocking = resource.blocking(mode);
     const [first] = blocking;
     const isDuplicate =
@@ -188,12 +197,18 @@ export class LockSpace {
     return resource;
   }
 
+  private overheadRefusal(more: number): string | undefined {
+    const { container, item } = OVERHEAD_BYTES;
+    return this.limits.overheadRefusal(this.resources.size * container + this.lockCount * item + more);
+  }
+
   private addOpen(resource: Resource, owner: OwnerId, handle: number): void {
+    this.openCount++;
     this.opens.set(owner, (this.opens.get(owner) ?? new Map<number, Resource>()).set(handle, resource));
   }
 
   private removeOpen(resource: Resource, owner: OwnerId, handle: number): void {
-    resource.opens.delete(openKey(owner, handle));
+    if (resource.opens.delete(openKey(owner, handle))) this.openCount--;
     const handles = this.opens.get(owner);
     if (handles?.delete(handle) === true && handles.size === 0) this.opens.delete(owner);
   }
@@ -260,7 +275,9 @@ export class LockSpace {
 
   private enter(place: Place): void {
     const { lock } = place;
-    this.locks.set(lockKey(lock), place);
+    const key = lockKey(lock);
+    this.lockCount++;
+    if (!lock.orphan || !this.locks.has(key)) this.locks.set(key, place);
     if (lock.orphan) return;
     index(this.processes, place);
     if (place.resource.queue.has(lock)) index(this.waits, place);
@@ -275,8 +292,12 @@ export class LockSpace {
   /** Removes a granted lock or a pending request. */
   private drop(resource: Resource, lock: Lock): void {
     const key = lockKey(lock);
-    this.leave(this.locks.get(key)!);
-    this.locks.delete(key);
+    const place = this.locks.get(key);
+    if (place?.lock === lock) {
+      this.leave(place);
+      this.locks.delete(key);
+    }
+    this.lockCount--;
     resource.granted.delete(lock);
     resource.queue.delete(lock);
   }

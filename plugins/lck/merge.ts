@@ -30,7 +30,9 @@ export function* mergeSpaces(branches: readonly Branch<LockSpace>[]): Generator<
       merged.set(from.name, to);
       const keys = known.get(to) ?? new Set<string>();
       known.set(to, keys);
-      const isNew = (lock: Lock): boolean => !keys.has(lockKey(lock));
+      // Within one branch, a lock may have the key of an orphan.
+      const earlier = new Set(keys);
+      const isNew = (lock: Lock): boolean => !earlier.has(lockKey(lock));
       for (const open of from.opens.values()) {
         if (counts(open)) to.opens.set(openKey(open.owner, open.resource), open);
       }

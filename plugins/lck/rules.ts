@@ -2,4 +2,6 @@
 export const SINCE = {
   /** A patient request skips deadlock and DUPLICATE_EX detection. */
   patientRequests: 1,
+  /** A lock may have the number of its owner's orphan, which the library has forgotten by the time its counter wraps. */
+  freesOrphanNumbers: 2,
 } as const;

@@ -1,5 +1,6 @@
+import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
 import type { Steps } from 'chorale/sdk/engine';
-import { Block, hashOf } from './block.js';
+import { Block, MAX_PACKED_DATA, hashOf } from './block.js';
 import type { Message } from './block.js';
 
 export type { Message };
@@ -17,6 +18,14 @@ export class Area {
   length = 0;
   /** Total data bytes of the messages. */
   used = 0;
+  /** The `overheadOf` the messages. */
+  private messageOverhead = 0;
+
+  /** The memory that the messages are assumed to take besides their data. */
+  get overhead(): number {
+    const { item, message } = OVERHEAD_BYTES;
+    return this.messageOverhead + Math.min(this.length, UNPACKED_MESSAGES) * (item - message);
+  }
 
   get first(): Message | undefined {
     return this.length === 0 ? undefined : this.blocks[0]!.at(0);
@@ -43,6 +52,7 @@ export class Area {
     if (block.length === 0 && this.blocks.length > 1) this.blocks.shift();
     this.length--;
     this.used -= message.content.data.length;
+    this.messageOverhead -= overheadOf(message.content);
     return message;
   }
 
@@ -66,8 +76,8 @@ export class Area {
   }
 
   /** Takes over the messages of another area, which must not be used again. */
-  replace({ blocks, length, used }: Area): void {
-    Object.assign(this, { blocks, length, used });
+  replace({ blocks, length, used, messageOverhead }: Area): void {
+    Object.assign(this, { blocks, length, used, messageOverhead });
   }
 
   /** The messages in short lists, each unaffected by later changes. */
@@ -82,7 +92,12 @@ export class Area {
   private added({ content }: Message): void {
     this.length++;
     this.used += content.data.length;
+    this.messageOverhead += overheadOf(content);
   }
+}
+
+function overheadOf({ data, senderName }: Message['content']): number {
+  return (data.length > MAX_PACKED_DATA ? OVERHEAD_BYTES.item : OVERHEAD_BYTES.message) + senderName.length;
 }
 
 /** Binary search: the first index whose message follows `message`, or `count`. */

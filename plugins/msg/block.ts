@@ -6,7 +6,7 @@ export type Message = MessageRecord & { readonly content: Content };
 
 const BLOCK_MESSAGES = 256;
 /** Larger data is not worth a copy, and the queues of a broadcast group share it. */
-const MAX_PACKED_DATA = 2048;
+export const MAX_PACKED_DATA = 2048;
 /** An encoded message follows its length, of which the low byte comes first. */
 const LENGTH_BYTES = 3;
 const FILTER_SIZE = 2 ** 17;

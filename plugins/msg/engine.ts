@@ -128,7 +128,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
         for (const message of read) this.got(queue, message);
         return { ready: true };
       }
-      for (const message of read) queue.settle(message);
+      for (const message of read) this.state.settle(queue, message);
       const limit = capacity === undefined ? {} : { capacity };
       const taken = this.state.take(owner, { queue: handle, confirms: true, ...limit });
       this.readers.taken(queue);
@@ -361,6 +361,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   protected override activated({ replaced }: Activation): void {
     this.limits.logWarnings();
+    this.state.countOverhead();
     for (const { owner, handle, id } of this.lost) {
       if (this.isLocal(owner)) this.readers.closed({ id });
       this.notify(owner, lost, { queue: handle });

@@ -1,4 +1,4 @@
-import { nodeOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, nodeOfOwner } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Content } from './messages.proto.js';
 import { GroupPolicy } from './operations.js';
@@ -15,6 +15,10 @@ export class Group {
     readonly name: string,
     readonly policy: GroupPolicy,
   ) {}
+
+  get overhead(): number {
+    return OVERHEAD_BYTES.container + this.members.size * OVERHEAD_BYTES.part;
+  }
 
   /** If the member at the cursor is removed, the cursor moves to the next remaining one. Returns false if none was a member. */
   remove(queues: ReadonlySet<string>): boolean {

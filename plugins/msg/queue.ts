@@ -1,3 +1,4 @@
+import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
 import { SA_TIME_ONE_MILLISECOND, keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { Area, MESSAGES_PER_STEP } from './area.js';
@@ -59,6 +60,12 @@ export class Queue {
   /** The bytes of all priority areas. */
   get capacity(): number {
     return this.attributes.size.reduce((sum, size) => sum + size, 0);
+  }
+
+  /** The memory that the queue and its messages are assumed to take besides their data. */
+  get overhead(): number {
+    const own = OVERHEAD_BYTES.queue + this.taken.length * OVERHEAD_BYTES.item;
+    return this.areas.reduce((sum, { overhead }) => sum + overhead, own);
   }
 
   get takenBytes(): number {

@@ -1,6 +1,6 @@
 import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/engine';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import type { SaErrorName, SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
 import { withoutEra } from './eras.js';
@@ -10,6 +10,7 @@ import type {
   Attributes,
   Content,
   GiveBackRequest,
+  MessageId,
   OpenRequest,
   PendingRecord,
   ReaderExit,
@@ -19,7 +20,9 @@ import type {
   TakeRequest,
 } from './messages.proto.js';
 import { CreationFlags, GroupPolicy, MAX_MESSAGE_BYTES, OpenFlags, PRIORITIES } from './operations.js';
+import { OverheadTotal } from './overhead.js';
 import { Queue } from './queue.js';
+import type { TakenMessage } from './queue.js';
 import { ALL_RULES } from './rules.js';
 import type { MsgRules } from './rules.js';
 
@@ -63,6 +66,7 @@ export class MsgSpace {
   /** Open queues, by owner and handle number. */
   private readonly handles = new Map<OwnerId, Map<number, Queue>>();
   private bytes = 0;
+  private readonly overhead = new OverheadTotal();
 
   constructor(public effects?: MsgEffects) {}
 
@@ -77,6 +81,7 @@ export class MsgSpace {
       if (this.groups.has(key)) throw new SaError('ERR_EXIST', 'a group has this name');
       this.checkLimit('max_queues', this.queues.size + 1);
       this.checkLimit('max_bytes', this.bytes + bytesOf(create));
+      this.checkOverhead(OVERHEAD_BYTES.queue);
       queue = new Queue(`${owner}/${sequence}`, key, create);
       this.add(queue);
     } else {
@@ -86,6 +91,7 @@ export class MsgSpace {
       if (queue.isOpen) throw new SaError('ERR_BUSY', 'the queue is already open');
     }
     if ((flags & OpenFlags.EMPTY) !== 0) while (queue.take() !== undefined) yield;
+    this.overhead.update(queue);
     this.setReader(queue, owner, handle);
   }
 
@@ -133,10 +139,12 @@ export class MsgSpace {
     checkContent(content);
     const { owner, call, sequence, time, node } = context;
     const queues = this.withRoom(this.route(nameKey(destination), content, node, isRequest), content);
+    this.checkOverhead(queues.length * (OVERHEAD_BYTES.item + content.senderName.length), 'ERR_QUEUE_FULL');
     const senderId = isRequest ? this.senderIdOf(context) : 0n;
     const message = this.underRules({ content, owner, call, sequence, time, senderId, redelivered: false, era });
     for (const queue of queues) {
       queue.areas[content.priority]!.push(message);
+      this.overhead.update(queue);
       this.effects?.arrived(queue);
     }
     return senderId;
@@ -179,14 +187,22 @@ export class MsgSpace {
     const kept = confirms && this.rules.has('keepsTaken');
     const windows = this.rules.has('survivesDaemon') ? TAKEN_WINDOWS : 1;
     if (kept) queue.keep(message, windows);
+    this.overhead.update(queue);
     return { message, kept };
+  }
+
+  /** See `Queue.settle`. */
+  settle(queue: Queue, message: MessageId): TakenMessage | undefined {
+    const taken = queue.settle(message);
+    this.overhead.update(queue);
+    return taken;
   }
 
   /** Confirms, holds or returns a message that the reader has taken. */
   giveBack(owner: OwnerId, { queue: handle, message, read, held }: GiveBackRequest): void {
     const queue = this.opened(owner, handle);
     if (read !== undefined) {
-      queue.settle(read);
+      this.settle(queue, read);
       return;
     }
     if (held !== undefined) {
@@ -194,16 +210,19 @@ export class MsgSpace {
       return;
     }
     const whole = this.underRules(checkedMessage(message));
-    const kept = queue.settle(whole);
+    const kept = this.settle(queue, whole);
     if (kept?.read === true) return;
     if (kept === undefined && !(queue.takesBack(whole.content) && queue.count < this.maxWithReturned)) throw full();
+    if (kept === undefined) this.checkOverhead(0, 'ERR_QUEUE_FULL');
     if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects?.arrived(queue);
+    this.overhead.update(queue);
   }
 
   /** `ownersGone` follows, and requeues what is unconfirmed now. */
   *readerExited({ owner, got, unreachable }: ReaderExit): Steps {
     const queues = this.queuesOf(owner);
-    for (const { queue, read } of got) if (read !== undefined) queues.get(queue)?.settle(read);
+    for (const { queue, read } of got)
+      if (read !== undefined && queues.has(queue)) this.settle(queues.get(queue)!, read);
     if (unreachable === true && this.rules.has('survivesDaemon')) return;
     for (const queue of queues.values()) {
       queue.holdAll();
@@ -231,7 +250,10 @@ export class MsgSpace {
     if (!Object.values<number>(GroupPolicy).includes(policy)) throw invalid('there is no such policy');
     if (this.groups.has(key) || this.names.has(key)) throw new SaError('ERR_EXIST', 'the name is taken');
     this.checkLimit('max_groups', this.groups.size + 1);
-    this.groups.set(key, new Group(key, policy as GroupPolicy));
+    this.checkOverhead(OVERHEAD_BYTES.container);
+    const group = new Group(key, policy as GroupPolicy);
+    this.groups.set(key, group);
+    this.overhead.update(group);
   }
 
   groupInsert(name: Uint8Array, queueName: Uint8Array): void {
@@ -239,20 +261,22 @@ export class MsgSpace {
     const queue = this.named(queueName);
     if (group.members.has(queue.name)) throw new SaError('ERR_EXIST', 'the queue is in the group');
     this.checkLimit('max_group_queues', group.members.size + 1);
+    this.checkOverhead(OVERHEAD_BYTES.part);
     group.members.add(queue.name);
-    this.effects?.changed(group.name);
+    this.groupChanged(group);
   }
 
   groupRemove(name: Uint8Array, queueName: Uint8Array): void {
     const group = this.group(name);
     if (!group.remove(new Set([nameKey(queueName)])))
       throw new SaError('ERR_NOT_EXIST', 'the queue is not in the group');
-    this.effects?.changed(group.name);
+    this.groupChanged(group);
   }
 
   groupDelete(name: Uint8Array): void {
     const group = this.group(name);
     this.groups.delete(group.name);
+    this.overhead.remove(group);
     this.effects?.changed(group.name);
   }
 
@@ -300,6 +324,21 @@ export class MsgSpace {
     if (!queue.unlinked) this.names.set(queue.name, queue);
     if (queue.isOpen) this.addHandle(queue);
     this.bytes += queue.capacity;
+  }
+
+  /** Call it after a synchronization, which fills queues and groups directly. */
+  countOverhead(): void {
+    for (const all of [this.queues, this.groups]) for (const one of all.values()) this.overhead.update(one);
+  }
+
+  private checkOverhead(more: number, error: SaErrorName = 'ERR_NO_RESOURCES'): void {
+    const refusal = this.limits.overheadRefusal(this.overhead.bytes + this.requests.size * OVERHEAD_BYTES.item + more);
+    if (refusal !== undefined) throw new SaError(error, refusal);
+  }
+
+  private groupChanged(group: Group): void {
+    this.overhead.update(group);
+    this.effects?.changed(group.name);
   }
 
   private underRules(message: Message): Message {
@@ -359,6 +398,7 @@ export class MsgSpace {
     if (handles?.delete(queue.handle) === true && handles.size === 0) this.handles.delete(queue.owner);
     this.effects?.closed(queue);
     queue.takeBack();
+    this.overhead.update(queue);
     Object.assign(queue, { owner: '', handle: 0, closeTime: time, stamp: ++this.stamps });
     const { retentionMs } = queue;
     if (queue.unlinked || retentionMs <= 0) {
@@ -371,6 +411,7 @@ export class MsgSpace {
 
   private drop(queue: Queue): void {
     this.queues.delete(queue.id);
+    this.overhead.remove(queue);
     this.bytes -= queue.capacity;
     this.effects?.removed(queue);
   }
@@ -381,7 +422,7 @@ export class MsgSpace {
     if (gone.size === 0) return;
     for (const name of gone) this.names.delete(name);
     for (const group of this.groups.values()) {
-      if (group.remove(gone)) this.effects?.changed(group.name);
+      if (group.remove(gone)) this.groupChanged(group);
       yield;
     }
   }

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
 import type { Machine } from '../../base/machine.js';
@@ -76,6 +77,7 @@ export class MachineStore implements Store {
     if (name === 'monotonic') return machine.monotonicNs();
     if (name === 'links') return this.links && JSON.stringify(this.links.status);
     if (name === 'handling') return this.links && JSON.stringify(this.links.handling);
+    if (name === 'heap') return getHeapStatistics().heap_size_limit;
     if (name === 'user') return machine.userId();
     if (name === 'configuration') return this.configuration;
     if (name.startsWith(VARIABLE)) return process.env[name.slice(VARIABLE.length)];

@@ -51,6 +51,7 @@ export interface Mutation {
     | 'msg-readers'
     | 'msg-stops'
     | 'wraps'
+    | 'fills'
     | 'checkpoints'
     | 'amf-store'
     | 'amf-trial'

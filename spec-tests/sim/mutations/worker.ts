@@ -57,6 +57,7 @@ const SCENARIOS: Record<
   'msg-readers': async (seed) => (await import('./msg-reader-run.js')).runMsgReaders(seed),
   'msg-stops': async (seed) => (await import('./msg-stop-run.js')).runMsgStops(seed),
   wraps: async (seed) => (await import('./wrap-run.js')).runWraps(seed),
+  fills: async (seed) => (await import('./fill-run.js')).runFills(seed),
   checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
   'amf-trial': async (seed) => (await import('./trial-run.js')).runTrials(seed),
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),

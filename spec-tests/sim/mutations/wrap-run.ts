@@ -60,7 +60,7 @@ class WrapRun extends ClusterRun {
     for (const round of range(0, 3)) {
       lap();
       const other = await standby.resourceOpen(`other ${round}`, 1, END);
-      await other.lock(LockMode.EX, LockFlags.NO_QUEUE, 0n, END);
+      await other.lock(LockMode.EX, LockFlags.ORPHAN, 0n, END);
       await other.close();
     }
     await active.finalize();
