@@ -146,6 +146,13 @@ export class Queue {
     this.taken = this.taken.map((one) => ({ ...one, held: true }));
   }
 
+  /** Lets `takeBack` requeue what may have reached the program too. It is marked here, because a later reader replaces `doubt`. */
+  reclaimUnconfirmed(): void {
+    this.taken = this.taken.map((one) =>
+      one.held ? one : { ...one, held: true, message: { ...one.message, redelivered: true } },
+    );
+  }
+
   /** Requeues the held messages of an owner that is gone. The others count as received, so that none is delivered twice. */
   takeBack(): void {
     const back = this.taken.filter(({ read, held }) => held && !read).map(({ message }) => message);

@@ -309,7 +309,7 @@ export class MsgSpace {
     const orphaned = [...this.queues.values()].filter((queue) => queue.isOpen && isGone(queue.owner));
     const removed: Queue[] = [];
     for (const queue of orphaned) {
-      if (queue.persistent && this.rules.has('survivesDaemon')) queue.holdAll();
+      if (queue.persistent && this.rules.has('survivesDaemon')) queue.reclaimUnconfirmed();
       if (doubted) queue.ownerUnreachable();
       else if (this.rules.has('marksReturned')) queue.markTakenRedelivered();
       if (this.closeQueue(queue, 0n)) removed.push(queue);

@@ -1,7 +1,8 @@
 /**
  * A program of the Message Service that a test may kill: `ais-messages SOCKET send QUEUE NAME` sends numbers to a persistent queue
  * without end and says `sent NAME.LIFE NUMBER` for each that was answered; `ais-messages SOCKET read QUEUE` opens it and says `got
- * NAME.LIFE NUMBER`. Both say `lost TIME` with their daemon, and begin again; a sender has another LIFE then.
+ * NAME.LIFE NUMBER`, with `again` if it is redelivered.
+ * Both say `lost TIME` with their daemon, and begin again; a sender has another LIFE then.
  */
 import { setTimeout } from 'node:timers/promises';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
@@ -31,8 +32,8 @@ await forever(async (ready) => {
 async function read(queue: MsgQueue, ready: () => void): Promise<never> {
   ready();
   for (;;) {
-    const { message } = await queue.messageGet(SA_TIME_END);
-    say('got', new TextDecoder().decode(message.data));
+    const { message, redelivered } = await queue.messageGet(SA_TIME_END);
+    say('got', new TextDecoder().decode(message.data) + (redelivered ? ' again' : ''));
   }
 }
 

@@ -17,7 +17,7 @@ describe('MSG on three hosts', function () {
   const senders: LabProgram[] = [];
   /** All that there were, one after the other. */
   const readers: LabProgram[] = [];
-  /** Reads that may have been on their way to a reader that ended: such a message counts as got. */
+  /** A reader may be killed between receiving a message and reporting it. */
   let readsCutOff = 0;
 
   const read = async (host: number): Promise<void> => {
@@ -31,7 +31,13 @@ describe('MSG on three hosts', function () {
     await Promise.all([readers.at(-1)!.more('got', 30), ...programs.map((program) => program.more('sent', 30))]);
   };
   const answered = (): string[] => hosts.programs.flatMap((program) => program.said('sent'));
-  const got = (): string[] => readers.flatMap((reader) => reader.said('got'));
+  /** What the reader had got when its daemon was killed. Only that may come once more, as redelivered. */
+  let doubted: string[] = [];
+  const got = (): string[] => {
+    const again = new Set(doubted.map((text) => `${text.replace(' again', '')} again`));
+    const lines = readers.flatMap((reader, at) => reader.said('got').filter((line) => at < 2 || !again.delete(line)));
+    return lines.map((line) => line.replace(' again', ''));
+  };
 
   before(async () => {
     await read(1);
@@ -52,7 +58,8 @@ describe('MSG on three hosts', function () {
 
   daemonRow(['MSG-SEND-08'], 'the node of the reader is killed, another one reads on, and it comes back', async () => {
     await hosts.killNode(3, 1, 2);
-    await stopReading();
+    await readers[1]!.kill();
+    doubted = readers[1]!.said('got');
     await senders[0]!.more('sent', 20);
     await read(2);
     await goesOn(senders[0]!, senders[1]!);
@@ -69,11 +76,7 @@ describe('MSG on three hosts', function () {
   });
 
   daemonRow([], 'every node is restarted in turn', async () => {
-    await hosts.restartAll(async (host) => {
-      // With its daemon the reader opens it again.
-      if (host === 2) readsCutOff++;
-      await goesOn(...senders);
-    });
+    await hosts.restartAll(() => goesOn(...senders));
   });
 
   daemonRow(['MSG-GET-11'], 'what was answered was read once, in the order of its sender', async () => {

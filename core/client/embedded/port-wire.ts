@@ -40,7 +40,11 @@ class PortWire implements Wire {
   ) {
     this.connection = new ClientConnection(service);
     this.connection.attach(this);
-    port.on('message', (answers: readonly PortAnswer[]) => answers.forEach((answer) => this.receive(answer)));
+    port.on('message', (answers: readonly PortAnswer[]) => {
+      for (const answer of answers) this.receive(answer);
+      // A program that was busy must not act on a reply that the node has revoked since.
+      this.pollEvents();
+    });
     port.once('close', () => this.end(nodeHasStopped()));
   }
 

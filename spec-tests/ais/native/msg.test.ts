@@ -1,4 +1,7 @@
 // @slow
+import { expect } from 'chai';
+import { SA_TIME_END } from 'chorale/sdk';
+import { MsgCluster, ms, text } from '../msg/cluster.js';
 import { queueRows } from '../msg/queue-rows.js';
 import { closeRows } from '../msg/close-rows.js';
 import { groupRows } from '../msg/group-rows.js';
@@ -10,6 +13,7 @@ import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
 import { ConformanceTable } from '../rows.js';
 import { inC } from './libraries.js';
 import { pointerRows } from './pointer-rows.js';
+import { puppet } from './puppet.js';
 
 describe('MSG B.01.01 in C', () => {
   inC(() => {
@@ -23,5 +27,24 @@ describe('MSG B.01.01 in C', () => {
     pointerRows(table, 'msg');
     table.complete();
     stopTests();
+
+    it('skips the numbers of a waiting call and an open queue when its counters wrap', async () => {
+      const all = await MsgCluster.of();
+      const { ais } = all;
+      const process = await all.process();
+      const { msg } = process;
+      const queue = await process.open();
+      const patient = await all.waiting(msg.messageSendReceive('Q', text('patient'), SA_TIME_END));
+      const rewind = () => ais.settled(puppet().call(puppet().process(process.program), 'rewind_counters', [msg.handle]).ended);
+      expect(BigInt.asUintN(32, await rewind())).to.equal(1n);
+      expect([await process.opens('A'), await process.opens('B')]).to.deep.equal(['OK', 'OK']);
+      await rewind();
+      expect(await ais.outcome(() => msg.messageSendReceive('A', text('hasty'), ms(10)))).to.equal('TIMEOUT');
+      expect(patient.outcome).to.equal(undefined);
+      const { senderId } = await ais.settled(queue.messageGet(SA_TIME_END));
+      await ais.settled(msg.messageReply(text('done'), senderId, SA_TIME_END));
+      await ais.quiet();
+      expect(patient.outcome).to.equal('OK');
+    });
   });
 });

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "frames.h"
+#include "runtime.h"
 #include "turns.h"
 #include "wire.h"
 
@@ -240,3 +241,11 @@ void wire_close(struct wire *wire) {
 
 /* Replaces the libraries' own, so that each counter of a handle wraps after two numbers. */
 uint32_t counter_start = UINT32_MAX - 2;
+
+/* Stands in for the calls that bring the counters of a library handle back to their start. */
+int rewind_counters(SaUint64T handle) {
+    ENTER(struct session *session, object_enter(&SESSION, handle));
+    session->last_call = session->last_number = counter_start;
+    session->free_calls = 0;
+    return SA_AIS_OK;
+}
