@@ -43,6 +43,7 @@ export interface ClientService {
   /** See `ServiceEngine`. */
   clientBacklog?(client: Client, state: number): void;
   clientExiting?(client: Client): void;
+  /** @internal */
   clientLeaving?(client: Client): void;
   /** @internal A reload has added to the client's grant. */
   grantExtended?(client: Client): void;

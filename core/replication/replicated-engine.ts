@@ -207,7 +207,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected allow?(client: Client, operation: number): void;
 
   /** Returns bytes that this node appends to a local client's ordered request, such as Protobuf fields that only the node knows. */
-  protected orderedRequestSuffix?(client: Client, operation: number, call: number): Uint8Array | undefined;
+  protected orderedRequestSuffix?(client: Client, operation: number, call?: number): Uint8Array | undefined;
 
   /**
    * Sees each ordered request of a local client before it is multicast. Returns true if this node answers it from its own replica

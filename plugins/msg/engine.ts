@@ -263,7 +263,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     super.stop();
   }
 
-  protected override orderedRequestSuffix(client: Client, operation: number, call: number): Uint8Array | undefined {
+  protected override orderedRequestSuffix(client: Client, operation: number, call = 0): Uint8Array | undefined {
     if (operation !== Operations.send.id && operation !== Operations.sendReceive.id) return undefined;
     const era = this.eras.next(client, call);
     return era === 0 ? undefined : EraField.encode({ era });

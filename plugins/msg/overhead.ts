@@ -7,7 +7,7 @@ export class OverheadTotal {
   bytes = 0;
   private readonly counted = new Map<Counted, number>();
 
-  /** Call it after every change. A node that joins counts anew, and must get the same total. */
+  /** Call it after every change. A node that joins counts everything again, and must get the same total. */
   update(one: Counted): void {
     const { overhead } = one;
     this.bytes += overhead - (this.counted.get(one) ?? 0);

@@ -39,7 +39,7 @@ describe('MSG B.01.01 in C', () => {
       expect(BigInt.asUintN(32, await rewind())).to.equal(1n);
       expect([await process.opens('A'), await process.opens('B')]).to.deep.equal(['OK', 'OK']);
       await rewind();
-      expect(await ais.outcome(() => msg.messageSendReceive('A', text('hasty'), ms(10)))).to.equal('TIMEOUT');
+      expect(await ais.outcome(() => msg.messageSendReceive('A', text('times out'), ms(10)))).to.equal('TIMEOUT');
       expect(patient.outcome).to.equal(undefined);
       const { senderId } = await ais.settled(queue.messageGet(SA_TIME_END));
       await ais.settled(msg.messageReply(text('done'), senderId, SA_TIME_END));

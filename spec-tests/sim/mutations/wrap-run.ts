@@ -101,7 +101,7 @@ class WrapRun extends ClusterRun {
     const queue = await handle.queueOpen('requests', QUEUE, OpenFlags.CREATE, END);
     const answer = handle.messageSendReceive('requests', { data: 'patient' }, END);
     lap();
-    await Promise.allSettled([handle.messageSendReceive('requests', { data: 'hasty' }, 10_000_000n)]);
+    await Promise.allSettled([handle.messageSendReceive('requests', { data: 'times out' }, 10_000_000n)]);
     await handle.messageReply({ data: '' }, (await queue.messageGet(END)).senderId, END);
     await answer;
   }
