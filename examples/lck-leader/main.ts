@@ -32,10 +32,10 @@ program
   .description('lead as soon as nobody else does, until Ctrl-C')
   .action(async (name: string) => {
     const leader = await openLeader({
-      // Partitions have merged and the other side has a leader too, so this one steps down.
+      // The handle is lost, or partitions have merged and the other side has a leader too.
       lockStripped: () => {
         console.log(`${name} leads no more`);
-        campaign(leader, name).catch(failed);
+        if (leader.isOpen) campaign(leader, name).catch(failed);
       },
     });
     await campaign(leader, name);

@@ -83,18 +83,24 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
 
   private async *follow(): AsyncGenerator<ChangeBatch> {
     let isComplete = false;
+    /** The calls that wait for the node's mark. Later ones wait for the next, so that they cannot postpone these. */
+    let earlier = 0;
     try {
       for (;;) {
         if (!this.isDue) await new Promise<void>((resolve) => (this.resume = resolve));
         if (this.isStopped) return;
         this.isDue = false;
-        const earlier = this.waiting.length;
-        const batch = await this.fetch();
+        const mark = earlier === 0;
+        if (mark) earlier = this.waiting.length;
+        const { reached, ...batch } = await this.fetch(mark);
         if (this.isStopped) return;
         if (batch.reset || batch.sections.length > 0 || batch.complete !== isComplete) yield batch;
         isComplete = batch.complete;
-        if (isComplete) for (const { resolve } of this.waiting.splice(0, earlier)) resolve();
-        else this.isDue = true;
+        if (isComplete || reached) {
+          for (const { resolve } of this.waiting.splice(0, earlier)) resolve();
+          earlier = 0;
+        }
+        if (!isComplete || this.waiting.length > 0) this.isDue = true;
       }
     } catch (error) {
       if (this.isStopped) return;
@@ -106,9 +112,9 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
     }
   }
 
-  private async fetch(): Promise<ChangeBatch> {
-    const request = { handle: this.checkpoint.number, reset: false };
-    const { reset, sections, more, data, rest } = await this.ckpt.request(Operations.changes, request);
+  private async fetch(mark: boolean): Promise<ChangeBatch & { readonly reached: boolean }> {
+    const request = { handle: this.checkpoint.number, reset: false, mark };
+    const { reset, sections, more, reached, data, rest } = await this.ckpt.request(Operations.changes, request);
     const sizes = sections.map(({ size }) => size);
     const whole = rest === 0 ? data : await this.checkpoint.rest(data, sizes, rest);
     let at = 0;
@@ -117,6 +123,6 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
       sectionId: new Uint8Array(id),
       data: deleted ? undefined : new Uint8Array(whole.subarray(at, (at += size))),
     }));
-    return { reset, sections: changed, complete: !more };
+    return { reset, sections: changed, complete: !more, reached };
   }
 }

@@ -396,9 +396,10 @@ export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
       followers.stop(owner, handle);
       return {};
     });
-    this.serveLocal(Operations.changes, ({ handle, reset }, to) => {
+    this.serveLocal(Operations.changes, ({ handle, reset, mark }, to) => {
       const follower = followers.at(to.owner, handle);
       if (reset) follower.reset();
+      if (mark) follower.mark();
       this.queries.changes(follower, to);
       return LATER;
     });

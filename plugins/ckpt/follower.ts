@@ -23,16 +23,23 @@ export interface Batch {
   readonly reset: boolean;
   readonly sections: SectionChange[];
   readonly more: boolean;
+  /** No change before the mark is left. */
+  readonly reached: boolean;
   /** Views of the sections' data, if the follower keeps a copy. */
   readonly parts: Uint8Array[];
 }
 
 /** The changes that one tracked handle has yet to fetch. It has ids, not data, so a section counts once however often it changes. */
 export class Follower {
-  private readonly dirty = new Map<string, Dirty>();
+  /** In the order of `position`, which a section gets with its first change. */
+  private readonly dirty = new Map<string, Dirty & { readonly position: number }>();
+  private lastPosition = 0;
+  private marked = 0;
   private deletedBytes = 0;
   /** After a reset: the sections that are still to come. It follows the changes of their map. */
   private scan: Iterator<Section, undefined> | undefined;
+  /** Sections that are created during a scan are dirty, and must not prolong it. */
+  private scanLeft = 0;
   private isReset = false;
   /** The client knows that it has something to fetch. */
   private isAwake = false;
@@ -51,14 +58,21 @@ export class Follower {
     this.deletedBytes += (Number(change.deleted) - Number(earlier?.deleted ?? false)) * (ENTRY_BYTES + id.length);
     if (this.deletedBytes > MAX_DELETED_BYTES) return this.reset();
     const { from, to } = earlier ?? change;
-    this.dirty.set(id, { ...change, from: Math.min(from, change.from), to: Math.max(to, change.to) });
+    const position = earlier?.position ?? ++this.lastPosition;
+    this.dirty.set(id, { ...change, position, from: Math.min(from, change.from), to: Math.max(to, change.to) });
     this.wake();
+  }
+
+  /** Sets the mark behind the changes that are pending now. */
+  mark(): void {
+    this.marked = this.lastPosition;
   }
 
   reset(): void {
     this.dirty.clear();
     this.deletedBytes = 0;
     this.scan = this.checkpoint.sections.values();
+    this.scanLeft = this.checkpoint.sections.size;
     this.isReset = true;
     this.wake();
   }
@@ -84,12 +98,16 @@ export class Follower {
     const reset = this.isReset;
     this.isReset = false;
     this.isAwake = this.scan !== undefined || this.dirty.size > 0;
-    return { reset, sections, more: this.isAwake, parts };
+    const [oldest] = this.dirty.values();
+    const reached = this.scan === undefined && (oldest?.position ?? Infinity) > this.marked;
+    return { reset, sections, more: this.isAwake, reached, parts };
   }
 
   /** Removes what it yields. A section of the scan has no `Dirty`. */
   private *pending(): Generator<[id: string, change?: Dirty]> {
-    for (let section = this.scan?.next().value; section !== undefined; section = this.scan!.next().value) {
+    while (this.scan !== undefined && this.scanLeft-- > 0) {
+      const section = this.scan.next().value;
+      if (section === undefined) break;
       this.dirty.delete(section.id);
       yield [section.id];
     }

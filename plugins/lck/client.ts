@@ -12,6 +12,7 @@ import {
   nextNumber,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
+import { HolderLease } from './holder-lease.js';
 import { LckResource } from './lock-resource.js';
 import type { OpenRequest } from './messages.proto.js';
 import {
@@ -23,6 +24,7 @@ import {
   Operations,
   ResourceOpenFlags,
   SERVICE,
+  lease,
   stripped,
   waiter,
 } from './operations.js';
@@ -40,7 +42,7 @@ export interface LckCallbacks {
   lockWaiter(waiterSignal: bigint, lockId: bigint, modeHeld: LockMode, modeRequested: LockMode): void;
   /** saLckResourceUnlockCallback. */
   resourceUnlock(invocation: bigint, error: SaError | undefined): void;
-  /** A Chorale extension: the lock was stripped in a partition merge, because another partition holds a conflicting lock. */
+  /** A Chorale extension: the lock is lost. The handle has lost its daemon, quorum or lease, or a merge has kept a conflicting lock. */
   lockStripped(lockId: bigint): void;
 }
 
@@ -59,7 +61,9 @@ export interface LockCall extends Promise<LockResult> {
 interface Held {
   readonly resource: LckResource;
   readonly number: number;
-  readonly id: bigint;
+  id: bigint;
+  /** The program has been given the grant. */
+  isGranted: boolean;
 }
 
 const RESOURCE = new HandleType<LckResource>('lock resource');
@@ -84,10 +88,18 @@ export class Lck extends AisHandle<LckCallbacks> {
   /** The numbers of the open resources. */
   readonly #resources = new Set<number>();
   private readonly held = new Map<number, Held>();
+  readonly #lease = new HolderLease(this.clock, {
+    poll: () => this.pollConnection(),
+    acknowledge: () => this.sendUnanswered(Operations.acknowledge, { clockMs: this.clock.now(), expired: false }),
+    expired: () =>
+      this.abandonConnection(new Error('the node has not renewed the holder lease, so the locks are lost')),
+  });
+  #endedBy: SaError | undefined;
 
   constructor(session: Session<LckCallbacks>) {
     super(session);
     this.lastNumber = counterStart(session.library.bindings);
+    this.onNotice(lease, (renewal) => this.#lease.renewed(renewal));
     this.onNotice(waiter, ({ signal, lock, held, requested }) => {
       const { lockWaiter } = this.callbacks;
       const { id } = this.held.get(lock) ?? {};
@@ -97,10 +109,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     });
     this.onNotice(stripped, ({ lock }) => {
       const held = this.held.get(lock);
-      if (held === undefined) return;
-      this.forget(held);
-      const { lockStripped } = this.callbacks;
-      if (lockStripped) this.queue(() => lockStripped(held.id));
+      if (held !== undefined) this.#strip(held);
     });
   }
 
@@ -193,6 +202,12 @@ export class Lck extends AisHandle<LckCallbacks> {
             if (reply.status !== LockStatus.GRANTED) this.forget(held!);
           },
         });
+        if (status === LockStatus.GRANTED) {
+          // A grant may have been on its way for so long that the lock has the next holder.
+          if (!this.#lease.isValid) await this.#confirm(held);
+          if (this.#endedBy !== undefined) throw this.#endedBy;
+          held.isGranted = true;
+        }
         return { lockId: id, lockStatus: status as LockStatus };
       } catch (thrown) {
         this.forget(held);
@@ -217,7 +232,18 @@ export class Lck extends AisHandle<LckCallbacks> {
       const request = { resource: resource.number, lock: number, mode, flags, signal, patient };
       this.start(Operations.lock, request, ({ error, reply }) => {
         if (reply?.status !== LockStatus.GRANTED) this.forget(held);
-        this.queue(() => callback(invocation, reply?.status as LockStatus | undefined, error), { valid });
+        const run = (): void => {
+          const isGranted = reply?.status === LockStatus.GRANTED;
+          if (isGranted && !this.#lease.isValid) {
+            return void this.#confirm(held).then(
+              () => this.queue(run, { valid }),
+              (lost: SaError) => this.queue(() => callback(invocation, undefined, lost), { valid }),
+            );
+          }
+          held.isGranted = isGranted;
+          callback(invocation, reply?.status as LockStatus | undefined, error);
+        };
+        this.queue(run, { valid });
       });
     } catch (thrown) {
       this.forget(held);
@@ -240,12 +266,32 @@ export class Lck extends AisHandle<LckCallbacks> {
     await this.call(Operations.purge, { resource: resource.number });
   }
 
+  /** @internal */
+  protected override handleEnded(error: SaError): void {
+    this.#endedBy = error;
+    this.#lease.stop();
+    for (const held of this.held.values()) if (held.isGranted) this.#strip(held);
+  }
+
+  /** Waits until the lease is valid or the handle has ended. Rejects if the lock has gone meanwhile. */
+  async #confirm({ number }: Held): Promise<void> {
+    await new Promise<void>((resolve) => this.#lease.whenDecided(resolve));
+    if (!this.held.has(number))
+      throw new SaError('ERR_NOT_EXIST', 'the lock was unlocked or stripped before its grant arrived');
+  }
+
+  #strip(held: Held): void {
+    this.forget(held);
+    const { lockStripped } = this.callbacks;
+    if (lockStripped) this.queue(() => lockStripped(held.id));
+  }
+
   private openRequest(name: SaName, flags: number): OpenRequest {
     const bytes = nameBytes(name);
     checkFlags(flags, ResourceOpenFlags.RESOURCE_CREATE);
     // Deadlock detection is per library handle: another handle of the process may belong to another task, which will unlock.
     const process = `${this.processId}.${this.handle.toString(16)}`;
-    return { resource: this.number(), name: bytes, create: flags !== 0, process };
+    return { resource: this.number(), name: bytes, create: flags !== 0, process, clockMs: this.clock.now() };
   }
 
   private opened(number: number): LckResource {
@@ -267,7 +313,7 @@ export class Lck extends AisHandle<LckCallbacks> {
     resource.check();
     if (isAsync) this.needed('lockGrant');
     const number = this.number();
-    const held: { resource: LckResource; number: number; id: bigint } = { resource, number, id: 0n };
+    const held: Held = { resource, number, id: 0n, isGranted: false };
     held.id = this.open(LOCK, held);
     this.held.set(number, held);
     return held;

@@ -7,17 +7,31 @@ import {
   latestGeneration,
   nodeOfOwner,
   rulesOf,
+  runOfOwner,
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
 import { CsError, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, Client, OwnerId, PluginContext, RejoinRules, Steps, Turns } from 'chorale/sdk/engine';
+import type {
+  Activation,
+  Branch,
+  Client,
+  Configuration,
+  OwnerId,
+  PluginContext,
+  RejoinRules,
+  RingId,
+  Steps,
+  Turns,
+} from 'chorale/sdk/engine';
+import { LeaseTimes } from './lease-times.js';
+import { LocalLeases } from './local-leases.js';
 import { LockSpace } from './lock-space.js';
 import type { LockEffects } from './lock-space.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
-import { Operations, SERVICE, stripped, waiter } from './operations.js';
+import { LockStatus, Operations, SERVICE, lease, stripped, waiter } from './operations.js';
 import { recordListsOf } from './records.js';
 import { rejoinRules } from './rejoin.js';
 import { Resource } from './resource.js';
@@ -35,7 +49,10 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
   private readonly effects: LockEffects = {
-    decided: (request, status) => this.reply(request, Operations.lock, { status }),
+    decided: (request, status) => {
+      if (status === LockStatus.GRANTED) this.leases.granted(request.owner);
+      this.reply(request, Operations.lock, { status });
+    },
     cancelled: (request, closed) => {
       if (closed) this.refuse(request, 'ERR_BAD_HANDLE', 'the resource was closed while the request was pending');
       else this.refuse(request, 'ERR_NOT_EXIST', 'the request was unlocked before it was granted');
@@ -43,6 +60,14 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     waiting: (held, requests) => this.waiterNotices.add(held, requests),
   };
   private readonly waiterNotices: WaiterNotices;
+  private readonly times: LeaseTimes;
+  private readonly leases: LocalLeases;
+  /** The local clients that have opened a resource. */
+  private readonly openers = new WeakMap<Client, OwnerId>();
+  /** The holders that the last loss of nodes has left, until their deadlines are set. */
+  private readonly lostHolders = new Set<OwnerId>();
+  /** The number of the last ring, which stamps those deadlines. */
+  private ringNumber = 0;
   /** While a merge is in progress: the stripped locks, and the branch of each node. */
   private merged: Merge | undefined;
 
@@ -57,9 +82,27 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       notify: ({ owner, lock, mode: held }, { signal, mode: requested }) =>
         this.notify(owner, waiter, { signal, lock, held, requested }),
     });
+    this.times = new LeaseTimes(context, () => this.servesOnlyWithQuorum);
+    this.leases = new LocalLeases({
+      clock: this.clock,
+      times: this.times,
+      holds: (owner) => this.state.holds(owner),
+      holdsRequests: () => this.ring.synchronizing,
+      send: (owner, body) => this.notifyAtOnce(owner, lease, body),
+    });
     this.state.effects = this.effects;
+    this.serveLocal(Operations.acknowledge, ({ clockMs, expired }, { owner }) => {
+      if (expired) this.endLease(owner);
+      else this.leases.acknowledged(owner, clockMs);
+      return LATER;
+    });
     this.serve(Operations.open, (request, { owner }) => {
+      this.releaseKeptLocks(this.state, owner);
       this.state.open(owner, request);
+      const client = this.clientOf(owner);
+      if (client === undefined) return {};
+      this.openers.set(client, owner);
+      if (request.clockMs !== undefined) this.leases.add(owner, Boolean(client.satellite), request.clockMs);
       return {};
     });
     this.serve(Operations.close, ({ resource }, { owner }) => {
@@ -73,7 +116,8 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
         patient === request.patient ? request : { ...request, patient },
         this.rules.has('freesOrphanNumbers'),
       );
-      return status === undefined ? LATER : { status };
+      if (status !== undefined) this.effects.decided(to, status);
+      return LATER;
     });
     this.serve(Operations.unlock, ({ lock }, { owner }) => {
       this.state.unlock(owner, lock);
@@ -102,6 +146,30 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     );
   }
 
+  configurationChanged({ left }: Configuration): void {
+    if (left.length > 0) this.times.membersLeft();
+  }
+
+  override syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
+    // The leases must have an end before another node learns of the locks.
+    this.leases.setAlone(false);
+    super.syncInit(transitional, members, ringId);
+  }
+
+  /** A holder that this node has dropped may still run, so the members learn of that only when the holder must know. */
+  override clientDisconnected(client: Client): void {
+    const owner = this.openers.get(client);
+    if (owner !== undefined) this.leases.remove(owner);
+    if (owner === undefined || client.dropped !== true || !this.state.holds(owner))
+      return super.clientDisconnected(client);
+    const waitMs = this.times.waitMs(this.nodeId, Boolean(client.satellite), true);
+    this.clock.timer(() => super.clientDisconnected(client)).start(waitMs);
+  }
+
+  protected override clientGone(owner: OwnerId): void {
+    this.leases.remove(owner);
+  }
+
   protected override orderedRequestSuffix({ pid, satellite = 0 }: Client, operation: number): Uint8Array | undefined {
     if (operation !== Operations.open.id) return undefined;
     const program = satellite === 0 ? (this.machine.processName?.(pid) ?? '') : '';
@@ -109,7 +177,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   }
 
   protected override announcement(): Uint8Array {
-    return this.limits.announcement;
+    return this.times.announce(this.limits.announcement);
   }
 
   /** Locks protect nothing once all nodes that run the service have stopped. */
@@ -145,7 +213,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
 
   /** @internal */
   protected override createRejoinRules(): RejoinRules<LockSpace> {
-    return rejoinRules(this.limits);
+    return rejoinRules(this.limits, (space, owner) => this.releaseKeptLocks(space, owner));
   }
 
   /** The quorate side will pass these locks on. A closed connection tells a C program too. */
@@ -160,17 +228,70 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.limits = this.limits;
     this.state.effects = this.effects;
-    this.turns.inOrder(this.state.ownersGone(isGone));
+    this.turns.inOrder(this.dropOwners(isGone));
   }
 
-  protected override activated({ merged }: Activation): void {
+  protected override nodeStopped(node: number): void {
+    this.awaitLostHolders(node);
+  }
+
+  /** The lease of a lost holder has ended. */
+  protected override expired(holder: OwnerId): void {
+    this.turns.inOrder(this.state.ownersGone((owner) => owner === holder));
+  }
+
+  protected override activated({ merged, ringId, participants }: Activation): void {
+    this.ringNumber = ringId.seq;
+    this.awaitLostHolders();
+    this.times.activated(participants);
+    this.leases.setAlone(participants.size === 1 && !this.times.hasRivals);
     this.limits.logWarnings();
     const { merged: merge } = this;
     this.merged = undefined;
     if (merged && merge !== undefined) this.turns.inOrder(this.settleMerge(merge));
   }
 
+  /** Whether the owner's engine is no longer a member. */
+  private isLost(owner: OwnerId): boolean {
+    return this.participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner);
+  }
+
+  private *dropOwners(isGone: (owner: OwnerId) => boolean): Steps {
+    const { state, lostHolders } = this;
+    for (const owner of this.rules.has('holderLeases') ? state.owners : []) {
+      if (!isGone(owner) || !this.isLost(owner)) continue;
+      if (state.holds(owner)) lostHolders.add(owner);
+      yield;
+    }
+    yield* state.ownersGone(isGone, lostHolders);
+  }
+
+  /** Each node sets the deadlines from what it knows of the lost node. Any of them is late enough. */
+  private awaitLostHolders(stoppedNode?: number): void {
+    for (const holder of this.lostHolders) {
+      const node = nodeOfOwner(holder);
+      const hasEnded = node === stoppedNode || this.participants.has(node);
+      const waitMs = this.times.waitMs(node, this.state.mayBeOnSatellite(holder), hasEnded);
+      this.expiries.start(holder, Math.min(waitMs, this.expiries.remaining(holder) ?? Infinity), this.ringNumber);
+    }
+    this.lostHolders.clear();
+  }
+
+  /** A lost holder that is served again without a merge has given its locks up meanwhile. Their deadline must not end it. */
+  private releaseKeptLocks(space: LockSpace, holder: OwnerId): void {
+    if (this.expiries.remaining(holder) === undefined) return;
+    this.expiries.stop(holder);
+    finishSteps(space.ownersGone((owner) => owner === holder));
+  }
+
+  private endLease(owner: OwnerId): void {
+    this.clientOf(owner)?.end?.(new CsError('ERR_LIBRARY', 'the holder lease of its locks has ended'));
+  }
+
   private *settleMerge(merge: Merge): Steps {
+    // A holder whose node is back in time keeps its locks.
+    for (const owner of this.state.owners)
+      if (merge.branchOf.has(nodeOfOwner(owner)) && !this.isLost(owner)) this.expiries.stop(owner);
     for (const lock of merge.stripped) {
       if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
       yield;

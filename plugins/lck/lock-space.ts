@@ -6,7 +6,7 @@ import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
 import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
-import type { Lock, Place } from './resource.js';
+import type { Lock, Open, Place } from './resource.js';
 
 const MAX_PROCESS_LENGTH = 64;
 
@@ -93,7 +93,7 @@ export class LockSpace {
     const isDuplicate =
       first?.mode === LockMode.EX && first.owner === owner && first.resource === handle && !first.orphan;
     if (isDuplicate && mode === LockMode.EX && !patient) return LockStatus.DUPLICATE_EX;
-    if (first === undefined && (resource.queue.size === 0 || this.holds(resource, process))) {
+    if (first === undefined && (resource.queue.size === 0 || this.shares(resource, process))) {
       resource.granted.add(request);
       this.enter({ resource, lock: request });
       if (resource.queue.size > 0) this.effects?.waiting([request], resource.queue);
@@ -138,14 +138,41 @@ export class LockSpace {
     this.settle(resource);
   }
 
-  /** Closes all resource handles of these owners. The resources are independent, so their order may differ between nodes. */
-  *ownersGone(isGone: (owner: OwnerId) => boolean): Steps {
-    const isOfGone = (lock: Lock): boolean => !lock.orphan && isGone(lock.owner);
+  /** The owners that have a resource open. */
+  get owners(): Iterable<OwnerId> {
+    return this.opens.keys();
+  }
+
+  /** Whether the owner has a granted lock. */
+  holds(owner: OwnerId): boolean {
+    let searched: string | undefined;
+    for (const { process } of this.opensOf(owner)) {
+      if (process === searched) continue;
+      searched = process;
+      for (const { resource, lock } of this.processes.get(process) ?? [])
+        if (lock.owner === owner && resource.granted.has(lock)) return true;
+    }
+    return false;
+  }
+
+  /** Whether the owner may run on a satellite. A state that has passed through an earlier release does not say. */
+  mayBeOnSatellite(owner: OwnerId): boolean {
+    const [open] = this.opensOf(owner);
+    return open?.opener?.satellite !== 0;
+  }
+
+  /**
+   * Closes all resource handles of these owners; those in `kept` lose only their pending requests. The resources are independent, so
+   * their order may differ between nodes.
+   */
+  *ownersGone(isGone: (owner: OwnerId) => boolean, kept?: ReadonlySet<OwnerId>): Steps {
+    const isOfGone = (lock: Lock): boolean =>
+      !lock.orphan && isGone(lock.owner) && (!kept?.has(lock.owner) || this.isWaiting(lock));
     for (const [owner, handles] of this.opens) {
       if (!isGone(owner)) continue;
       for (const resource of handles.values()) {
         for (const open of resource.opens.values())
-          if (isGone(open.owner)) this.removeOpen(resource, open.owner, open.resource);
+          if (isGone(open.owner) && !kept?.has(open.owner)) this.removeOpen(resource, open.owner, open.resource);
         this.release(resource, isOfGone);
         this.settle(resource);
         yield;
@@ -189,6 +216,10 @@ export class LockSpace {
         this.settle(resource);
       }
     }
+  }
+
+  private *opensOf(owner: OwnerId): Iterable<Open> {
+    for (const [handle, { opens }] of this.opens.get(owner) ?? []) yield opens.get(openKey(owner, handle))!;
   }
 
   private resourceOf(owner: OwnerId, handle: number): Resource {
@@ -254,7 +285,7 @@ export class LockSpace {
   }
 
   /** Whether the process holds a lock on the resource. At the only call site, such a lock is shared. */
-  private holds(resource: Resource, process: string): boolean {
+  private shares(resource: Resource, process: string): boolean {
     for (const lock of resource.granted) if (!lock.orphan && lock.process === process) return true;
     return false;
   }

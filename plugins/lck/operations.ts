@@ -1,5 +1,7 @@
-import { SERVICE_IDS, Nothing, notice, ordered } from 'chorale/sdk/library';
+import { SERVICE_IDS, Nothing, local, notice, ordered } from 'chorale/sdk/library';
 import {
+  Lease,
+  LeaseAck,
   LimitsReply,
   LockReply,
   LockRequest,
@@ -20,10 +22,13 @@ export const Operations = {
   unlock: ordered(3, UnlockRequest, Nothing),
   /** For resource 0, it only asks for the limits, and an older daemon refuses it. It would never answer a new operation. */
   purge: ordered(4, ResourceRequest, LimitsReply),
+  /** Follows each `lease` notice, which no older daemon sends. It has no reply. */
+  acknowledge: local(5, LeaseAck, Nothing),
 } as const;
 
 export const waiter = notice(1, Waiter);
 export const stripped = notice(2, Stripped);
+export const lease = notice(3, Lease);
 
 /** SaLckLockModeT, without SA_LCK_ and _LOCK_MODE: protected read (shared), and exclusive. */
 export const LockMode = { PR: 1, EX: 2 } as const;

@@ -51,7 +51,7 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
       'overwriteActive read readRest synchronize iterate iterateNext iterateEnd part whole track trackStop changes',
   },
   evt: { service: 'open close unlink publish subscribe unsubscribe clear taken retain' },
-  lck: { service: 'open close lock unlock purge' },
+  lck: { service: 'open close lock unlock purge acknowledge' },
   msg: {
     service:
       'open close unlink send take giveBack sendReceive giveUp reply groupCreate groupInsert groupRemove groupDelete closedNow ' +

@@ -296,6 +296,20 @@ export abstract class AisHandle<C extends object> {
     }
   }
 
+  /** @internal Handles the events that have arrived, without waiting for the event loop. */
+  protected pollConnection(): void {
+    this.connection.pollEvents?.();
+  }
+
+  /** @internal Ends the handle as if the daemon had exited. */
+  protected abandonConnection(reason: Error): void {
+    this.lost(reason);
+    this.connection.close();
+  }
+
+  /** @internal The handle was finalized, or has lost its service. Its calls and objects have ended. */
+  protected handleEnded?(error: SaError): void;
+
   /** Registers the handler for a type of notice; `take` must not block. A malformed notice closes the connection. */
   protected onNotice<B>(what: Notice<B>, take: (body: B) => void): void {
     this.notices.set(what.id, (body) => take(viewed(what.body, body)));
@@ -416,6 +430,7 @@ export abstract class AisHandle<C extends object> {
       this.handles.destroy(handle);
     }
     this.objects.clear();
+    this.handleEnded?.(error);
   }
 }
 

@@ -12,9 +12,9 @@ const MIN_LEASE_MS = 800;
 const REFORM_MS = 500;
 /** The time from a quorum device's vote to the commit of the epoch. */
 const ELECTION_MS = 1500;
-/** Covers clocks that run at different rates, and timers that fire late. */
+/** @internal Covers clocks that run at different rates, and timers that fire late. */
 export const MARGIN = 1.1;
-/** The time for a program that runs to read a notice of its own daemon, or to see the connection close. */
+/** @internal The time for a program that runs to read a notice of its own daemon, or to see the connection close. */
 export const NOTICE_MS = 250;
 /** Stands for the nodes of a cluster without a nodelist. */
 const UNLISTED = 0;
@@ -163,10 +163,14 @@ export class EpochLease implements AuthorityLease {
 
   /** Long enough for a healthy node to keep its lease while another node is replaced. Undefined voters: the longest for any. */
   private lengthFor(voters: Voters | undefined): number {
-    const { leaseMs, timeoutMs } = this.contact;
-    const ringMs = leaseMs > 0 ? Math.max(MIN_LEASE_MS, 2 * leaseMs) : 1.25 * timeoutMs + REFORM_MS;
     const canTie = voters === undefined || (voters.tieRule === TieRule.device && voters.total % 2 === 0);
     const device = canTie ? this.tieBreaker.device : undefined;
-    return Math.ceil(device === undefined ? ringMs : Math.max(ringMs, device.maxDelayMs(timeoutMs) + ELECTION_MS));
+    return holderLeaseMs(this.contact, device);
   }
+}
+
+/** @internal The length of a holder lease on this ring, whose quorum may have to wait for the vote of `device`. */
+export function holderLeaseMs({ leaseMs, timeoutMs }: RingContact, device: TieBreaker['device']): number {
+  const ringMs = leaseMs > 0 ? Math.max(MIN_LEASE_MS, 2 * leaseMs) : 1.25 * timeoutMs + REFORM_MS;
+  return Math.ceil(device === undefined ? ringMs : Math.max(ringMs, device.maxDelayMs(timeoutMs) + ELECTION_MS));
 }

@@ -183,6 +183,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     this.tunnels = new TunnelEnds(
       options.clients,
       (link, entry) => this.order({ kind: 'tunnel', link, entry }),
+      (work) => context.clock.timer(work).start(0),
       context.service,
     );
     this.handover = new ProxyHandover({
@@ -392,6 +393,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       case 'settled':
         if (sameRing(report.ringId, this.ringId)) this.handover.settled();
         return;
+      case 'tunnelSent':
+        return this.tunnels.sent(report.link, report.weight);
       case 'tunnel':
         return this.tunnels.came(report.link, report.entry);
       case 'detach': {

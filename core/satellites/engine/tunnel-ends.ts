@@ -7,28 +7,34 @@ import { DEFINITION } from '../../protocol/sessions.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import type { LinkName } from '../server/messages.js';
-import { TUNNELLED, endOf } from './tunnel.js';
+import { TunnelQueue } from './tunnel-queue.js';
+import { ACK_BYTES, TUNNELLED, endOf } from './tunnel.js';
 
-/** Handled requests are acknowledged to the satellite after this many bytes. */
-const ACK_BYTES = 32 << 10;
+/** Holding requests stops neither events nor the replies to calls under way. This bounds them, for all links together. */
+const MAX_QUEUED_BYTES = 512 << 20;
 const allowed: ReadonlySet<string> = new Set(TUNNELLED);
 
 /** The connections of one satellite's programs. */
 interface Tunnelled {
   readonly link: LinkName;
   readonly ends: Map<number, TunnelEnd>;
-  /** Bytes of handled requests that are not acknowledged yet. */
+  readonly queue: TunnelQueue;
+  /** Bytes of handled requests that are not acknowledged yet: in all, and by stream. */
   handled: number;
+  readonly handledOf: Map<number, number>;
 }
 
 /** The parent's end of the tunnel: connects programs on satellites to this node's services like local clients. */
 export class TunnelEnds {
   private readonly links = new Map<number, Tunnelled>();
+  private readonly queued = { weight: 0 };
 
   constructor(
     private readonly gate: () => ClientGate,
     private readonly send: (link: LinkName, entry: TunnelEntry) => void,
+    private readonly later: (work: () => void) => void,
     private readonly engineOf?: (service: string) => object | undefined,
+    private readonly maxQueuedBytes = MAX_QUEUED_BYTES,
   ) {}
 
   came(link: LinkName, { stream, op, bytes }: TunnelEntry): void {
@@ -38,7 +44,7 @@ export class TunnelEnds {
     else if (op === TunnelOp.REQUEST) {
       const end = ends.get(stream);
       // The service may have closed the connection without the program knowing yet.
-      if (end === undefined) this.handled(tunnelled, bytes.length);
+      if (end === undefined) this.handled(tunnelled, stream, bytes.length);
       else end.request(bytes);
     } else if (op === TunnelOp.LEAVING) {
       ends.get(stream)?.port?.leaving?.();
@@ -47,12 +53,23 @@ export class TunnelEnds {
     } else if (op === TunnelOp.END) {
       ends.get(stream)?.close();
       ends.delete(stream);
+      tunnelled.queue.discard(stream);
     }
+  }
+
+  /** The link has room again. */
+  sent({ nodeId, run, link }: LinkName, weight: number): void {
+    const tunnelled = this.links.get(nodeId);
+    if (tunnelled?.link.run !== run || tunnelled.link.link !== link) return;
+    for (const stream of tunnelled.queue.sent(weight)) tunnelled.ends.get(stream)?.linkHasRoom();
   }
 
   /** Closes a satellite's connections, which releases what its programs held. */
   linkLost(nodeId: number): void {
-    for (const end of this.links.get(nodeId)?.ends.values() ?? []) end.close(true);
+    const tunnelled = this.links.get(nodeId);
+    if (tunnelled === undefined) return;
+    for (const end of tunnelled.ends.values()) end.close(true);
+    for (const stream of tunnelled.queue.streams.keys()) tunnelled.queue.discard(stream);
     this.links.delete(nodeId);
   }
 
@@ -64,20 +81,43 @@ export class TunnelEnds {
     const known = this.links.get(link.nodeId);
     if (known?.link.run === link.run && known.link.link === link.link) return known;
     this.linkLost(link.nodeId);
-    const tunnelled = { link, ends: new Map<number, TunnelEnd>(), handled: 0 };
+    const queue = new TunnelQueue((entry) => this.send(link, entry), this.queued);
+    const tunnelled: Tunnelled = { link, ends: new Map(), queue, handled: 0, handledOf: new Map() };
     this.links.set(link.nodeId, tunnelled);
     return tunnelled;
   }
 
-  private handled(tunnelled: Tunnelled, bytes: number): void {
+  private handled(tunnelled: Tunnelled, stream: number, bytes: number): void {
+    const { handledOf, queue } = tunnelled;
+    handledOf.set(stream, (handledOf.get(stream) ?? 0) + bytes);
     tunnelled.handled += bytes;
     if (tunnelled.handled < ACK_BYTES) return;
-    this.send(tunnelled.link, { stream: 0, op: TunnelOp.HANDLED, bytes: u32Bytes(tunnelled.handled) });
+    const counts = [...handledOf];
+    handledOf.clear();
     tunnelled.handled = 0;
+    for (const [of, count] of counts) queue.sendNow({ stream: of, op: TunnelOp.HANDLED, bytes: u32Bytes(count) });
+  }
+
+  /** Disconnects the program for which the most is queued. */
+  private dropSlowest(): void {
+    const { tunnelled, stream, weight } = [...this.links.values()]
+      .flatMap((of) =>
+        [...of.queue.streams].map(([id, queue]) => ({ tunnelled: of, stream: id, weight: queue.weight })),
+      )
+      .reduce((most, next) => (next.weight > most.weight ? next : most));
+    const why = `${weight >> 20} MiB of responses and events wait for the satellite's link; request less at a time`;
+    tunnelled.queue.discard(stream);
+    tunnelled.queue.sendNow({ stream, op: TunnelOp.END, bytes: endOf(new CsError('ERR_LIBRARY', why)) });
+    const end = tunnelled.ends.get(stream);
+    if (end === undefined) return;
+    end.isMuted = true;
+    tunnelled.ends.delete(stream);
+    // The service is in the middle of sending.
+    this.later(() => end.close(true));
   }
 
   private open(tunnelled: Tunnelled, stream: number, bytes: Uint8Array): void {
-    const { link, ends } = tunnelled;
+    const { link, ends, queue } = tunnelled;
     const view = MessageView.over(bytes);
     const [pid, uid, gid] = [view.u32(0), view.u32(4), view.u32(8)];
     const [service = '', json] = new TextDecoder().decode(bytes.subarray(12)).split('\0');
@@ -89,8 +129,12 @@ export class TunnelEnds {
       ...(json !== undefined && { grant: parseGrant(json) }),
     };
     const end = new TunnelEnd(
-      (op, sent) => this.send(link, { stream, op, bytes: sent }),
-      (count) => this.handled(tunnelled, count),
+      (op, sent) => {
+        queue.add({ stream, op, bytes: sent });
+        if (this.queued.weight > this.maxQueuedBytes) this.dropSlowest();
+      },
+      () => queue.isFull(stream),
+      (count) => this.handled(tunnelled, stream, count),
       () => ends.delete(stream),
     );
     try {
@@ -100,7 +144,7 @@ export class TunnelEnds {
       ends.set(stream, end);
     } catch (error) {
       if (!(error instanceof CsError)) throw error;
-      this.send(link, { stream, op: TunnelOp.END, bytes: endOf(error) });
+      queue.add({ stream, op: TunnelOp.END, bytes: endOf(error) });
     }
   }
 }
@@ -108,10 +152,15 @@ export class TunnelEnds {
 /** One connection. */
 class TunnelEnd implements ClientChannel {
   port: ClientPort | undefined;
+  /** Nobody reads its output any more. */
+  isMuted = false;
+  /** Its requests wait for the link, and not for the service. */
+  private awaitsLink = false;
   private readonly requests: Uint8Array[] = [];
 
   constructor(
     private readonly send: (op: TunnelEntry['op'], bytes: Uint8Array) => void,
+    private readonly isLinkFull: () => boolean,
     private readonly handled: (bytes: number) => void,
     private readonly over: () => void,
   ) {}
@@ -121,22 +170,31 @@ class TunnelEnd implements ClientChannel {
     if (this.requests.length === 1) this.resume();
   }
 
+  linkHasRoom(): void {
+    if (this.awaitsLink) this.resume();
+  }
+
   close(dropped = false): void {
+    // The program's last requests count, such as its confirmations of messages.
+    this.isMuted = true;
+    this.linkHasRoom();
     this.port?.close(dropped);
     this.forgetRequests();
   }
 
   respond(parts: readonly Uint8Array[]): void {
-    this.send(TunnelOp.RESPONSE, concat(parts));
+    if (!this.isMuted) this.send(TunnelOp.RESPONSE, concat(parts));
   }
 
   event(parts: readonly Uint8Array[]): void {
-    this.send(TunnelOp.EVENT, concat(parts));
+    if (!this.isMuted) this.send(TunnelOp.EVENT, concat(parts));
   }
 
   resume(): void {
     const { requests, port } = this;
     while (requests.length > 0) {
+      this.awaitsLink = !this.isMuted && this.isLinkFull();
+      if (this.awaitsLink) return;
       const bytes = requests[0]!;
       const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
       if (port?.request(bytes, data, 0, bytes.length) === false) return;

@@ -4,7 +4,8 @@ import { CsError } from '../../base/errors.js';
 import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientService } from '../../host/client-service.js';
-import type { Client, RequestRoom } from '../../host/service-engine.js';
+import { RequestPostponed } from '../../host/service-engine.js';
+import type { Client } from '../../host/service-engine.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
 import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { Writer } from '../../base/writer.js';
@@ -18,18 +19,15 @@ export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordinati
 /** The services with `clientLeaving`. */
 const HANDED_OVER: ReadonlySet<string> = new Set(['msg']);
 
-/** Programs wait while the parent has not acknowledged this many bytes of requests. */
+/** The parent acknowledges handled requests after this many bytes. */
+export const ACK_BYTES = 32 << 10;
+/** While the parent has not acknowledged this many bytes of requests, the programs with more than `ACK_BYTES` of them wait. */
 const MAX_UNHANDLED_BYTES = 256 << 10;
 
 const OLD_PARENT = "the satellite's parent cannot enforce access sections: upgrade the ring nodes";
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
-  readonly room: RequestRoom = {
-    synchronizing: false,
-    canMulticast: () => this.unhandled < MAX_UNHANDLED_BYTES,
-    whenRoom: (listener) => void this.waiting.push(listener),
-  };
   readonly services = [...TUNNELLED, SERVICE_BY_NAME].map((name) => tunnelledService(name, this));
   private readonly streams = new Map<Client, number>();
   private readonly clients = new Map<number, Client>();
@@ -38,6 +36,7 @@ export class Tunnel {
   private readonly awaited = new Set<number>();
   private handedOver: (() => void) | undefined;
   private unhandled = 0;
+  private readonly unhandledOf = new Map<Client, number>();
   private readonly waiting: (() => void)[] = [];
   /** Sends an entry to the parent. Returns false if there is no parent. */
   send: (entry: TunnelEntry) => boolean = () => false;
@@ -45,6 +44,14 @@ export class Tunnel {
   /** Whether a change of parent would disconnect programs. */
   get isUsed(): boolean {
     return this.clients.size > 0;
+  }
+
+  hasRoomFor(client: Client): boolean {
+    return this.unhandled < MAX_UNHANDLED_BYTES || (this.unhandledOf.get(client) ?? 0) <= ACK_BYTES;
+  }
+
+  whenRoom(listener: () => void): void {
+    this.waiting.push(listener);
   }
 
   open(service: string, client: Client): void {
@@ -73,6 +80,7 @@ export class Tunnel {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.unhandled += bytes.length;
+    this.unhandledOf.set(client, (this.unhandledOf.get(client) ?? 0) + bytes.length);
     this.send({ stream, op: TunnelOp.REQUEST, bytes });
   }
 
@@ -91,8 +99,8 @@ export class Tunnel {
   }
 
   came({ stream, op, bytes }: TunnelEntry): void {
-    if (op === TunnelOp.HANDLED) return this.handled(MessageView.over(bytes).u32(0));
     const client = this.clients.get(stream);
+    if (op === TunnelOp.HANDLED) return this.handled(MessageView.over(bytes).u32(0), client);
     if (client === undefined) return;
     if (op === TunnelOp.RESPONSE) client.respond([bytes]);
     else if (op === TunnelOp.EVENT) client.event([bytes]);
@@ -107,21 +115,23 @@ export class Tunnel {
   /** Called when the parent has changed or is lost. */
   parentLost(): void {
     const clients = [...this.clients];
-    this.handled(this.unhandled);
     const why = 'the ring node that served this connection is lost; connect again';
     for (const [stream, client] of clients) {
       this.forget(stream, client);
       client.end?.(new CsError('ERR_LIBRARY', why));
     }
+    this.handled(this.unhandled);
   }
 
-  private handled(bytes: number): void {
+  private handled(bytes: number, client?: Client): void {
+    if (client !== undefined) this.unhandledOf.set(client, (this.unhandledOf.get(client) ?? 0) - bytes);
     this.unhandled = Math.max(0, this.unhandled - bytes);
     for (const listener of this.waiting.splice(0)) listener();
   }
 
   private forget(stream: number, client: Client): void {
     this.streams.delete(client);
+    this.unhandledOf.delete(client);
     this.clients.delete(stream);
     if (this.awaited.delete(stream) && this.awaited.size === 0) this.handedOver?.();
   }
@@ -134,8 +144,7 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
   return {
     name,
     alwaysOpen: false,
-    requestRoom: tunnel.room,
-    isFlowControlled: () => true,
+    isFlowControlled: () => false,
     isUnanswered: () => false,
     isKept: () => true,
     clientConnected: (client) => (name === SERVICE_BY_NAME ? void unnamed.add(client) : tunnel.open(name, client)),
@@ -146,6 +155,7 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
         : tunnel.extendGrant(client),
     request: (id, client, request) => {
       if (denied.has(client)) return denied.get(client)!.request(id, request);
+      if (!tunnel.hasRoomFor(client)) throw new RequestPostponed(tunnel);
       const bytes = request.copy(0, request.length);
       if (!unnamed.delete(client)) return tunnel.request(client, bytes);
       const service = new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES));

@@ -19,7 +19,7 @@ export const TunnelOp = {
   /** To the satellite: a response or an event. */
   RESPONSE: 4,
   EVENT: 5,
-  /** To the satellite: u32 number of request bytes that the parent has handled. */
+  /** To the satellite: u32 number of the stream's request bytes that the parent has handled. Release 0.5.0 names no stream. */
   HANDLED: 6,
   /** To the parent: the JSON of the client's grant, which a reload has extended. */
   GRANT: 7,
@@ -32,6 +32,14 @@ export interface TunnelEntry {
   readonly stream: number;
   readonly op: TunnelOp;
   readonly bytes: Uint8Array;
+}
+
+/** The parent's engine gives the link entries of this weight, and then waits until the server has sent some. */
+export const TUNNEL_WINDOW = 256 << 10;
+
+/** The memory that a queued entry takes. */
+export function weightOf({ bytes }: TunnelEntry): number {
+  return bytes.length + 256;
 }
 
 export function writeTunnel(body: Writer, { stream, op, bytes }: TunnelEntry): void {

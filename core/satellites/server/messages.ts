@@ -113,6 +113,8 @@ export type ServerReport =
       readonly body: Uint8Array;
     }
   | { readonly kind: 'tunnel'; readonly link: LinkName; readonly entry: TunnelEntry }
+  /** Tunnel entries of this total `weightOf` have left the link's queue. */
+  | { readonly kind: 'tunnelSent'; readonly link: LinkName; readonly weight: number }
   | { readonly kind: 'log'; readonly severity: Severity; readonly text: string };
 
 /** Admission rules and limits of a parent. */

@@ -11,7 +11,7 @@ import { EntryType, EntryWriter, MOVING_MS, MoveReason, UNIT_HEAD, entriesOf } f
 import type { Entry, KeyChange } from '../link/entries.js';
 import { Answer, Wish } from '../link/handshake.js';
 import type { Hello, ParentInfo } from '../link/handshake.js';
-import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
+import { TUNNEL_WINDOW, readTunnel, weightOf, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../../relay/place.js';
 import { Batches } from './batches.js';
@@ -39,8 +39,6 @@ const FAILOVER_FACTOR = 1.2;
 /** A parent refuses new satellites when it exceeds the mean load both by this factor and by this count. */
 const OVERLOAD_FACTOR = 1.2;
 const MIN_OVERLOAD_COUNT = 10;
-/** Limit of unsent bytes for a satellite whose programs use tunnelled services. */
-const MAX_TUNNEL_BYTES = 16 << 20;
 /** Unanswered queries per satellite. */
 const MAX_QUESTIONS = 4;
 
@@ -292,6 +290,7 @@ export class SatelliteServer {
       },
       drained: () => {
         if (this.links.get(id.nodeId) !== link) return;
+        this.reportSent(link);
         if (!this.feed.readers.has(link)) this.sendSnapshot(link);
         this.sendOrdered(link);
       },
@@ -355,13 +354,21 @@ export class SatelliteServer {
     this.send(link, EntryType.ANSWER, (body) => body.u32(call).u32(error).put(data));
   }
 
-  /** Sends to a program that uses a service of this node. A satellite that stops reading is disconnected, as a local client would be. */
+  /** Sends to a program that uses a service of this node. */
   private sendToProgram(id: LinkName, entry: TunnelEntry): void {
     const link = this.find(id);
-    if (link !== undefined && link.stream.unsent > MAX_TUNNEL_BYTES) {
-      return this.end(link, `its programs have not read ${MAX_TUNNEL_BYTES >> 20} MiB of responses and events`);
-    }
+    if (link === undefined) return;
     this.send(link, EntryType.TUNNEL_DOWN, (body) => writeTunnel(body, entry));
+    link.tunnelWeight += weightOf(entry);
+    this.reportSent(link);
+  }
+
+  /** Opens the engine's window again, unless the link is full. */
+  private reportSent(link: SatelliteLink): void {
+    if (link.tunnelWeight < TUNNEL_WINDOW / 4 || link.stream.unsent > TUNNEL_WINDOW / 2) return;
+    const weight = link.tunnelWeight;
+    link.tunnelWeight = 0;
+    this.options.report({ kind: 'tunnelSent', link: link.id, weight });
   }
 
   private answerQuestion({ link: id, call, error, data }: ServerOrder & { readonly kind: 'answer' }): void {

@@ -41,12 +41,16 @@ void session_queue(void *queued) {
     if (callback->next == NULL) session->last_callback = callback;
 }
 
-static struct callback *take_first(struct session *session) {
-    struct callback *first = session->callbacks;
-    session->callbacks = first->next;
-    if (first->next == NULL) session->last_callback = NULL;
-    return first;
+/* Removes the callback that follows `previous`, or the first for NULL. */
+static struct callback *take_after(struct session *session, struct callback *previous) {
+    struct callback **link = previous == NULL ? &session->callbacks : &previous->next;
+    struct callback *taken = *link;
+    *link = taken->next;
+    if (taken->next == NULL) session->last_callback = previous;
+    return taken;
 }
+
+static struct callback *take_first(struct session *session) { return take_after(session, NULL); }
 
 static bool is_valid(struct callback *callback) {
     if (callback->object != 0 && object_find(callback->session, NULL, callback->object) == NULL) return false;
@@ -72,9 +76,17 @@ static void run_cancelled(void *cancelled) {
     object_leave(session);
 }
 
-static bool run_one(struct session *session) {
-    if (session->state == SESSION_FINALIZED || callbacks_first(session) == NULL) return false;
-    struct callback *callback = take_first(session);
+/* Removes the first callback that this Dispatch may run; NULL if there is none. */
+static struct callback *take_due(struct session *session) {
+    for (struct callback *previous = NULL, *next; (next = previous == NULL ? session->callbacks : previous->next);) {
+        if (!is_valid(next)) callback_drop(take_after(session, previous));
+        else if (next->from_dispatch <= session->dispatches) return take_after(session, previous);
+        else previous = next;
+    }
+    return NULL;
+}
+
+static void run(struct session *session, struct callback *callback) {
     if (callback->taken != NULL) callback->taken(callback);
     selection_update(session);
     session_unlock(session);
@@ -85,6 +97,13 @@ static bool run_one(struct session *session) {
     pthread_cleanup_pop(0);
     pthread_mutex_lock(&session->lock);
     callback_drop(callback);
+}
+
+static bool run_one(struct session *session) {
+    if (session->state == SESSION_OPEN && session->library->dispatching != NULL) session->library->dispatching(session);
+    struct callback *callback = session->state == SESSION_FINALIZED ? NULL : take_due(session);
+    if (callback == NULL) return false;
+    run(session, callback);
     return true;
 }
 
@@ -97,6 +116,7 @@ static bool is_settled(void *about) {
 
 static void run_all(struct session *session) {
     bool ran;
+    session->dispatches++;
     do {
         session_poll(session);
         for (ran = false; run_one(session);) ran = true;
@@ -111,6 +131,7 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
     struct session *session = session_enter(library, handle);
     if (session == NULL) return SA_AIS_ERR_BAD_HANDLE;
     if (flags == SA_DISPATCH_ONE) {
+        session->dispatches++;
         session_poll(session);
         run_one(session);
     } else {

@@ -142,6 +142,8 @@ struct library {
     void (*created)(struct session *session);
     /* With the lock: see session_alarm. */
     void (*alarmed)(struct session *session);
+    /* With the lock: called before Dispatch looks for its next callback. It may wait. */
+    void (*dispatching)(struct session *session);
     /* Without the lock: called first by Finalize. */
     void (*finalizing)(SaUint64T handle);
     /* Called after the last use, to free the session's contents. */
@@ -179,6 +181,9 @@ uint32_t session_number(struct session *session);
 
 /* With the lock: ERR_LIBRARY when the service is gone, ERR_BAD_HANDLE when the session is finalized. */
 SaAisErrorT session_state(const struct session *session);
+
+/* With the lock: ends an open session as if the service were gone. */
+void session_abandon(struct session *session);
 
 /* ---- Calls: all with the lock ---- */
 
@@ -250,6 +255,8 @@ struct callback {
     bool is_awaited;
     /* Lower values run first; equal ones run in order. */
     int priority;
+    /* Optional. It waits until the session's `dispatches` has reached this number. */
+    uint64_t from_dispatch;
     /* For session_start: the program's number for the call, and its result. */
     SaInvocationT invocation;
     SaAisErrorT error;
@@ -297,7 +304,7 @@ int64_t deadline_of(SaTimeT timeout);
  */
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at);
 
-/* ---- The session: `object`, `library` and `wire` are public, the rest is private to the runtime ---- */
+/* ---- The session: `object`, `library`, `wire` and `dispatches` are public, the rest is private to the runtime ---- */
 
 enum { SEATS = 64 };
 
@@ -305,6 +312,8 @@ struct session {
     struct object object;
     const struct library *library;
     struct wire *wire;
+    /* Counts the calls of Dispatch, and the wake-ups of a blocking one. */
+    uint64_t dispatches;
     pthread_mutex_t lock;
     enum { SESSION_OPEN, SESSION_LOST, SESSION_FINALIZED } state;
     uint32_t last_number;

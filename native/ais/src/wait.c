@@ -74,6 +74,12 @@ static void lose(struct session *session) {
     calls_end(session);
 }
 
+void session_abandon(struct session *session) {
+    requests_send(session);
+    lose(session);
+    session_wake(session);
+}
+
 /* Ignores an unknown or malformed notice. */
 static void take_notice(struct session *session, uint32_t id, const void *body, size_t length) {
     for (const struct notice *notice = session->library->notices; notice != NULL && notice->id != 0; notice++) {

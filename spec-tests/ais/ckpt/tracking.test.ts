@@ -5,7 +5,8 @@ import { Checkpoint } from '../../../plugins/ckpt/checkpoint.js';
 import { Follower, MAX_DELETED_BYTES } from '../../../plugins/ckpt/follower.js';
 import type { ChangeBatch, CkptChanges } from '../../../plugins/ckpt/index.js';
 import { PART_BYTES } from '../../../plugins/ckpt/operations.js';
-import { range } from '../../support/effort.js';
+import { runBusyFollower } from '../../sim/mutations/busy-follower-run.js';
+import { range, seeds } from '../../support/effort.js';
 import { A1, A3, CkptCluster, WRITE, bytes, text } from './cluster.js';
 
 const LARGE = { ...A1, maxSections: 3000, maxSectionSize: 4 * PART_BYTES, checkpointSize: 8 * PART_BYTES };
@@ -49,6 +50,27 @@ describe('CKPT: tracking', () => {
       '1024 false,477 false,0 true',
     );
     expect(text(batches[1]!.sections.at(-1)!.data)).to.equal('l'.repeat(3 * PART_BYTES));
+  });
+
+  for (const seed of seeds(8)) {
+    it(`catches up with a writer that is quicker (seed ${seed})`, async () => {
+      expect((await runBusyFollower(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  it('ends the first pass although sections are created meanwhile', () => {
+    const checkpoint = new Checkpoint('id', 'C', LARGE);
+    const follower = new Follower('owner', 1, true, checkpoint, () => undefined);
+    const create = (id: string): void => {
+      checkpoint.createSection(id, new Uint8Array(PART_BYTES), SA_TIME_END, 0n);
+      follower.note(id, { from: 0, to: Infinity, call: 0, deleted: false });
+    };
+    create('a');
+    follower.reset();
+    follower.mark();
+    ['b', 'c', 'd'].forEach(create);
+    follower.take();
+    expect(follower.take()).to.include({ reached: true, more: true });
   });
 
   it('resets a follower that has missed too many deletions', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { EX, LckCluster, NO_QUEUE, ORPHAN, PR, WILD, ms } from './cluster.js';
+import { EX, LEASE_WAIT_MS, LckCluster, NO_QUEUE, ORPHAN, PR, WILD, ms } from './cluster.js';
 import { processes } from './lock-rows.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
@@ -217,7 +217,7 @@ export function clusterRows(table: ConformanceTable): void {
     expect(waiting.outcome).to.equal(undefined);
     all.ais.cluster.crash(1);
     await all.ais.cluster.formed(3);
-    await all.ais.quiet();
+    await all.ais.quiet(LEASE_WAIT_MS);
     expect(waiting.outcome).to.equal('GRANTED');
   });
   table.row('LCK-HA-02', 'the node of an orphan fails', async () => {
@@ -226,6 +226,7 @@ export function clusterRows(table: ConformanceTable): void {
     await all.granted(await a.open(), EX, ORPHAN);
     all.ais.cluster.crash(1);
     await all.ais.cluster.formed(2);
+    await all.ais.quiet(LEASE_WAIT_MS);
     expect(await all.lock(await b.open('R', 0), EX, ORPHAN)).to.equal('ORPHANED');
   });
   table.row(['LCK-HA-04', 'LCK-HA-05', 'LCK-HA-06'], 'a node joins', async () => {

@@ -9,6 +9,8 @@ export const { PR, EX } = LockMode;
 export const { NO_QUEUE, ORPHAN } = LockFlags;
 export const CREATE = ResourceOpenFlags.RESOURCE_CREATE;
 export const WILD = 0x1234_5678_9abcn;
+/** From the ring without a failed node until the leases of its holders have ended. */
+export const LEASE_WAIT_MS = 5000;
 
 /** Milliseconds as SaTimeT. */
 export const ms = (milliseconds: number): bigint => BigInt(milliseconds) * SA_TIME_ONE_MILLISECOND;

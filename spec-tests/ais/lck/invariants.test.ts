@@ -4,7 +4,7 @@ import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import type { LckResource } from '../../../plugins/lck/index.js';
 import { outcomeName } from '../cluster.js';
-import { EX, LckCluster, PR, statusName } from './cluster.js';
+import { EX, LEASE_WAIT_MS, LckCluster, PR, statusName } from './cluster.js';
 import type { LckProcess } from './cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 
@@ -194,7 +194,8 @@ describe('LCK in simulated clusters', () => {
         run.checkNodes();
         if (step % 40 !== 39) continue;
         await cluster.formed(...run.up);
-        await run.all.ais.quiet();
+        // After a join, a lost holder's lease counts from the new ring.
+        await run.all.ais.quiet(3 * LEASE_WAIT_MS);
         run.checkAgreement();
         for (const node of run.up) {
           if (!run.workers.some((who) => who.node === node)) await run.hire(node);

@@ -1,5 +1,6 @@
 // @slow
 import { clusterRows } from '../lck/cluster-rows.js';
+import { leaseTests } from '../lck/lease-tests.js';
 import { lockRows } from '../lck/lock-rows.js';
 import { openRows } from '../lck/open-rows.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';
@@ -13,6 +14,7 @@ describe('LCK B.01.01 in C', () => {
     openRows(table);
     lockRows(table);
     clusterRows(table);
+    leaseTests([2]);
     pointerRows(table, 'lck');
     table.complete();
   });

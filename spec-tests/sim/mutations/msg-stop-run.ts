@@ -3,6 +3,7 @@ import { connectLocally } from '../../../core/host/local-connection.js';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
 import { TunnelEnds } from '../../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
+import { weightOf } from '../../../core/satellites/link/tunnel-entries.js';
 import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
 import type { Plugin, SaError } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
@@ -134,12 +135,20 @@ class MsgStopRun extends ClusterRun {
       return true;
     };
     const tunnel = new Tunnel();
-    const ends = new TunnelEnds(
+    const ends: TunnelEnds = new TunnelEnds(
       () => parent,
-      (_link, entry) => later(() => tunnel.came(entry)),
+      (_link, entry) =>
+        later(() => {
+          tunnel.came(entry);
+          ends.sent(LINK, weightOf(entry));
+        }),
+      (work) => work(),
     );
     tunnel.send = (entry) => later(() => ends.came(LINK, entry));
-    const hub = Object.assign(new ClientHub(tunnel.room), { ready: true });
+    const hub = Object.assign(
+      new ClientHub({ synchronizing: false, canMulticast: () => true, whenRoom: () => undefined }),
+      { ready: true },
+    );
     for (const service of tunnel.services) hub.register(service);
     return {
       connect: async (service: string) => connectLocally(hub, service, { pid: 1, uid: 0, gid: 0 }, clock),

@@ -25,6 +25,9 @@ struct checkpoint {
     bool is_open;
     bool can_track;
     bool is_tracked;
+    /* The last Dispatch that has marked its position in the changes, and the last that has reached it. */
+    uint64_t marked_in;
+    uint64_t reached_in;
 };
 
 /* With the lock: precedes a change of sections. Returns ERR_ACCESS unless the checkpoint is open for writing. */

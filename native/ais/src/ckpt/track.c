@@ -117,9 +117,13 @@ static struct change *change_create(struct session *session, SaCkptCheckpointHan
     return callback_copy(session, &model, sizeof model);
 }
 
+/* A Dispatch that has reached its position leaves later changes to the next, so that a busy writer cannot keep it from returning. */
 static void queue_fetch(struct session *session, SaCkptCheckpointHandleT handle, bool needs_reset) {
-    struct change *fetch = change_create(session, handle);
-    if (fetch != NULL) fetch->needs_reset = needs_reset;
+    const struct checkpoint *checkpoint = object_find(session, &CHECKPOINT, handle);
+    struct change *fetch = checkpoint == NULL ? NULL : change_create(session, handle);
+    if (fetch == NULL) return;
+    fetch->needs_reset = needs_reset;
+    fetch->callback.from_dispatch = checkpoint->reached_in + 1;
     session_queue(fetch);
 }
 
@@ -156,15 +160,20 @@ static SaAisErrorT changes_arrived(void *about, const void *message) {
         while (to < reply->sections.count && sections[to].sameCall) to++;
         TRY(add_call(fetch, sections + from, to - from));
     }
+    struct checkpoint *checkpoint = object_find(fetch->callback.session, &CHECKPOINT, fetch->callback.object);
+    if (checkpoint != NULL && (reply->reached || !reply->more)) checkpoint->reached_in = checkpoint->marked_in;
     if (reply->more) queue_fetch(fetch->callback.session, fetch->callback.object, false);
     return SA_AIS_OK;
 }
 
 static SaAisErrorT fetch_changes(struct change *fetch) {
-    ENTER(struct object *checkpoint, object_enter(&CHECKPOINT, fetch->callback.object));
-    struct ckpt_changes_request request = {checkpoint->number, fetch->needs_reset};
-    SaAisErrorT error = session_call(checkpoint->session, &CKPT_CHANGES, &request, SA_TIME_END, changes_arrived, fetch);
-    if (error == SA_AIS_ERR_NO_MEMORY) queue_fetch(checkpoint->session, fetch->callback.object, true);
+    ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, fetch->callback.object));
+    struct session *session = checkpoint->object.session;
+    bool marks = checkpoint->marked_in != session->dispatches;
+    checkpoint->marked_in = session->dispatches;
+    struct ckpt_changes_request request = {checkpoint->object.number, fetch->needs_reset, marks};
+    SaAisErrorT error = session_call(session, &CKPT_CHANGES, &request, SA_TIME_END, changes_arrived, fetch);
+    if (error == SA_AIS_ERR_NO_MEMORY) queue_fetch(session, fetch->callback.object, true);
     return error;
 }
 

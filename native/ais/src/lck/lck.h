@@ -8,11 +8,21 @@
 /* openais programs unlock refused requests, so this many of their ids stay valid. */
 enum { REFUSED_KEPT = 64 };
 
+/* Nanoseconds on WIRE_MONOTONIC. */
+struct lease {
+    int64_t until;
+    int64_t grace;
+    /* This process has seen that the lease has run out, and when. */
+    bool is_in_grace;
+    int64_t grace_from;
+};
+
 struct lck {
     struct session session;
     SaLckCallbacksT callbacks;
     SaLckLockIdT refused[REFUSED_KEPT];
     size_t refused_count;
+    struct lease lease;
 };
 
 /* A lock or a request for one. Its handle is the program's lock id, and its parent the resource. */
@@ -29,3 +39,11 @@ extern const struct kind LOCK;
 /* Handle the service's notices: a request is waiting for a lock, and a lock was revoked in a partition merge. */
 void lck_waiter(struct session *session, const void *message);
 void lck_stripped(struct session *session, const void *message);
+
+/* The time that the service needs to express a lease on this process's clock, in milliseconds. */
+double lease_clock(void);
+void lease_created(struct session *session);
+void lease_renewed(struct session *session, const void *message);
+void lease_ran_out(struct session *session);
+/* With the lock: if the lease has run out, waits until it is renewed or the session has ended. */
+void lease_await(struct session *session);

@@ -9,6 +9,7 @@ enum { FIXED_MAX_LOCKS = 4096 };
 static const struct notice NOTICES[] = {
     {LCK_WAITER, &lck_waiter_type, lck_waiter},
     {LCK_STRIPPED, &lck_stripped_type, lck_stripped},
+    {LCK_LEASE, &lck_lease_type, lease_renewed},
     {0},
 };
 
@@ -18,6 +19,9 @@ const struct library LCK = {
     .version = {'B', 3, 1},
     SESSION_TYPE(struct lck),
     .notices = NOTICES,
+    .created = lease_created,
+    .alarmed = lease_ran_out,
+    .dispatching = lease_await,
 };
 
 DEFINE_LIFE_CYCLE(Lck, LCK)
@@ -51,7 +55,7 @@ const struct kind RESOURCE = {.size = sizeof(struct object), .open = &LCK_OPEN, 
 
 static SaAisErrorT open_resource(SaLckHandleT handle, const SaNameT *name, SaLckResourceOpenFlagsT flags,
                                  struct opening opening) {
-    struct lck_open_request request = {.create = flags != 0};
+    struct lck_open_request request = {.create = flags != 0, .has_clock_ms = true, .clock_ms = lease_clock()};
     TRY(name_bytes(name, &request.name));
     if ((flags & ~(SaLckResourceOpenFlagsT)SA_LCK_RESOURCE_CREATE) != 0) return SA_AIS_ERR_BAD_FLAGS;
     ENTER(struct lck *lck, session_enter(&LCK, handle));

@@ -62,6 +62,11 @@ SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLock
     bool is_try = AIS_OPENAIS && timeout == 0;
     if (is_try) request.flags |= SA_LCK_LOCK_NO_QUEUE;
     SaAisErrorT error = session_call(session, &LCK_LOCK, &request, is_try ? SA_TIME_END : timeout, decided, &asked);
+    if (error == SA_AIS_OK && asked.status == SA_LCK_LOCK_GRANTED) {
+        /* A grant may have been on its way for so long that the lock has the next holder. */
+        lease_await(session);
+        error = session_state(session);
+    }
     bool would_wait = asked.status == SA_LCK_LOCK_NOT_QUEUED && (lockFlags & SA_LCK_LOCK_NO_QUEUE) == 0;
     if (error == SA_AIS_OK && would_wait) error = SA_AIS_ERR_TIMEOUT;
     if (error == SA_AIS_OK) *lockStatus = asked.status;
@@ -85,6 +90,14 @@ static void grant_answered(struct callback *callback, const void *reply) {
     if (grant->status != SA_LCK_LOCK_GRANTED) refuse(callback->session, grant->lock, grant->status);
 }
 
+/* A grant that waited for Dispatch has ended with its session. */
+static void grant_taken(struct callback *callback) {
+    struct grant *grant = (struct grant *)callback;
+    if (grant->status != SA_LCK_LOCK_GRANTED) return;
+    callback->error = session_state(callback->session);
+    if (callback->error != SA_AIS_OK) grant->status = 0;
+}
+
 static void grant_run(struct callback *callback) {
     const struct grant *grant = (struct grant *)callback;
     const struct lck *lck = (struct lck *)callback->session;
@@ -103,7 +116,8 @@ SaAisErrorT saLckResourceLockAsync(SaLckResourceHandleT lockResourceHandle, SaIn
     struct lck_lock_request request = {.mode = lockMode, .flags = lockFlags, .signal = waiterSignal};
     if (create_lock(resource, &request, lockId) == NULL) return SA_AIS_ERR_NO_MEMORY;
     struct grant grant = {
-        .callback = {.answered = grant_answered, .run = grant_run, .invocation = invocation, .object = resource->handle},
+        .callback = {.answered = grant_answered, .taken = grant_taken, .run = grant_run,
+                     .invocation = invocation, .object = resource->handle},
         .lock = *lockId,
     };
     SaAisErrorT error = session_start(session, &LCK_LOCK, &request, callback_copy(session, &grant, sizeof grant));

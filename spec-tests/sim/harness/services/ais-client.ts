@@ -54,6 +54,8 @@ export abstract class AisClient<H> {
   /** Opens the resources that the client uses. */
   protected abstract begin(handle: H): void;
   protected abstract next(handle: H): void;
+  /** For an error that any call may get. */
+  protected isExpected?(error: Error): boolean;
 
   /** Tracks a call. `mayFail`: the expected errors, without SA_AIS_ERR_. */
   protected follow<T>(work: Promise<T>, what: string, mayFail: readonly string[], done?: (result: T) => void): void {
@@ -77,6 +79,7 @@ export abstract class AisClient<H> {
         const name = error instanceof SaError ? error.spec.replace('SA_AIS_ERR_', '') : String(error);
         log.saw(process.index, `${this.service} ${what} ${name}`);
         if (mayFail.includes(name) || !log.isAlive(process.index) || this.life.node.state === 'left') return;
+        if (this.isExpected?.(error as Error) === true) return;
         this.problem(`cannot ${what}: ${(error as Error).message}`);
       },
     );

@@ -95,7 +95,17 @@ export class LckUser extends AisClient<Lck> {
     }
   }
 
+  /** The client shares the pauses and clock jumps of its node, and several in a row can outlast a lease with its grace period. */
+  protected override isExpected({ message }: Error): boolean {
+    return message.includes('holder lease');
+  }
+
   protected next(lck: Lck): void {
+    if ([...this.resources.values()].some(({ isOpen }) => !isOpen)) {
+      this.resources.clear();
+      this.handle = undefined;
+      return;
+    }
     const { random } = this.life;
     const [held] = this.held.keys();
     if (held !== undefined && random.chance(0.6)) {

@@ -3,6 +3,7 @@ import type { Mutation } from '../mutation.js';
 
 const plugin = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a read sees']);
 const follower = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a follower']);
+const busy = mutationsOf('ckpt', 'plugins/ckpt', 'busy-follower', ['ckpt: a follower']);
 const core = mutationsOf('ckpt', 'core', 'checkpoints', ['ckpt: a read sees']);
 
 /** Bugs in the local reads and the followers of checkpoints (plugins/ckpt/README.md). */
@@ -71,5 +72,19 @@ export const checkpointMutations: readonly Mutation[] = [
     'changes.ts',
     'this.waiting.splice(0, earlier)',
     'this.waiting.splice(0)',
+  ),
+  busy(
+    'waits-for-empty',
+    'caughtUp waits for a position, not for an empty queue',
+    'changes.ts',
+    'isComplete || reached',
+    'isComplete',
+  ),
+  busy(
+    'change-leaves-mark',
+    'a section that changes again stays before the mark',
+    'follower.ts',
+    'earlier?.position ?? ',
+    '',
   ),
 ];

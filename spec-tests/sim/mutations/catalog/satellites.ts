@@ -50,4 +50,22 @@ export const satelliteMutations: readonly Mutation[] = [
     properties: REST,
     runs: 'satellites',
   },
+  {
+    id: 'tunnel-without-window',
+    breaks: 'the parent gives a full link no more responses',
+    file: 'core/satellites/server/server.ts',
+    find: ' || link.stream.unsent > TUNNEL_WINDOW / 2',
+    replace: '',
+    properties: ['a full link'],
+    runs: 'full-link',
+  },
+  {
+    id: 'tunnel-shared-window',
+    breaks: "one program's held requests do not hold those of the others",
+    file: 'core/satellites/engine/tunnel.ts',
+    find: ' || (this.unhandledOf.get(client) ?? 0) <= ACK_BYTES',
+    replace: '',
+    properties: ['a full link'],
+    runs: 'full-link',
+  },
 ];

@@ -1,0 +1,93 @@
+import { MARGIN, NOTICE_MS, holderLeaseMs, ringExtension } from 'chorale/sdk/engine';
+import type { Participant, PluginContext, RingContact } from 'chorale/sdk/engine';
+
+/** A satellite keeps a link that is silent for up to four heartbeats, however quickly the ring detects failures. */
+const MIN_SATELLITE_LEASE_MS = 5000;
+const MAX_GRACE_MS = 500;
+
+/** The time that a library waits for a renewal after it has seen its lease run out, because it may have been paused with its daemon. */
+export function graceOf(leaseMs: number): number {
+  return Math.min(MAX_GRACE_MS, Math.ceil(leaseMs / 4));
+}
+
+/**
+ * The times of the holder lease, on this node's clock. The invariant: a holder's library gives up before any node passes its locks on,
+ * because both count from the time at which the holder's node was last sure of its ring.
+ */
+export class LeaseTimes {
+  private readonly contact: RingContact;
+  /** The lease of each node as of its last synchronization, and this node's `timeoutMs` then. */
+  private readonly announced = new Map<number, { readonly leaseMs: number; readonly timeoutMs: number }>();
+  /** Members have left, and may have the quorum. Until this node knows that it has, its new ring confirms nothing. */
+  private doubt: { readonly confirmedAt: number; isActivated: boolean } | undefined;
+
+  constructor(
+    private readonly context: PluginContext,
+    private readonly requiresQuorum: () => boolean,
+  ) {
+    this.contact = ringExtension(context.ring, 'contact');
+  }
+
+  /** The start of a lease that is given now. */
+  get confirmedAt(): number {
+    const { ring, quorum } = this.context;
+    if (this.doubt?.isActivated === true && !ring.synchronizing && quorum.quorate) this.doubt = undefined;
+    const confirmedAt = this.contact.confirmedAt();
+    if (this.requiresQuorum()) return this.doubt?.confirmedAt ?? confirmedAt;
+    // A node that serves in any partition keeps its holders, however long its next ring takes to form.
+    return Math.max(confirmedAt, this.context.clock.now() - this.lengthMs(false) / 2);
+  }
+
+  /** Whether nodes outside this ring could get quorum, and promise exclusive locks. */
+  get hasRivals(): boolean {
+    return this.requiresQuorum() && this.context.cluster?.rules().votes.size !== 1;
+  }
+
+  lengthMs(isSatellite: boolean): number {
+    const device = this.requiresQuorum() ? this.context.cluster?.rules().tieBreaker?.device : undefined;
+    return Math.max(holderLeaseMs(this.contact, device), isSatellite ? MIN_SATELLITE_LEASE_MS : 0);
+  }
+
+  /** Adds this node's lease to the JSON object of its announcement. The next ring may have other timeouts. */
+  announce(announcement: Uint8Array): Uint8Array {
+    return new TextEncoder().encode(JSON.stringify({ ...fieldsOf(announcement), lease_ms: this.lengthMs(false) }));
+  }
+
+  membersLeft(): void {
+    // An activated ring without quorum has no holders left.
+    if (this.doubt?.isActivated !== false) this.doubt = { confirmedAt: this.contact.confirmedAt(), isActivated: false };
+  }
+
+  activated(participants: ReadonlyMap<number, Participant>): void {
+    if (this.doubt !== undefined) this.doubt.isActivated = true;
+    const { timeoutMs } = this.contact;
+    for (const [node, { announcement }] of participants) {
+      const { lease_ms: leaseMs } = fieldsOf(announcement);
+      if (Number.isSafeInteger(leaseMs)) this.announced.set(node, { leaseMs: leaseMs as number, timeoutMs });
+    }
+  }
+
+  /**
+   * The time from now until a lost holder of `node` knows of its loss.
+   * @param isDisconnected that node has closed the holder's connection, which a satellite may not notice
+   */
+  waitMs(node: number, isSatellite: boolean, isDisconnected: boolean): number {
+    const { contact, context } = this;
+    if (!isSatellite && (isDisconnected || contact.hasEnded(node))) return NOTICE_MS;
+    const known = this.announced.get(node);
+    // A reload can raise the timeouts without a synchronization.
+    const ringMs = known ? known.leaseMs * Math.max(1, contact.timeoutMs / known.timeoutMs) : this.lengthMs(false);
+    const leaseMs = Math.max(ringMs, isSatellite ? MIN_SATELLITE_LEASE_MS : 0);
+    const elapsedMs = Math.max(0, context.clock.now() - contact.lastConfirmedBy(node));
+    return Math.max(NOTICE_MS, MARGIN * (leaseMs + graceOf(leaseMs)) - elapsedMs);
+  }
+}
+
+function fieldsOf(announcement: Uint8Array): Record<string, unknown> {
+  try {
+    return { ...(JSON.parse(new TextDecoder().decode(announcement)) as object) };
+  } catch {
+    // Release 0.4.0 announces nothing.
+    return {};
+  }
+}

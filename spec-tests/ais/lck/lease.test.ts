@@ -1,0 +1,53 @@
+// @simulation
+import { expect } from 'chai';
+import { B_01_01, SA_TIME_END } from 'chorale/sdk';
+import lckPlugin, { LckLibrary } from '../../../plugins/lck/index.js';
+import { SINCE } from '../../../plugins/lck/rules.js';
+import { seeds } from '../../support/effort.js';
+import { AisCluster } from '../cluster.js';
+import { olderPlugin } from '../older.js';
+import { CREATE, EX, LckCluster } from './cluster.js';
+import { leaseTests } from './lease-tests.js';
+
+describe('LCK: the holder lease', () => {
+  leaseTests(seeds(16));
+
+  it('calls lockStripped for each granted lock of a lost handle', async () => {
+    const all = await LckCluster.of([1, 2]);
+    const [holder, other] = [await all.process(1), await all.process(2)];
+    const lockId = await all.granted(await holder.open(), EX);
+    await all.granted(await other.open('S'), EX);
+    const waiting = await all.waiting(await holder.open('S'), EX);
+    all.ais.cluster.pause(1);
+    await all.granted(await other.open(), EX, 0, SA_TIME_END);
+    await all.ais.settled(other.lck.finalize());
+    expect([holder.strippedIds, waiting.outcome, other.strippedIds]).to.deep.equal([[lockId], 'LIBRARY', []]);
+  });
+
+  it('spares a holder that has closed its resource while its node was left out', async () => {
+    const all = await LckCluster.of([1, 2, 3]);
+    const { cluster } = all.ais;
+    const [holder, other] = [await all.process(3), await all.process(1)];
+    const [closed, open] = [await holder.open(), await holder.open('S')];
+    await all.granted(closed, EX);
+    const waiting = await all.waiting(await other.open(), EX);
+    cluster.partition([1, 2], [3]);
+    await cluster.formed(1, 2);
+    await all.ais.settled(closed.close());
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    const lockId = await all.granted(open, EX);
+    await all.ais.quiet(15_000);
+    expect([waiting.outcome, await holder.unlock(lockId)]).to.deep.equal(['GRANTED', 'OK']);
+  });
+
+  it("releases a lost node's locks at once beside an earlier release, as that does", async () => {
+    const older = olderPlugin(lckPlugin, SINCE.patientRequests, 5);
+    const ais = await AisCluster.of([1, 2, 3], (node) => [node === 3 ? older : lckPlugin]);
+    const lck = await ais.settled(new LckLibrary(ais.cluster.program(1)).initialize({}, B_01_01));
+    await ais.settled((await ais.settled(lck.resourceOpen('R', CREATE, SA_TIME_END))).lock(EX, 0, 0n, SA_TIME_END));
+    ais.cluster.crash(1);
+    await ais.cluster.formed(2, 3);
+    expect(ais.cluster.node(2).dump()['services']).to.deep.include({ lck: {} });
+  });
+});
