@@ -9,6 +9,7 @@ const OPERATIONS = {
   safSi: [...SERVING, 'SI_SWAP'],
   safComp: ['RESTART'],
 };
+const BADGES = { running: 'good', down: 'bad', locked: 'plain' };
 const WORDS = { SI_SWAP: 'swap', SG_ADJUST: 'adjust' };
 
 /** The page's helpers, which come with each call. */
@@ -33,32 +34,46 @@ export default function draw(amf, page) {
     isLost(unit)
       ? item(unit, [el('small', {}, `SU on ${shortOf(unit.node)} `), state('bad', 'unknown'), ' ', ...adminOf(unit)])
       : item(unit, unitOf(unit), ...unit.components.map((one) => item(one, presenceOf(one, unit))));
-  return [
-    title,
-    el(
-      'ul',
-      { class: 'tree' },
-      ...applications.map((application) =>
-        item(
-          application,
-          adminOf(application),
-          ...application.instances.map((one) => item(one, workOf(one))),
-          ...application.groups.map((group) =>
-            item(group, [el('small', {}, `SG, ${group.model} `), ...adminOf(group)], ...group.units.map(unitItem)),
-          ),
+  const tree = el(
+    'ul',
+    { class: 'tree' },
+    ...applications.map((application) =>
+      item(
+        application,
+        adminOf(application),
+        ...application.instances.map((one) => item(one, workOf(one))),
+        ...application.groups.map((group) =>
+          item(group, [el('small', {}, `SG, ${group.model} `), ...adminOf(group)], ...group.units.map(unitItem)),
         ),
       ),
-      ...nodes.map((node) =>
-        item(node, [
-          el('small', {}, 'node '),
-          node.awaitsFencing
-            ? state('bad', 'lost, not fenced yet')
-            : state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'down'),
-          ' ',
-          ...adminOf(node),
-        ]),
-      ),
     ),
+    ...nodes.map((node) =>
+      item(node, [
+        el('small', {}, 'node '),
+        node.awaitsFencing
+          ? state('bad', 'lost, not fenced yet')
+          : state(node.isUp ? 'good' : 'bad', node.isUp ? 'up' : 'down'),
+        ' ',
+        ...adminOf(node),
+      ]),
+    ),
+  );
+  const rows = applications.filter(({ summary }) => summary !== undefined).map(rowOf);
+  if (rows.length === 0) return [title, tree];
+  return [
+    title,
+    page.table(['Application', 'State', 'Node', 'Since', 'Why'], rows),
+    el('details', {}, el('summary', {}, 'Units, components and nodes'), tree),
+  ];
+}
+
+function rowOf({ name, summary }) {
+  return [
+    shortOf(name),
+    state(BADGES[summary.state] ?? 'warning', summary.state),
+    summary.nodes.join(', '),
+    summary.sinceMs > 0 ? new Date(summary.sinceMs).toLocaleString() : '',
+    summary.reason,
   ];
 }
 

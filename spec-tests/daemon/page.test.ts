@@ -167,6 +167,29 @@ describe('daemon: the page (needs chromium)', () => {
     expect(await page.locator('#plugins').innerText()).to.contain('running nowhere it waits until berlin-1 is fenced');
   });
 
+  it('has one row for each application, with its state, nodes, time and reason', async () => {
+    await open();
+    const tree = amfTree() as { applications: object[] };
+    const sinceMs = Date.UTC(2020, 5, 15);
+    const applications = Object.entries({
+      shop: { state: 'running', nodes: ['n1', 'n2'], sinceMs, reason: 'it was added' },
+      report: { state: 'degraded', nodes: ['n2'], sinceMs, reason: 'it keeps failing' },
+      db: { state: 'down', nodes: [], reason: EVIL },
+    }).map(([name, summary]) => ({ ...tree.applications[0], name: `safApp=${name}`, summary }));
+    served.daemon.picture = { ...clusterPicture(), ...{ amf: { ...tree, applications } } };
+    await page.getByText('it keeps failing').waitFor();
+    const section = page.locator('[data-service=amf]');
+    const cells = await section.locator('tbody tr > *').allTextContents();
+    expect(cells.map((text) => text.replace(/.*2020.*/, 'time'))).to.deep.equal([
+      ...['shop', 'running', 'n1, n2', 'time', 'it was added'],
+      ...['report', 'degraded', 'n2', 'time', 'it keeps failing'],
+      ...['db', 'down', '', '', EVIL],
+    ]);
+    expect(await section.locator('.good:visible').allInnerTexts()).to.deep.equal(['running']);
+    await section.getByText('Units, components and nodes').click();
+    await section.locator('.tree').waitFor();
+  });
+
   it('searches the lists, and keeps a list folded while others come and go', async () => {
     await open();
     await page.locator('summary', { hasText: 'Checkpoints' }).click();
