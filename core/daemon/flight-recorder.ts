@@ -71,6 +71,7 @@ export interface DaemonCommands {
   prepareUnload: { readonly service: string };
   /** A graceful shutdown begins. */
   plannedStop: null;
+  stopWorkloads: null;
   /** The same in releases up to 0.4.0, in which each service prepared on its own. */
   prepareStop: null;
   drain: { readonly id: number; readonly nodeId: number };

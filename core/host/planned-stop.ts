@@ -39,6 +39,9 @@ export interface StoppingNode {
   checkDeparture(departure: Departure): readonly ServiceAnswer[];
 }
 
+/** A `whole` stop can be divided into `workloads` and the `rest`. With `unload`, the given services end, and the node stays. */
+type StopExtent = 'whole' | 'workloads' | 'rest' | 'unload';
+
 /** Yields what it waits for, and is resumed at the next poll. */
 type Steps = Generator<string, void>;
 
@@ -54,12 +57,12 @@ export class PlannedStop {
     private readonly node: StoppingNode,
     private readonly progress: (text: string) => void,
     private readonly done: () => void,
-    /** The given services end, and the node stays. */
-    private readonly isUnload = false,
+    private readonly extent: StopExtent,
   ) {
-    this.steps = isUnload
-      ? this.onAllServices((service, done) => service.awaitHook('prepareUnload', done), stopTimeoutOf)
-      : this.run();
+    this.steps =
+      extent === 'unload'
+        ? this.onAllServices((service, done) => service.awaitHook('prepareUnload', done), stopTimeoutOf)
+        : this.run();
     this.timer = node.clock.timer(() => this.proceed());
     this.progressAt = this.logAt = node.clock.now() + PROGRESS_MS;
   }
@@ -75,18 +78,24 @@ export class PlannedStop {
     this.progress(step.value);
     if (now < this.logAt) return;
     this.logAt = now + LOG_MS;
-    log.log('notice', `Node ${nodeId} waits before it stops${this.isUnload ? ' a service' : ''}: ${step.value}`);
+    log.log(
+      'notice',
+      `Node ${nodeId} waits before it stops${this.extent === 'unload' ? ' a service' : ''}: ${step.value}`,
+    );
   }
 
   private *run(): Steps {
     const beganAt = this.node.clock.now();
-    this.peers?.announceStop(false);
-    yield* this.awaitCopies(STEP_MS);
+    if (this.extent !== 'rest') this.peers?.announceStop(false);
+    yield* this.awaitCopies(this.extent === 'rest' ? 0 : STEP_MS);
     const members = this.peers?.running ?? [];
-    yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
-    this.peers?.announceStop(true);
-    yield* this.awaitAnnouncements(beganAt + SIGNAL_SKEW_MS);
+    if (this.extent !== 'rest') {
+      yield* this.onAllServices((service, done) => service.stopWorkloads(done), stopTimeoutOf);
+      this.peers?.announceStop(true);
+      yield* this.awaitAnnouncements(beganAt + SIGNAL_SKEW_MS);
+    }
     yield* this.awaitStoppingPeers();
+    if (this.extent === 'workloads') return;
     // A node may have returned meanwhile.
     yield* this.awaitCopies(0);
     this.logLosses();
@@ -131,7 +140,7 @@ export class PlannedStop {
   /** Idle nodes would otherwise leave, and end the quorum, before they hear that a busy one stops too. */
   private *awaitAnnouncements(until: number): Steps {
     const { clock, nodeId } = this.node;
-    const hasWorkloads = this.node.services().some(({ running, engine }) => running && engine.drainNode !== undefined);
+    const hasWorkloads = this.node.services().some(managesWorkloads);
     while (clock.now() < until) {
       const { running = [], stopping = [] } = this.peers ?? {};
       if (running.every((node) => node === nodeId)) return;
@@ -173,7 +182,7 @@ export class PlannedStop {
         const cause = service.running ? `has made no progress for ${wait.timeoutMs} ms` : 'has ended';
         log.log(
           'warning',
-          `Node ${nodeId} ${this.isUnload ? 'goes on' : 'stops'} without the handover of service ${service.name}, which ${cause}`,
+          `Node ${nodeId} ${this.extent === 'unload' ? 'goes on' : 'stops'} without the handover of service ${service.name}, which ${cause}`,
         );
       }
       if (pending.size === 0) return;
@@ -194,6 +203,10 @@ export class PlannedStop {
 
 export function describeHandovers(services: readonly HostedService[]): string {
   return services.map(({ name, handoverStep = 'it hands its work over' }) => `${name}: ${handoverStep}`).join('; ');
+}
+
+export function managesWorkloads({ running, engine }: HostedService): boolean {
+  return running && engine.drainNode !== undefined;
 }
 
 function stopTimeoutOf({ running, engine }: HostedService): number {

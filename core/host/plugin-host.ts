@@ -31,6 +31,7 @@ import { SharedPhase } from './shared-phase.js';
  * without the service only takes part in that phase's barrier and ignores its messages.
  */
 export class PluginHost {
+  private hasStoppedWorkloads = false;
   /** By service name, in the order of starting. */
   private loaded = new Map<string, PluginInstance>();
   private readonly localWork = new LocalWorkTable();
@@ -240,13 +241,20 @@ export class PluginHost {
 
   /** Hands state, workloads and votes over before the node leaves. `progress` is told every second what that waits for. */
   prepareStop(progress: (text: string) => void = () => undefined): Promise<void> {
-    return new Promise((done) => new PlannedStop(this.stoppingNode, progress, done).proceed());
+    const extent = this.hasStoppedWorkloads ? 'rest' : 'whole';
+    return new Promise((done) => new PlannedStop(this.stoppingNode, progress, done, extent).proceed());
+  }
+
+  /** @internal The first part of `prepareStop`, which must follow when this has ended. */
+  stopWorkloads(progress: (text: string) => void = () => undefined): Promise<void> {
+    this.hasStoppedWorkloads = true;
+    return new Promise((done) => new PlannedStop(this.stoppingNode, progress, done, 'workloads').proceed());
   }
 
   /** @internal The handover of one service, before it is unloaded or restarted. */
   prepareUnload(name: string): Promise<void> {
     const node = { ...this.stoppingNode, services: () => [this.find(name).service] };
-    return new Promise((done) => new PlannedStop(node, () => undefined, done, true).proceed());
+    return new Promise((done) => new PlannedStop(node, () => undefined, done, 'unload').proceed());
   }
 
   private get stoppingNode(): StoppingNode {

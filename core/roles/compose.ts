@@ -38,6 +38,8 @@ export interface Daemon {
   leave(): Promise<void>;
   /** The first part of `leave`, which lasts for as long as it makes progress. A second call waits for the first. */
   handOver(): Promise<void>;
+  /** @internal The first part of `handOver`. The node still serves its clients afterwards, but takes no more work. */
+  stopWorkloads(): Promise<void>;
   /** Is told every second what the handover waits for. */
   onHandoverProgress: ((text: string) => void) | undefined;
   /** Resolves when the daemon has ended, for whatever reason. */
@@ -101,6 +103,7 @@ class RunningDaemon extends Composition implements Daemon {
   readonly socketPath: string;
   readonly ended: Promise<DaemonEnd>;
   onHandoverProgress: Daemon['onHandoverProgress'];
+  private workloadStop: Promise<void> | undefined;
   private handover: Promise<void> | undefined;
   private leaving: Promise<void> | undefined;
   private end!: (end: DaemonEnd) => void;
@@ -145,14 +148,23 @@ class RunningDaemon extends Composition implements Daemon {
 
   handOver(): Promise<void> {
     // The request may come from inside an engine.
-    return (this.handover ??= nextTurn().then(async () => {
-      if (this.node.state === 'crashed' || this.node.state === 'left') return;
-      const prepare = () => this.node.host.prepareStop((text) => this.onHandoverProgress?.(text));
-      const prepared = new Promise((resolve) =>
-        this.get(recorderPart).command('plannedStop', null, () => resolve(prepare())),
-      );
-      await Promise.race([prepared, this.ended]);
-    }));
+    return (this.handover ??= nextTurn()
+      .then(() => this.workloadStop)
+      .then(() => this.runStop('plannedStop', 'prepareStop')));
+  }
+
+  stopWorkloads(): Promise<void> {
+    return this.handover ?? (this.workloadStop ??= this.runStop('stopWorkloads', 'stopWorkloads'));
+  }
+
+  private async runStop(
+    command: 'plannedStop' | 'stopWorkloads',
+    method: 'prepareStop' | 'stopWorkloads',
+  ): Promise<void> {
+    if (this.node.state === 'crashed' || this.node.state === 'left') return;
+    const prepare = () => this.node.host[method]((text) => this.onHandoverProgress?.(text));
+    const prepared = new Promise((resolve) => this.get(recorderPart).command(command, null, () => resolve(prepare())));
+    await Promise.race([prepared, this.ended]);
   }
 
   private async leaveRing(): Promise<void> {

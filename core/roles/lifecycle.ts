@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../base/logger.js';
 import { messageOf } from '../base/errors.js';
+import { managesWorkloads } from '../host/planned-stop.js';
 import { onUncaughtError } from '../host/stray-errors.js';
 import type { Logging } from '../log/logging.js';
 import { formatRingId } from '../base/ring.js';
@@ -65,6 +66,14 @@ export class DaemonLifecycle {
   /** Queues a reload behind those already requested. */
   requestReload(): void {
     this.reloading = this.reloading.then(() => this.reload());
+  }
+
+  /** systemd is about to stop the daemon. Resolves to false if the node has no manager of workloads, and is unchanged. */
+  async stopWorkloads(): Promise<boolean> {
+    if (!this.daemon.node.host.services.some(managesWorkloads)) return false;
+    this.log.log('notice', 'systemd is about to stop the daemon: stopping the workloads first');
+    await this.daemon.stopWorkloads();
+    return true;
   }
 
   private stop(why: string, ended: (end: DaemonEnd) => void): void {

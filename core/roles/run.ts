@@ -47,6 +47,7 @@ import {
 } from '../daemon/process/requirements.js';
 import { releaseStandardError, reportToStderr, startReport } from '../daemon/process/start-report.js';
 import type { StartReport } from '../daemon/process/start-report.js';
+import { AuxiliaryUnits } from '../daemon/process/auxiliary-units.js';
 import { Systemd, notifyEnvironment } from '../daemon/process/systemd.js';
 
 /** Maximum wait at exit for a blocked log target. */
@@ -112,6 +113,8 @@ class DaemonProcess {
     const socket = resolve(socketPath(config.system.runName));
     this.lockPidFiles(config);
     this.stateLock = await enterStateDirectory(config, log);
+    const units = await AuxiliaryUnits.start(socket, log);
+    if (config.quorum.device.canOperate !== undefined) await units?.startQuorumDevice();
     // Half of the pages touched during startup are never needed again.
     native.releaseMemory();
     const { isLatencyCritical } = call.role;
@@ -133,6 +136,7 @@ class DaemonProcess {
     this.endMemoryWatch = watchForLargeMemory(nodeClock, native, log);
     const systemd = new Systemd(native, notifyEnvironment(), log);
     const lifecycle = new DaemonLifecycle(daemon, logging, systemd, this.options.withStdin ? process.stdin : undefined);
+    units?.onStop(() => lifecycle.stopWorkloads());
     const running = (): bigint => daemon.config.totem.configVersion;
     sourceOf(this.options.config, environment).watch?.(running, () => lifecycle.requestReload());
     return lifecycle;

@@ -54,6 +54,16 @@ export class DebianHosts {
     await this.boot(...booted);
   }
 
+  /** Quicker than `start`, for copies of this machine: their /mnt is the built checkout, whose programs and unit they have installed. */
+  async startWithCheckout(booted = this.hosts): Promise<void> {
+    this.env['DEBIAN_LAB_FILES'] = CHECKOUT;
+    execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['up', `${this.hosts.length}`, '1500', '2']);
+    await this.boot(...booted);
+    const script = `ln -s ${process.execPath} /usr/local/sbin/node && cp /mnt/packaging/systemd/choraled.service /usr/lib/systemd/system &&
+      for name in chorale choraled; do ln -sf /mnt/dist/core/cli/$name.js /usr/bin/$name; done`;
+    await Promise.all(booted.map((host) => this.exec(host, script)));
+  }
+
   get packageFile(): string {
     return join(
       this.files,

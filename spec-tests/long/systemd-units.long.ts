@@ -26,6 +26,8 @@ const UNITS = {
   restarting: `${SLEEP}\nRestart=always\nRestartSec=1`,
   slow: `${ONESHOT}\n${SLEEP}`,
   queued: `${SLEEP}\n[Unit]\nWants=slow.service\nAfter=slow.service`,
+  loose: `${ONESHOT}\nExecStart=/bin/true\n[Unit]\nWants=late.service`,
+  late: `${ONESHOT}\nExecStart=/bin/sh -c 'sleep 1; false'\n[Unit]\nPartOf=loose.service`,
   whole: `${ONESHOT}\nExecStart=/bin/true\n[Unit]\nWants=part\\x2da.service`,
   'part\\x2da': `${STUBBORN}\n[Unit]\nPartOf=whole.service\nBefore=whole.service`,
 };
@@ -124,6 +126,19 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
 
   it('waits for the units that are part of a unit', async () => {
     expect([await run('whole', 'start stop'), show('part\\x2da', 'ActiveState')]).to.deep.equal(['ok ok', 'failed']);
+  });
+
+  it('finds a part that has died, or that runs alone', async () => {
+    await run('whole', 'start');
+    systemctl('kill', '-s', 'KILL', 'part\\x2da');
+    await eventually('its end', () => show('part\\x2da', 'ControlGroup') === '');
+    expect(await run('whole', 'monitor stop monitor')).to.equal('partial ok stopped');
+    systemctl('start', 'part\\x2da');
+    expect(await run('whole', 'monitor stop monitor')).to.equal('partial ok stopped');
+  });
+
+  it('waits for the start of a part that is not ordered before its unit', async () => {
+    expect(await run('loose', 'start stop')).to.equal('unknown ok');
   });
 
   it('lets systemd restart a program', async () => {

@@ -12,6 +12,6 @@ export function scopeWordsOf({ program, outlives, ownScope, name = program }: Pr
   return outlives && ownScope && isRootService() ? [...SYSTEMD_RUN, `--description=Chorale: ${name}`, '--'] : [];
 }
 
-function isRootService(): boolean {
+export function isRootService(): boolean {
   return process.env['INVOCATION_ID'] !== undefined && process.geteuid!() === 0 && existsSync('/run/systemd/system');
 }

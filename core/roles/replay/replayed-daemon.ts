@@ -149,6 +149,7 @@ export class ReplayedDaemon {
       void repairState(this.replay.node.host, service, options).catch(() => undefined),
     checkpoint: ({ service }) => this.replay.node.host.service(service)!.checkpoint(() => undefined),
     prepareUnload: ({ service }) => void this.replay.node.host.prepareUnload(service),
+    stopWorkloads: () => void this.replay.node.host.stopWorkloads(),
     plannedStop: () => void this.replay.node.host.prepareStop(),
     prepareStop: () => this.replay.node.host.services.forEach((service) => service.prepareStop(() => undefined)),
     drain: ({ id, nodeId }) => {

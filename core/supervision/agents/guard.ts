@@ -5,6 +5,7 @@ import type { Inspection } from './inspections.js';
 import { stepsOf } from './scripts.js';
 import type { Step } from './steps.js';
 import { unitInspection } from './systemd.js';
+import { systemctl } from './unit-state.js';
 
 /** The shell reads this from its input, and then waits for more. The trap runs when the input ends. */
 const SCRIPT = `inspect() { [ -z "$CHORALE_INSPECTION" ] || timeout -s KILL "$1" sh -c "$CHORALE_INSPECTION" inspection stopped; }
@@ -25,7 +26,9 @@ export interface StopGuard {
 }
 
 export function startGuard(processes: Processes, stop: ResourceAction, events: GuardEvents): StopGuard {
-  const { program, arguments: words = [], environment = {} } = stepsOf(stop).next().value as Step;
+  const step =
+    stop.agent.kind === 'systemd' ? systemctl(stop.agent.unit, 'stop') : (stepsOf(stop).next().value as Step);
+  const { program, arguments: words = [], environment = {} } = step;
   const inspection = stop.agent.kind === 'systemd' ? unitInspection(stop.agent.unit) : inspectionOf(stop);
   const command = {
     program: '/bin/sh',

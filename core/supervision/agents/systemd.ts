@@ -1,49 +1,58 @@
 import { OcfCode } from './agent.js';
 import type { ResourceAction } from './agent.js';
 import type { Inspection } from './inspections.js';
-import { fromActiveState } from './results.js';
+import { isOrderingUnit, orderAtShutdown, stopAheadOfQueue } from './shutdown-order.js';
 import { SETTLE_MS, reasonIn, repeated } from './steps.js';
-import type { Outcome, Step, Steps } from './steps.js';
+import type { Outcome, Steps } from './steps.js';
+import { hasJob, isGone, isRestarting, query, queryFrom, systemctl, unitsIn } from './unit-state.js';
+import type { Report } from './unit-state.js';
 
-const PROPERTIES = [
-  ...['LoadState', 'ActiveState', 'SubState', 'Result', 'MainPID', 'ControlGroup', 'Job', 'ConsistsOf'],
-  ...['Restart', 'RemainAfterExit', 'ExecStop', 'ExecStopPost', 'ExecMainCode', 'ExecMainStatus'],
-] as const;
-const NO_SYSTEMD = 'not been booted with systemd';
-/** CLD_EXITED. */
-const HAS_EXITED = '1';
-
-type Properties = Readonly<Record<(typeof PROPERTIES)[number], string>>;
-
-interface Report {
-  readonly state: Outcome;
-  /** Missing if systemd did not answer. */
-  readonly properties?: Properties;
-}
+/** A unit, followed by its parts. */
+type Group = readonly Report[];
 
 /** The unit's state decides each result, and not the exit code of systemctl: a job can succeed while its program fails. */
 export function* systemdSteps(unit: string, { action, intervalMs, timeoutMs }: ResourceAction): Steps {
   if (action === 'monitor') {
     const patienceMs = intervalMs ? timeoutMs / 2 : 0;
-    return (yield* repeated(
-      () => query(unit),
-      (report) => !isRestarting(report),
+    const group = yield* repeated(
+      () => queryGroup(unit),
+      (one) => !neededIn(one).some(isRestarting),
       patienceMs,
-    )).state;
+    );
+    // The unit may have been adopted, or started by hand. A probe changes nothing.
+    if (intervalMs) yield* orderAtShutdown(group);
+    return stateOf(group);
   }
   if (action === 'stop') return yield* stop(unit, Math.min(SETTLE_MS, timeoutMs / 2));
   if (action !== 'start' && action !== 'reload')
     return { code: OcfCode.Unimplemented, outcome: 'is not an action of a systemd unit' };
   let job = yield systemctl(unit, action);
-  if (action === 'start' && job.exitCode !== 0 && (yield* query(unit)).properties?.Result === 'start-limit-hit') {
-    // The cluster has restart limits of its own.
-    yield systemctl(unit, 'reset-failed');
+  if (action === 'start' && job.exitCode !== 0 && (yield* resetStartLimits(yield* queryGroup(unit))))
     job = yield systemctl(unit, action);
+  // systemctl neither waits for all parts, nor reports their failure.
+  const settled = () =>
+    repeated(
+      () => queryGroup(unit),
+      (one) => !neededIn(one).slice(1).some(hasJob),
+      timeoutMs,
+    );
+  let group = yield* settled();
+  if (action === 'start' && (yield* resetStartLimits(group.slice(1)))) {
+    job = yield systemctl(unit, action);
+    group = yield* settled();
   }
-  const { state } = yield* query(unit);
+  yield* orderAtShutdown(group);
+  const state = stateOf(group);
   if (state.code === OcfCode.Success && job.exitCode === 0) return { ...state, outcome: 'succeeded' };
   if (state.code === OcfCode.NotInstalled) return state;
-  return failure(unit, job.exitCode === 0 ? `: it ${state.outcome}` : reasonIn(job.output));
+  return failure(brokenIn(group)?.unit ?? unit, job.exitCode === 0 ? `: it ${state.outcome}` : reasonIn(job.output));
+}
+
+/** The cluster has restart limits of its own. Returns whether a unit had reached systemd's. */
+function* resetStartLimits(reports: readonly Report[]): Steps<boolean> {
+  const limited = reports.filter(({ properties }) => properties?.Result === 'start-limit-hit');
+  for (const { unit } of limited) yield systemctl(unit, 'reset-failed');
+  return limited.length > 0;
 }
 
 /** For the guard, which can only log: `systemctl stop` exits with 0 after a stop that has failed. */
@@ -55,87 +64,75 @@ export function unitInspection(unit: string): Inspection {
 
 /** A stop job replaces a start job that is still queued or running. */
 function* stop(top: string, patienceMs: number): Steps {
-  const isGone = ({ state }: Report): boolean =>
-    state.code === OcfCode.NotRunning || state.code === OcfCode.NotInstalled;
   const units = new Set([top]);
+  const isSettled = (one: Report): boolean => isGone(one) || !one.properties?.ControlGroup;
   for (const unit of units) {
-    const job = yield systemctl(unit, 'stop');
-    const report = yield* repeated(
-      () => query(unit),
-      (one) => isGone(one) || !one.properties?.ControlGroup,
-      patienceMs,
-    );
+    let job = yield systemctl(unit, 'stop', '--no-block');
+    let report = yield* query(unit);
+    if (hasJob(report) || !isSettled(report)) {
+      job = (yield* stopAheadOfQueue(report)) ?? (yield systemctl(unit, 'stop'));
+      report = yield* repeated(() => query(unit), isSettled, patienceMs);
+    }
     const { state, properties } = report;
     if (!isGone(report)) {
       const reason = job.exitCode === 0 ? `: it ${state.outcome}` : reasonIn(job.output);
       return { ...failure(unit, reason), ...(properties && { remains: 'found' }) };
     }
-    // systemd stops the units with PartOf= too, but systemctl does not wait for them. Debian's postgresql.service has nothing else.
-    for (const part of properties?.ConsistsOf.match(/\S+/g) ?? [])
-      units.add(part.replace(/^"|"$/g, '').replaceAll('\\\\', '\\'));
+    // systemd stops the parts too, but systemctl does not wait for them.
+    for (const part of partsOf(report)) units.add(part);
   }
   return { code: OcfCode.Success, outcome: 'succeeded' };
 }
 
-function* query(unit: string): Steps<Report> {
-  const words = ['show', `--property=${PROPERTIES.join()}`, '--', unit];
-  const { exitCode, output } = yield { program: 'systemctl', arguments: words, isQuery: true };
-  if (exitCode !== 0) {
-    const code = output.includes(NO_SYSTEMD) ? OcfCode.NotInstalled : OcfCode.Error;
-    return { state: { code, outcome: `could not query systemd${reasonIn(output)}` } };
+/** The units that stop with this one. Debian's postgresql.service has nothing else. */
+function partsOf(report: Report): string[] {
+  const bound = unitsIn(report, 'BoundBy').filter((unit) => startedBy(report).includes(unit));
+  return [...unitsIn(report, 'ConsistsOf'), ...bound].filter((unit) => !isOrderingUnit(unit));
+}
+
+function startedBy(report: Report): string[] {
+  return unitsIn(report, 'Wants', 'Requires', 'BindsTo');
+}
+
+function* queryGroup(unit: string): Steps<Group> {
+  return yield* queryFrom(yield* query(unit), partsOf);
+}
+
+/** The unit, and the parts that it starts. A unit with a program of its own can serve without its parts. */
+function neededIn(group: Group): Report[] {
+  const needed = new Set(group.slice(0, 1));
+  const { code, pid } = group[0]!.state;
+  if (code === OcfCode.Success && pid === undefined)
+    for (const report of needed) for (const part of group) if (startedBy(report).includes(part.unit)) needed.add(part);
+  return [...needed];
+}
+
+function brokenIn(group: Group): Report | undefined {
+  return neededIn(group).find((one, at) => one.state.code !== OcfCode.Success && (at === 0 || !mayBeIdle(one)));
+}
+
+/** It does a single job, starts on demand, or was skipped by a condition. */
+function mayBeIdle({ properties }: Report): boolean {
+  if (properties === undefined || properties.ActiveState === 'failed') return false;
+  const { Type, RemainAfterExit, TriggeredBy, ConditionResult, ConditionTimestampMonotonic, Result } = properties;
+  const isSkipped =
+    (ConditionResult === 'no' && Number(ConditionTimestampMonotonic) > 0) || Result === 'exec-condition';
+  return (Type === 'oneshot' && RemainAfterExit !== 'yes') || TriggeredBy !== '' || isSkipped;
+}
+
+function stateOf(group: Group): Outcome {
+  const top = group[0]!;
+  const odd = isGone(top) ? group.find((one) => !isGone(one)) : brokenIn(group);
+  if (odd === undefined || odd === top) {
+    const pid = neededIn(group)
+      .map(({ state }) => state.pid)
+      .find(Boolean);
+    return { ...top.state, ...(pid !== undefined && { pid }) };
   }
-  const valueOf = (name: string): string => output.match(new RegExp(`(?<=^${name}=).*`, 'gm'))?.join('\n') ?? '';
-  const properties = Object.fromEntries(PROPERTIES.map((name) => [name, valueOf(name)])) as Properties;
-  return { state: stateOf(unit, properties), properties };
-}
-
-function stateOf(unit: string, properties: Properties): Outcome {
-  const { ActiveState, SubState, Result, LoadState, MainPID } = properties;
-  const outcome = `found the unit ${ActiveState} (${ActiveState === 'failed' ? Result : SubState})`;
-  const state = { ...fromActiveState(ActiveState), outcome };
-  if (state.code === OcfCode.Success) return { ...state, ...(Number(MainPID) > 0 && { pid: Number(MainPID) }) };
-  if (state.code !== OcfCode.NotRunning) return state;
-  const remains = remainsOf(unit, properties);
-  if (remains !== undefined) return { code: OcfCode.Error, remains: 'found', outcome: `${outcome}, ${remains}` };
-  if (LoadState === 'loaded') return state;
-  return {
-    code: OcfCode.NotInstalled,
-    outcome: `cannot load the unit (${LoadState}); install or unmask it on this node`,
-  };
-}
-
-/** Of a unit that is inactive or has failed. */
-function remainsOf(unit: string, properties: Properties): string | undefined {
-  // systemd keeps a unit's control group only while that has processes.
-  if (properties.ControlGroup !== '') return `with processes left: end them with systemctl kill -s KILL ${unit}`;
-  if (Number(properties.Job) > 0) return 'with a job pending';
-  if (hasFailedToStop(properties))
-    return `and its ExecStop has not succeeded: undo its start by hand, and run systemctl reset-failed ${unit}`;
-  return undefined;
-}
-
-/** Only a unit that stays active without processes depends on ExecStop. In others it often fails because the program has died. */
-function hasFailedToStop(properties: Properties): boolean {
-  const { ActiveState, Result, RemainAfterExit, ExecStop, ExecStopPost, ExecMainCode, ExecMainStatus } = properties;
-  if (ActiveState !== 'failed' || Result === 'start-limit-hit' || RemainAfterExit !== 'yes') return false;
-  if (/ignore_errors=no .* code=(killed|dumped|exited ; status=[1-9])/.test(ExecStop)) return true;
-  // daemon-reload discards the results of commands, except that of the main process.
-  return ExecStop + ExecStopPost !== '' && ExecMainCode === HAS_EXITED && ExecMainStatus === '0';
-}
-
-/** systemd is repairing the unit, as its Restart= asks. */
-function isRestarting({ properties }: Report): boolean {
-  return (
-    properties !== undefined &&
-    properties.ActiveState.endsWith('activating') &&
-    !['', 'no'].includes(properties.Restart)
-  );
+  const outcome = odd.state.outcome.replace('the unit', `its part ${odd.unit}`);
+  return { code: OcfCode.Error, outcome, ...(odd.properties && { remains: 'found' }) };
 }
 
 function failure(unit: string, reason: string): Outcome {
   return { code: OcfCode.Error, outcome: `failed${reason.replace(/\.$/, '')}. See journalctl -u ${unit}` };
-}
-
-function systemctl(unit: string, command: string): Step {
-  return { program: 'systemctl', arguments: [command, '--no-ask-password', '--', unit] };
 }

@@ -5,6 +5,7 @@ import { FOUND, inspectionOf } from './inspections.js';
 import type { Inspection } from './inspections.js';
 import { hasSucceeded, resourceStateOf } from './results.js';
 import { stepsOf } from './scripts.js';
+import { unblockStopOf } from './shutdown-order.js';
 import { SETTLE_MS, reasonIn, repeated } from './steps.js';
 import type { Outcome, Steps } from './steps.js';
 
@@ -24,6 +25,7 @@ function* probe(call: ResourceAction): Steps {
 function* stop(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   // A program that an unsuccessful start has detached may come up after `stop` has looked for it.
   if (call.outlives === true) yield { endsProcesses: true };
+  yield* unblockStopOf(call.agent);
   const result = yield* stepsOf(call);
   const inspection = inspectionOf(call);
   const isStopped = (one: Outcome): boolean => hasSucceeded('stop', one);

@@ -80,6 +80,13 @@ function startedScript(): Host {
 const unit = (...lines: string[]): Host =>
   new Host('systemd:app', { show: () => ['LoadState=loaded', ...lines].join('\n') });
 
+/** A host whose units have these properties, which are separated by commas. */
+const units = (properties: Record<string, string>): Host =>
+  new Host('systemd:app', {
+    show: ({ arguments: words }) =>
+      `LoadState=loaded,Id=${words!.at(-1)},${properties[words!.at(-1)!]}`.replaceAll(',', '\n'),
+  });
+
 /** The rules of verified stops and of the agents' results, by title. */
 export const STOP_RULES: Readonly<Record<string, () => void>> = {
   'exit codes have one meaning'() {
@@ -163,6 +170,47 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
       'partial',
       'ok',
     ]);
+  },
+  'a unit needs the parts that it starts'() {
+    const group = 'ActiveState=active,Wants=part';
+    const cases = [
+      [group, 'active', 'ok'],
+      [group, 'failed', 'partial'],
+      [group, 'inactive,ConditionResult=no,ConditionTimestampMonotonic=0', 'partial'],
+      [group, 'inactive,ConditionResult=no,ConditionTimestampMonotonic=9', 'ok'],
+      [group, 'inactive,Type=oneshot', 'ok'],
+      [group, 'failed,Type=oneshot', 'partial'],
+      [group, 'inactive,TriggeredBy=part.socket', 'ok'],
+      [`${group},MainPID=9`, 'failed', 'ok'],
+      ['ActiveState=active', 'failed', 'ok'],
+      ['ActiveState=inactive', 'active', 'partial'],
+      ['ActiveState=inactive', 'failed', 'stopped'],
+    ];
+    for (const [app, part, expected] of cases) {
+      const host = units({ app: `${app},ConsistsOf=part`, part: `ActiveState=${part}` });
+      expect(host.run('monitor'), `${app} with ${part}`).to.equal(expected);
+      expect(host.calls).to.deep.equal(['show', 'show']);
+      expect(host.run('start') === 'ok').to.equal(expected === 'ok');
+    }
+  },
+  "at a shutdown, units stop in systemd's order without waiting for the daemon"() {
+    const queued = 'ActiveState=active,Job=7';
+    const properties: Record<string, string> = {
+      'chorale-workloads.service': queued,
+      app: `${queued},ConsistsOf=first second,RequiredBy=user,Before=user`,
+      first: `${queued},Before=second`,
+      second: `${queued},Before=app`,
+      user: queued,
+    };
+    const host = units(properties);
+    const stopped: string[] = [];
+    host.answers['stop'] = ({ arguments: words = [] }) => {
+      if (!words.includes('--job-mode=ignore-dependencies')) return 0;
+      stopped.push(words.at(-1)!);
+      properties[words.at(-1)!] = 'ActiveState=inactive';
+      return 0;
+    };
+    expect([host.run('stop'), ...stopped]).to.deep.equal(['ok', 'user', 'app', 'second', 'first']);
   },
   'a check waits while systemd restarts a unit'() {
     const host = unit('ActiveState=activating', 'Restart=always');

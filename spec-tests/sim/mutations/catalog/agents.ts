@@ -33,8 +33,16 @@ export const agentMutations: readonly Mutation[] = [
   ),
   mutation('failed-inspection-passes', 'verification', 'exitCode === 0 ||', 'true ||', 'the kernel overrules'),
   mutation('probe-uninspected', 'verification', '? probe(call)', '? stepsOf(call)', 'the kernel overrules'),
-  mutation('cgroup-ignored', 'systemd', "properties.ControlGroup !== ''", 'false', 'a unit has stopped when'),
-  mutation('execstop-ignored', 'systemd', 'if (hasFailedToStop(properties))', 'if (false)', 'a unit without processes'),
+  mutation('cgroup-ignored', 'unit-state', "properties.ControlGroup !== ''", 'false', 'a unit has stopped when'),
+  mutation(
+    'execstop-ignored',
+    'unit-state',
+    'if (hasFailedToStop(properties))',
+    'if (false)',
+    'a unit without processes',
+  ),
+  mutation('parts-unchecked', 'systemd', '!mayBeIdle(one)', 'false', 'a unit needs the parts'),
+  mutation('parts-unordered', 'shutdown-order', 'left.findIndex(mayStop)', '0', 'at a shutdown, units stop'),
   mutation('restart-fails', 'systemd', 'intervalMs ? timeoutMs / 2 : 0', '0', 'a check waits while'),
   mutation(
     'workers-remain',
