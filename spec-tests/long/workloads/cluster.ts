@@ -56,7 +56,7 @@ export class Cluster extends Rack {
   /** Waits for all applications, and for all votes on all nodes. */
   async whole(): Promise<void> {
     await this.served();
-    const wait = `until systemctl -q is-active choraled && chorale status | grep '3 of 3 votes'; do sleep 2; done`;
+    const wait = `until systemctl -q is-active choraled && ${this.manager.hasAllVotes}; do sleep 2; done`;
     for (const host of this.ids)
       await eventually(`all votes on n${host}`, () =>
         this.hosts.exec(host, `timeout 60 sh -c "${wait}"`).catch(() => false),

@@ -15,6 +15,8 @@ export interface Manager {
   readonly name: string;
   /** The unit of the quorum device that two nodes get. */
   readonly device: string;
+  /** A command that succeeds when the node counts three votes. */
+  readonly hasAllVotes: string;
   /** Starts a cluster with fencing and the applications, also at boot. */
   setUp(rack: Rack): Promise<void>;
   move(name: Name, host: number): string;
@@ -23,6 +25,7 @@ export interface Manager {
 export const AMF: Manager = {
   name: 'AMF',
   device: 'corosync-qdevice',
+  hasAllVotes: "chorale status | grep '3 of 3 votes'",
   move: (name, host) => `chorale amf move ${name} n${host}`,
   async setUp(rack) {
     const { hosts, ids } = rack;
@@ -55,6 +58,7 @@ export const AMF: Manager = {
 export const RESOURCE_MANAGER: Manager = {
   name: 'the resource manager',
   device: 'qdisk',
+  hasAllVotes: "chorale cman status | grep -i 'total votes:* *3'",
   move: (name, host) => `chorale rgmanager relocate ${name} n${host}`,
   async setUp(rack) {
     const { hosts, ids } = rack;
