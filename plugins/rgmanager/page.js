@@ -1,20 +1,29 @@
 const BADGES = { started: 'good', disabled: 'plain', failed: 'bad' };
+const DEGRADING = ['workload-failing', 'workload-cannot-start', 'workload-no-carrier'];
 const MAX_EVENTS = 10;
 
 /** Draws the resource manager's section of the web page. It runs in the browser. */
-export default function draw({ nodes, services, locked, history }, { el, table, state }) {
+export default function draw({ nodes, services, locked, history, conditions = [] }, { el, table, state }) {
   const timeOf = (timeMs) => (timeMs > 0 ? new Date(timeMs).toLocaleString() : '');
   const nameOf = (id) => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const ownerOf = ({ owner, lastOwner }) => (owner ? nameOf(owner) : lastOwner ? `(${nameOf(lastOwner)})` : '');
+  const warningOf = (service) =>
+    service.state === 'started'
+      ? conditions.find(
+          ({ code, text }) => DEGRADING.includes(code) && text.split(/ (?:has|could|on) /)[0].endsWith(service.name),
+        )
+      : undefined;
   const rows = services.map((service) => [
     service.name,
     [
-      state(BADGES[service.state] ?? 'warning', service.state),
+      warningOf(service)
+        ? state('warning', 'degraded')
+        : state(service.outage ? 'bad' : (BADGES[service.state] ?? 'warning'), service.state),
       ...['frozen', 'partial'].filter((flag) => service[flag]).flatMap((flag) => [' ', state('warning', flag)]),
     ],
     ownerOf(service),
     timeOf(service.lastTransitionMs),
-    service.reason,
+    warningOf(service)?.text ?? service.reason,
   ]);
   const events = history
     .slice(-MAX_EVENTS)

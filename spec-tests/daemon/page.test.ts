@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
+import { SUPERVISION } from '../../core/supervision/conditions.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
 import { LISTS, amfTree, clusterPicture } from './cluster-snapshots.js';
 import { serve } from './http-server.js';
@@ -188,6 +189,26 @@ describe('daemon: the page (needs chromium)', () => {
     expect(await section.locator('.good:visible').allInnerTexts()).to.deep.equal(['running']);
     await section.getByText('Units, components and nodes').click();
     await section.locator('.tree').waitFor();
+  });
+
+  it('shows a service of the resource manager that keeps failing as degraded', async () => {
+    served = await serve();
+    const script = new URL('../../plugins/rgmanager/page.js', import.meta.url).href;
+    served.daemon.plugins.push({ service: 'rgmanager', page: script, hasOperations: false });
+    const services = ['web', 'web2', 'db', 'mail'].map((name) => ({ name: `service:${name}`, state: 'started' }));
+    const values = { node: 'n1', cause: 'it needs service:web', times: 'once', manager: 'rgmanager', link: 'eth1' };
+    const conditions = [
+      SUPERVISION.raise('workload-failing', { ...values, name: 'service:web2' }),
+      SUPERVISION.raise('workload-cannot-start', { ...values, name: 'service:db' }),
+      SUPERVISION.raise('workload-no-carrier', { ...values, name: 'service:mail' }),
+    ];
+    const rgmanager = { nodes: [], history: [], services, conditions };
+    served.daemon.picture = { ...clusterPicture(), sections: ['rgmanager'], ...{ rgmanager } };
+    await page.goto(`http://127.0.0.1:${served.port}/`);
+    await page.getByText('has failed once on n1').waitFor();
+    expect((await page.locator('#plugins .state').allInnerTexts()).join()).to.equal(
+      'started,degraded,degraded,degraded',
+    );
   });
 
   it('searches the lists, and keeps a list folded while others come and go', async () => {
