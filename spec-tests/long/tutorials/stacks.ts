@@ -56,6 +56,7 @@ export const STACKS: readonly Stack[] = [
   {
     name: 'mariadb',
     prepareOnce: 'mariadb-install-db --user=mysql --datadir=/srv/mysql --skip-test-db',
+    prepare: 'mkdir /var/log/mysql',
     line: `${ADDRESS} @mysql binary=/usr/bin/mysqld_safe config=/etc/mysql/my.cnf datadir=/srv/mysql pid=/run/mysqld/mysqld.pid
       socket=/run/mysqld/mysqld.sock additional_parameters='--bind-address=0.0.0.0 --skip-grant-tables --skip-name-resolve'
       op start timeout=60s stop timeout=60s ${CHECK}`,
