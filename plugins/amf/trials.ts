@@ -4,7 +4,7 @@ import rollbackTask from './configuration/rollback-task.js';
 import type { Verdict } from './messages.proto.js';
 import { displacerOf } from './model/apart.js';
 import type { Group, Unit } from './model/entities.js';
-import { failureOf, isAssignedActive, trialOf } from './model/trial.js';
+import { failureOf, trialOf } from './model/trial.js';
 import { workersOf } from './model/work-state.js';
 import { isWanted, unavailabilityOf } from './outages.js';
 import type { Replica } from './replica.js';
@@ -122,7 +122,7 @@ export class Trials {
 
 function isRunning({ units, instances }: Group): boolean {
   const workers = instances.filter(isWanted).map(workersOf);
-  const isStarting = (unit: Unit): boolean => isAssignedActive(unit) && !workers.flat().includes(unit);
+  const isStarting = (unit: Unit): boolean => unit.hasActiveAssignment && !workers.flat().includes(unit);
   const isProbing = ({ components }: Unit): boolean => components.some(({ state }) => state.order !== undefined);
   return workers.every(({ length }) => length > 0) && !units.some((unit) => isStarting(unit) || isProbing(unit));
 }

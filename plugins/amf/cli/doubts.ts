@@ -36,7 +36,7 @@ export function parameterDoubts(
   return [...given, ...missing.map(({ name }) => `${agent} needs the parameter "${name}"`)];
 }
 
-/** What users of Pacemaker expect of this agent, and do not get. */
+/** Warnings about the features of this agent that need Pacemaker. */
 export function agentDoubts(resource: Resource, findings: readonly AgentFindings[]): string[] {
   const { agent } = resource;
   if (findings.some(({ canPromote }) => canPromote))

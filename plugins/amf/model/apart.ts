@@ -52,9 +52,15 @@ export function awaitsDisplaced({ cluster, group, node }: Unit): boolean {
   return others?.some((other) => occupies(other, node)) === true;
 }
 
-/** Those of an SG's SUs in service that may get or keep work. It displaces another only for lack of a free node, or on request. */
+/** A frozen application does not give way. */
+function hasFrozenNeighbour({ cluster, group, node }: Unit): boolean {
+  const others = relationsOf(cluster).displaces.get(group) ?? [];
+  return others.some((other) => other.application.isFrozen && occupies(other, node) && !occupies(group, node));
+}
+
+/** The SUs in service that may get or keep work. An SG displaces another only for lack of a free node, or on request. */
 export function keptApart(group: Group, units: readonly Unit[]): readonly Unit[] {
-  const allowed = units.filter((unit) => displacerOf(unit) === undefined);
+  const allowed = units.filter((unit) => displacerOf(unit) === undefined && !hasFrozenNeighbour(unit));
   if (group.configuration.model !== '2n') return allowed;
   const free = allowed.filter(
     (unit) => !awaitsDisplaced(unit) || occupies(group, unit.node) || unit.name === group.state.swap?.active,

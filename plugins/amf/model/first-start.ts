@@ -1,6 +1,5 @@
 import { resourcesDigestOf } from '../configuration/agents.js';
 import type { Group } from './entities.js';
-import { isAssignedActive } from './trial.js';
 
 /** The digest of an SG's resources if they have not been started yet, and must not be active on any other node. */
 export function unstartedDigestOf({ configuration, state, units }: Group): string | undefined {
@@ -11,7 +10,7 @@ export function unstartedDigestOf({ configuration, state, units }: Group): strin
 
 export function noteFirstStart(group: Group): void {
   const digest = unstartedDigestOf(group);
-  if (digest === undefined || !group.units.some(isAssignedActive)) return;
+  if (digest === undefined || !group.units.some((unit) => unit.hasActiveAssignment)) return;
   group.state.started = digest;
   delete group.state.probes;
 }

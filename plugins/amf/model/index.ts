@@ -18,7 +18,7 @@ import { Recovery } from './error-recovery.js';
 import { noteCompletedOrder, noteFailedOrder } from './policy.js';
 import { waitsForProxy } from './proxies.js';
 import type { Call, Order } from './records.js';
-import { failTrial, failTrialOf, isAssignedActive } from './trial.js';
+import { failTrial, failTrialOf } from './trial.js';
 import { isServed, isSettled } from './work-state.js';
 
 /** More rounds than any change needs; exceeding it is a bug. */
@@ -169,7 +169,7 @@ export class AmfModel {
     state.failovers = 0;
     for (const unit of node.units) {
       // A change on trial may be the cause, and must not get a second node.
-      if (isAssignedActive(unit))
+      if (unit.hasActiveAssignment)
         failTrial(unit, `${node.configuration.name} was lost while it started the application`);
     }
     for (const unit of node.units) if (!retained?.has(unit)) this.renew(unit);

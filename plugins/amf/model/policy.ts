@@ -26,6 +26,9 @@ export function noteFailedOrder(
 ): void {
   const action = kind === 'instantiate' ? 'start' : isProbe ? 'probe' : 'stop';
   effects.recordFailure?.(component, action === 'probe' ? 'cannot be probed' : `has failed to ${action}`, cause);
+  // The change is rolled back, and says nothing about the node.
+  const trial = component.configuration.agent?.trial;
+  if (trial !== undefined && (action === 'start' || trial.spares)) return;
   if (action !== 'stop' && component.configuration.agent !== undefined && effects.rules.has('commonPolicy'))
     noteInability(component.unit.group.state, failureOf(component, cause, effects), action);
 }

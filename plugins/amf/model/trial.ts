@@ -1,6 +1,5 @@
 // The model's part in a trial: a definition that has never run gets one start, on one node.
 import { trialIn } from '../configuration/agents.js';
-import { HaState } from '../states.js';
 import type { Component, Group, Unit } from './entities.js';
 import { workersOf } from './work-state.js';
 
@@ -27,18 +26,14 @@ export function failTrialOf({ unit, configuration }: Component, cause: string): 
   failTrial(unit, `${configuration.name} on ${unit.node.configuration.name}: ${cause}`);
 }
 
-export function isAssignedActive({ assignments }: Unit): boolean {
-  return assignments.some(([, { ha }]) => ha === HaState.ACTIVE);
-}
-
-/** Those of an SG's SUs in service that may get or keep work, as far as a trial is concerned. */
+/** The SUs in service that may get or keep work, as far as a trial is concerned. */
 export function admittedByTrial(group: Group, units: readonly Unit[]): readonly Unit[] {
   const tried = units.filter((unit) => trialOf(unit) !== undefined);
   if (tried.length === 0) return units;
   const hasRun = group.instances.flatMap(workersOf).some((unit) => tried.includes(unit));
-  const first = tried.find(isAssignedActive) ?? tried[0];
+  const first = tried.find((unit) => unit.hasActiveAssignment) ?? tried[0];
   return units.filter((unit) => {
-    if (!tried.includes(unit) || isAssignedActive(unit)) return true;
+    if (!tried.includes(unit) || unit.hasActiveAssignment) return true;
     if (failureOf(group, trialOf(unit)) !== undefined) return false;
     return group.configuration.model !== 'nwayactive' || hasRun || unit === first;
   });

@@ -76,12 +76,18 @@ class TrialRun extends ClusterRun {
         if (name === bad && action === 'stop') active.delete(bad);
         return name === bad && failing.includes(action) && (action !== 'monitor' || active.has(bad));
       });
-      await this.change(this.random.pick(['shop', 'web']), bad);
+      await this.change(bad === 'monitor' ? 'shop' : this.random.pick(['shop', 'web']), bad);
       await this.change('other', `with-${bad}`);
       await this.expectActive(OUTCOME, 'old', `with-${bad}`);
       this.expect(ONE_START, this.count(`start ${bad}`), 1);
     }
     this.expect(FENCING, this.fenced, []);
+    const { applications = [] } = await this.ask((amf) => amf.tree());
+    this.expect(
+      OUTCOME,
+      applications.map(({ summary }) => summary?.state),
+      ['running', 'running'],
+    );
   }
 
   private async failedStop(): Promise<void> {

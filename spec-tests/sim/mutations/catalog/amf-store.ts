@@ -42,7 +42,13 @@ export const amfStoreMutations: readonly Mutation[] = [
     ' && trialIn(unit.configuration) === undefined',
     '',
   ),
-  ofTrial('second-node', 'a trial fails with its node', 'model/index.ts', 'if (isAssignedActive(unit))', 'if (false)'),
+  ofTrial(
+    'second-node',
+    'a trial fails with its node',
+    'model/index.ts',
+    'if (unit.hasActiveAssignment)',
+    'if (false)',
+  ),
   ofTrial(
     'stops-foreign',
     'a trial stops nothing that it finds',

@@ -77,7 +77,7 @@ export const supervisionMutations: readonly Mutation[] = [
     'fenced-unasked',
     'only an SG that asks for it has a node fenced',
     'stop-failures.ts',
-    'group.configuration.fenceOnStopFailure && components',
+    'asksForFencing(unit) && components',
     'components',
     [RULES.fencing],
   ),
