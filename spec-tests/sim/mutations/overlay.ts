@@ -8,7 +8,7 @@ const CHECKOUT = resolve(import.meta.dirname, '../../..');
 
 /**
  * A temporary tree of symbolic links to the checkout, in which one module is replaced. A loader hook could replace it too, but would
- * more than double the time to load the engine, which every mutation does anew.
+ * more than double the time to load the engine, which every mutation does again.
  */
 export class Overlay {
   private readonly root = mkdtempSync(join(tmpdir(), 'chorale-mutation-'));
