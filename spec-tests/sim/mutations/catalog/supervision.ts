@@ -120,7 +120,7 @@ export const supervisionMutations: readonly Mutation[] = [
     [RULES.carrier],
   ),
   ofPolicy(
-    'carrier-hasty',
+    'carrier-moves-at-once',
     'a restart of the switch moves nothing',
     'carrier.ts',
     'CHECKS_BEFORE_MOVE = 4',
