@@ -59,7 +59,8 @@ class FillRun extends ClusterRun {
     await cluster.settled(first.remove(0, items[0]));
     cluster.start(2);
     await cluster.formed(1, 2);
-    const second = await cluster.settled(FILLERS[service](cluster.program(2), 2));
+    // One container stays untouched, so that the new node knows its size only from the transfer.
+    const second = await cluster.settled(FILLERS[service](cluster.program(2), 1));
     for (const [index, filler] of [second, first, second].entries()) {
       if (index > 0) await cluster.settled(first.remove(index, items[index]));
       const { count: more } = await cluster.settled(fill(filler, 2000 + 10 * index, 3));
