@@ -37,10 +37,10 @@ describe('LCK on three hosts', function () {
     );
     return { lck, stripped };
   };
-  /** What an attempt to lock without waiting ends with. */
-  const attempt = async (lck: Lck): Promise<{ status: string; lockId: bigint }> => {
+  /** What an attempt to lock ends with; by default it does not wait. */
+  const attempt = async (lck: Lck, flags: number = LockFlags.NO_QUEUE): Promise<{ status: string; lockId: bigint }> => {
     const resource = await lck.resourceOpen('kept', ResourceOpenFlags.RESOURCE_CREATE, SA_TIME_END);
-    const { lockStatus, lockId } = await resource.lock(LockMode.EX, LockFlags.NO_QUEUE, 0n, 20n * SA_TIME_ONE_SECOND);
+    const { lockStatus, lockId } = await resource.lock(LockMode.EX, flags, 0n, 20n * SA_TIME_ONE_SECOND);
     return { status: Object.entries(LockStatus).find(([, status]) => status === lockStatus)![0], lockId };
   };
   const hold = async (host: number): Promise<void> => {
@@ -103,7 +103,8 @@ describe('LCK on three hosts', function () {
       await hosts.part([1], [2, 3]);
       await goesOn(...lockers);
       await isKept(2, 3);
-      const second = await attempt(other.lck);
+      // It waits for the lease of the holder that is out of reach.
+      const second = await attempt(other.lck, 0);
       expect(second.status, 'on the other side').to.equal('GRANTED');
       await hosts.meet();
       await eventually('the word to who lost the lock', () => other.stripped.includes(second.lockId));

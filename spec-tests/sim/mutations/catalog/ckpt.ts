@@ -66,7 +66,7 @@ export const checkpointMutations: readonly Mutation[] = [
     'isSame(old.history)) follower.reset();',
     'isSame(old.history));',
   ),
-  follower(
+  busy(
     'caught-up-early',
     'caughtUp waits for a later fetch',
     'changes.ts',
