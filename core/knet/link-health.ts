@@ -144,7 +144,8 @@ export class LinkHealth {
       this.updateTimeout();
     }
     const isSilent = now - this.lastPongAt > this.limitMs;
-    const goesDown = this.isUp && (isSilent || this.isBroken);
+    // After a pause of this node no PING is overdue. A link that went down then would lose the next ring's commit token.
+    const goesDown = this.isUp && ((isSilent && this.isSuspect(now)) || this.isBroken);
     this.isBroken = false;
     if (!goesDown) return false;
     this.isUp = false;

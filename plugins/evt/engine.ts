@@ -56,7 +56,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     this.clock,
     () => this.limits.values,
   );
-  /** Those of the state since the last activation: the local subscribers were offered these events. */
+  /** The ids of the state since the last activation: the local subscribers were offered these events. */
   private knownIds = this.state.ids;
 
   constructor(context: PluginContext) {

@@ -106,7 +106,7 @@ export class AisQuorumCluster extends RuleCluster {
       checkpoint.sectionCreate({ sectionId }, data).catch(except('EXIST'));
     if (node === 1 && !this.acknowledged.has(1)) await create('ballast', 'x'.repeat(this.ballastBytes));
     await create(`${node}`, '0');
-    for (; ; await pause(1200)) {
+    for (; ; await pause(100)) {
       const expected = [...this.acknowledged];
       const ids = expected.map(([writer]) => ({ sectionId: `${writer}` }));
       const data = ids.length === 0 ? [] : await checkpoint.read(ids).catch(except('NOT_EXIST'));
@@ -116,7 +116,7 @@ export class AisQuorumCluster extends RuleCluster {
         if (found < least && (writer === node || data === undefined))
           this.violate(AisProperty.WRITES, `node ${node} reads ${found} after node ${writer} wrote ${least}`);
       }
-      await pause(300);
+      await pause(1400);
       const number = ++this.counter;
       await checkpoint.sectionOverwrite(`${node}`, `${number}`);
       this.writeCount++;

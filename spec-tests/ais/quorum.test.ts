@@ -1,7 +1,17 @@
 // @simulation
 import { expect } from 'chai';
-import { B_01_01, DispatchFlags, SA_TIME_END as END } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  DispatchFlags,
+  ReplicatedEngine,
+  SA_TIME_END as END,
+  definePlugin,
+  jsonCodec,
+  ordered,
+} from 'chorale/sdk';
+import type { Plugin, PluginContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { START_WAIT_MS } from '../../core/replication/quorum/service-quorum.js';
 import ckptPlugin, { CkptLibrary } from '../../plugins/ckpt/index.js';
@@ -19,6 +29,27 @@ import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';
 const NODES = [1, 2, 3];
 const LARGE = { ...A1, checkpointSize: 2_000_000, maxSectionSize: 1_000_000, retentionDuration: END };
 const AUTOMATIC = { dispatch: 'automatic' } as const;
+
+const TAGS = { id: 60, name: 'tags' };
+const TAG = jsonCodec<string>();
+const ADD = ordered(0, TAG, jsonCodec<string[]>());
+
+class TagsEngine extends ReplicatedEngine<Set<string>> {
+  constructor(context: PluginContext) {
+    super(context, { ...TAGS, requireQuorum: true }, new Set());
+    this.serve(ADD, (tag) => [...this.state.add(tag)]);
+  }
+
+  protected snapshot = (state: Set<string>) => [...state].map((tag) => TAG.encode(tag));
+  protected stage = () => new Set<string>();
+  protected load = (stage: Set<string>, record: Uint8Array) => void stage.add(TAG.decode(record));
+  protected merge = () => new Set(['merged']);
+  protected ownersGone = () => undefined;
+}
+
+class Tags extends AisHandle<object> {
+  add = (tag: string) => this.call(ADD, tag);
+}
 
 describe('the SA Forum services and quorum', () => {
   let cluster: SimulatedCluster;
@@ -122,6 +153,30 @@ describe('the SA Forum services and quorum', () => {
     await split(NODES);
     await cluster.until(() => locking.outcome !== 'waits', 'the answer');
     expect(locking.outcome).to.equal('OK');
+  });
+
+  it("share their rules with a user's plugin that asks for them, whatever the setting", async () => {
+    await start(
+      definePlugin({ name: 'tags', version: '1', sdk: 1, service: TAGS, create: (one) => new TagsEngine(one) }),
+      'no',
+    );
+    const connect = (node: number) =>
+      new AisLibrary<object, Tags>(
+        { service: 'tags', versions: [B_01_01], create: (one) => new Tags(one) },
+        cluster.program(node),
+      ).initialize({}, B_01_01);
+    const [first, known, fresh] = await cluster.settled(Promise.all([connect(1), connect(3), connect(3)]));
+    await cluster.settled(known.add('before'));
+    await split([1, 2], [3]);
+    const [refused, adding] = [await watch(known.add('never')), fresh.add('after')];
+    await cluster.settled(first.add('apart'));
+    await split(NODES);
+    expect([refused.outcome, ...(await cluster.settled(adding))]).to.deep.equal([
+      'LIBRARY',
+      'before',
+      'apart',
+      'after',
+    ]);
   });
 
   for (const ending of ['its return', 'a change of the setting']) {

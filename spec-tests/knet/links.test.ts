@@ -46,6 +46,13 @@ describe('knet: the state of a link', () => {
     expect(changes(link, 70_000, true)).to.equal(2 * TICK_MS);
   });
 
+  it('stays up after a pause of this node, unless the next PING has no answer', () => {
+    const link = new LinkHealth(TIMING);
+    changes(link, 0, true);
+    expect(changes(link, 100_000, true)).to.equal(Infinity);
+    expect(changes(link, 200_000, false)).to.equal(TICK_MS);
+  });
+
   it('is given up slowly when it has just come up', () => {
     const link = new LinkHealth(TIMING);
     const upAt = changes(link, 0, true);

@@ -12,7 +12,7 @@ type Entry = { -readonly [Field in keyof SenderVersion]: SenderVersion[Field] };
 export class VersionVector {
   /** The latest change first, as of the last activation. */
   private entries: Entry[] = [];
-  /** Those of the participants, by node. */
+  /** The participants' entries, by node. */
   private readonly current = new Map<number, Entry>();
   private ringSeq = 0;
 

@@ -1,0 +1,27 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const LOST = ['AIS quorum: no acknowledged', 'AIS quorum: no persistent'];
+const mutation = mutationsOf('ais', 'core/replication', 'ais-quorum', LOST);
+const GATE = 'quorum/service-quorum.ts';
+
+/** Bugs in the quorum of the SA Forum services (docs/programming/ais.md). */
+export const aisQuorumMutations: readonly Mutation[] = [
+  mutation('without-quorum', 'calls wait without quorum', GATE, "this.isRequired = value === 'yes';", '', [
+    ...LOST,
+    'AIS quorum: an exclusive',
+  ]),
+  mutation('early-reply', 'a reply waits for a quorate ring', GATE, 'this.engine.clients.hold();', ''),
+  mutation('stale-ring', 'a ring waits for later changes', GATE, 'nodesWithLaterState(hellos, members)', '[]'),
+  mutation('always-merges', 'a node that was left out joins', 'memory-mode.ts', 'this.transfer.considerRejoin();', '', [
+    'AIS quorum: a node that',
+  ]),
+  mutationsOf('ais', 'plugins/evt', 'ais-quorum')(
+    'silent-loss',
+    'a subscriber that has missed events is told',
+    'subscribers.ts',
+    '!offered.knows(id)',
+    'false',
+    ['AIS quorum: a subscriber'],
+  ),
+];
