@@ -93,14 +93,17 @@ export class ApplicationHistory {
         'started',
         node,
         ` runs on ${node}, because`,
-        this.whyStarted(application, before.size > stopped.length),
+        this.whyStarted(application, node, before.size > stopped.length),
       );
   }
 
-  private whyStarted(application: Application, hasOtherParts: boolean): string {
+  private whyStarted(application: Application, node: string, hasOtherParts: boolean): string {
     const name = shortNameOf(application);
     const last = this.stored.latest((one) => one.application === name && one.kind !== 'failed');
     if (last === undefined) return 'it was added, or the cluster has started';
+    const failure = this.stored.latest((one) => one.application === name && one.kind === 'failed' && one.node !== node);
+    const returns = last.kind === 'stopped' && last.node === node;
+    if (returns && failure !== undefined && failure.timeMs > last.timeMs) return failure.reason;
     if (last.kind === 'stopped') return last.reason === LOCKED ? 'an operator has unlocked it' : last.reason;
     if (last.kind === 'unfrozen') return last.reason;
     return hasOtherParts ? 'that node is ready for its part' : 'the cluster has started again';

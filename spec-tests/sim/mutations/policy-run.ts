@@ -87,6 +87,7 @@ class PolicyRun extends ClusterRun {
     await world.run(20_000);
     this.expectOn(RULES.retry, 1);
     this.expectWarning('workload-cannot-start');
+    if (world instanceof ManagedByAmf) this.expectHistory(/web runs on 1.*failed to start/);
     const mayFail = (id: number): boolean => !world.engine(1).checkDeparture({ kind: 'failure', nodes: [id] }).obstacle;
     if (mayFail(1)) this.violate(RULES.reported, 'the only node that can run it may fail');
     world.fails = () => false;
