@@ -2,7 +2,7 @@
  * Bundles the output of tsc into scripts with a code cache (core/daemon/loader), so that the daemon and `chorale` start faster: Node.js takes about
  * a millisecond per module, and the daemon has 700 including its libraries.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, normalize, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
@@ -17,14 +17,16 @@ const ENTRIES = 'dist/core/daemon/loader/entries.js';
 const BUNDLE = 'dist/core/daemon/bundle';
 const BENCHMARK = 'dist/bench/ring';
 const SERVICE_THREAD = 'dist/core/coordination/daemon/threads';
+/** The `WorkerTask`s of the bundled plugins. Each gets a bundle for the thread that runs it. */
+const TASKS = ['dist/plugins/amf/configuration/parse-task.js'];
 /** These create their own nodes, which share no class or state with the daemon's. */
 const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
 
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
 const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plugin-commands)\.js$/;
 
-/** Small libraries that the daemon always loads. */
-const BUNDLED_PACKAGES = /^(commander|protobufjs|long)(\/|$)/;
+/** The SDK, and small libraries that the daemon always loads. */
+const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long)(\/|$)/;
 /** A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. */
 const HAS_IDENTITY =
   /^(export )?(class \w+ extends \w*Error\b|const \w+ = Symbol\(|let )|^export const \w+ = new (?!Map|Set|Text|Uint8)/m;
@@ -33,6 +35,7 @@ const REQUIRE =
 
 const common = { bundle: true, format: 'esm', platform: 'node', logLevel: 'warning', tsconfigRaw: {} };
 const ownCode = { ...common, ignoreAnnotations: true, outdir: BUNDLE };
+const bundleOf = (file) => file.replace(/\.js$/, '.bundle.js');
 
 await bundleLibraries();
 const shared = new Set(await sharedWithPlugins());
@@ -41,6 +44,7 @@ await bundleDaemon(shared);
 await bundleCommands();
 if (!process.argv.includes('--product')) await bundleBenchmarkNode(shared);
 await bundleServiceThread();
+for (const task of TASKS) await bundleModule(bundleOf(task), { entryPoints: [task] });
 await import('./dist/core/daemon/loader/write-cache.js');
 
 async function bundleLibraries() {
@@ -90,20 +94,28 @@ async function sharedWithPlugins() {
 
 async function bundleDaemon(shared) {
   const used = new Set();
-  const setup = ({ onResolve }) => {
-    onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
-      const file = relative('.', resolve(resolveDir, path));
-      if (!shared.has(file)) return undefined;
-      used.add(relative(BUNDLE, file));
-      return { path: relative(BUNDLE, file), external: true };
-    });
-    onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
-      kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
-    );
-  };
-  await bundleScript({ daemon: ENTRIES }, setup, { sourcemap: true });
+  const without =
+    (externals) =>
+    ({ onResolve }) => {
+      onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) => {
+        const file = relative('.', resolve(resolveDir, path));
+        if (!externals.has(file)) return undefined;
+        used.add(file);
+        return { path: relative(BUNDLE, file), external: true };
+      });
+      onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
+        kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
+      );
+    };
+  await bundleScript('daemon', without(shared), { entryPoints: [ENTRIES], sourcemap: true });
+  // A script of their own, so that a daemon without them does not read them. Their engines exchange objects only with the daemon.
+  const rows = readdirSync('dist/plugins').map((name) => `'chorale/${name}': () => import('./${name}/index.js')`);
+  await bundleScript('plugins', without(used), {
+    stdin: { contents: `export default { ${rows.join()} };`, resolveDir: 'dist/plugins' },
+    ignoreAnnotations: false,
+  });
   // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
-  const files = [...used].sort();
+  const files = [...used].map((file) => relative(BUNDLE, file)).sort();
   const imports = files.map((file, index) => `import * as module${index} from '${file}';\n`);
   const entries = files.map((file, index) => `  '${file}': { ...module${index} },\n`);
   writeFileSync(`${BUNDLE}/shared.js`, `${imports.join('')}\nexport default {\n${entries.join('')}};\n`);
@@ -125,7 +137,8 @@ async function bundleCommands() {
       contents: `export const bundledFamily = async (_, command) => (await { ${rows.join()} }[command]()).default;`,
     }));
   };
-  await bundleScript({ commands: 'dist/core/cli/main.js' }, setup, {
+  await bundleScript('commands', setup, {
+    entryPoints: ['dist/core/cli/main.js'],
     ignoreAnnotations: false,
     external: ['ldapts', 'saxes'],
   });
@@ -133,40 +146,49 @@ async function bundleCommands() {
 
 /** A defined service's thread with the SDK, because its calls wait while a thread starts. */
 async function bundleServiceThread() {
-  const setup = ({ onResolve, onLoad }) => {
-    // A handler may test an error against the class that it imports from "chorale".
-    onResolve({ filter: /\/cluster-error\.js$/ }, ({ path, resolveDir }) => ({
-      path: relative(SERVICE_THREAD, resolve(resolveDir, path)),
-      external: true,
-    }));
-    onLoad({ filter: /\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8')
-        .replace(REQUIRE, '')
-        .replaceAll('import.meta.url', `new URL('${relative(SERVICE_THREAD, path)}', import.meta.url).href`)
-        .replaceAll(
-          'import.meta.dirname',
-          `require('node:path').join(import.meta.dirname, '${relative(SERVICE_THREAD, dirname(path))}')`,
-        ),
-    }));
-  };
-  await build({
-    ...common,
-    ignoreAnnotations: true,
+  // A handler may test an error against the class that it imports from "chorale".
+  const errors = relative(SERVICE_THREAD, 'dist/core/protocol/cluster-error.js');
+  const setup = ({ onResolve }) =>
+    onResolve({ filter: /\/cluster-error\.js$/ }, () => ({ path: errors, external: true }));
+  await bundleScript('service', setup, {
     stdin: { contents: "export * from '../../../sdk/index.js'; import './main.js';", resolveDir: SERVICE_THREAD },
-    outfile: `${SERVICE_THREAD}/main.bundle.js`,
-    banner: { js: REQUIRE },
-    plugins: [{ name: 'service thread', setup }],
+  });
+  // The service imports this module as the SDK.
+  const names = Object.keys(await import('./dist/core/sdk/index.js'));
+  const contents = `import * as errors from '${errors}';
+    import { runBundle } from '../../../daemon/loader/load.js';
+    export const { ${names.join()} } = runBundle('service', { '${errors}': { ...errors } });`;
+  await bundleModule(`${SERVICE_THREAD}/main.bundle.js`, {
+    stdin: { contents, resolveDir: SERVICE_THREAD },
+    external: [errors, './entries.js'],
   });
 }
 
+/** Writes a module whose parts still locate files relative to their original paths. */
+async function bundleModule(outfile, options) {
+  const folder = dirname(outfile);
+  const setup = ({ onLoad }) =>
+    onLoad({ filter: /\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8')
+        .replace(REQUIRE, '')
+        .replaceAll('import.meta.url', `new URL('${relative(folder, path)}', import.meta.url).href`)
+        .replaceAll(
+          'import.meta.dirname',
+          `require('node:path').join(import.meta.dirname, '${relative(folder, dirname(path))}')`,
+        ),
+    }));
+  await build({ ...common, ...options, outfile, banner: { js: REQUIRE }, plugins: [{ name: 'module', setup }] });
+}
+
 /** Writes a script for `runBundle`. */
-async function bundleScript(entryPoints, setup, options) {
+async function bundleScript(name, setup, options) {
+  const placeOf = (path) => relative(BUNDLE, TASKS.includes(relative('.', path)) ? bundleOf(path) : path);
   const asScript = ({ onLoad }) => {
     // A script has neither import.meta nor import(). A module locates its workers and files relative to its original path.
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8')
         .replace(REQUIRE, '')
-        .replaceAll('import.meta.url', `new URL('${relative(BUNDLE, path)}', bundleUrl).href`)
+        .replaceAll('import.meta.url', `new URL('${placeOf(path)}', bundleUrl).href`)
         .replaceAll(
           'import.meta.dirname',
           `require('node:url').fileURLToPath(new URL('${relative(BUNDLE, dirname(path))}', bundleUrl))`,
@@ -175,12 +197,13 @@ async function bundleScript(entryPoints, setup, options) {
     }));
   };
   await build({
-    ...ownCode,
+    ...common,
+    ignoreAnnotations: true,
     ...options,
     format: 'iife',
     globalName: 'entries',
     supported: { 'dynamic-import': false },
-    entryPoints,
+    outfile: `${BUNDLE}/${name}.js`,
     banner: { js: "(function (require, bundleUrl, importModule) {\n'use strict';" },
     footer: { js: 'return entries;\n})' },
     plugins: [

@@ -2,14 +2,12 @@ import { formatRingId } from '../../base/ring.js';
 import type { Configuration } from '../../base/ring.js';
 import { SEVERITIES } from '../../base/logger.js';
 import { show } from '../../command/options.js';
-import { recordedInputs } from '../../recorder/recorded-inputs.js';
-import { RecordingError, readRecording } from '../../recorder/recording.js';
 import type { Recording } from '../../recorder/recording.js';
 import type { ReplayOutcome } from '../../recorder/replay.js';
 import { formatLine, formatTime } from '../../log/line.js';
 import { plainJson } from '../../base/plain-json.js';
-import { recordedLog } from '../../roles/replay/recorded-log.js';
-import { ReplayedDaemon } from '../../roles/replay/replayed-daemon.js';
+import type * as Replaying from '../../roles/replay/index.js';
+import { loadReplay } from '../../roles/replay/load.js';
 import { packageVersion } from '../../platform/version.js';
 import { failed, usage } from '../../command/context.js';
 import type { Output } from '../../command/context.js';
@@ -27,10 +25,11 @@ export interface ReplayOptions {
  * cannot be replayed or the replay diverges.
  */
 export async function replay(file: string, options: ReplayOptions, output: Output): Promise<void> {
+  const replaying = await loadReplay();
   let recording: Recording | undefined;
   try {
-    recording = readRecording(file);
-    const outcome = await run(recording, options, output);
+    recording = replaying.readRecording(file);
+    const outcome = await run(replaying, recording, options, output);
     if (outcome.difference !== undefined) {
       const { timeUs, kind, text } = outcome.difference;
       throw failed(
@@ -39,14 +38,19 @@ export async function replay(file: string, options: ReplayOptions, output: Outpu
       );
     }
   } catch (error) {
-    if (error instanceof RecordingError) throw failed(error.message);
+    if (error instanceof replaying.RecordingError) throw failed(error.message);
     throw error;
   } finally {
     recording?.close();
   }
 }
 
-async function run(recording: Recording, options: ReplayOptions, output: Output): Promise<ReplayOutcome> {
+async function run(
+  { ReplayedDaemon, recordedInputs, recordedLog }: typeof Replaying,
+  recording: Recording,
+  options: ReplayOptions,
+  output: Output,
+): Promise<ReplayOutcome> {
   const untilUs = options.until === undefined ? undefined : readUntil(options.until, recording.header.startedMs);
   const { header, durationUs, inputs, stop } = recording;
   const { version, startedMs } = header;
@@ -61,7 +65,7 @@ async function run(recording: Recording, options: ReplayOptions, output: Output)
   if (version !== packageVersion() && !options.json) {
     output.err(`warning: Chorale ${version} recorded this, and ${packageVersion()} may behave differently`);
   }
-  const daemon: ReplayedDaemon = await ReplayedDaemon.create(recording, {
+  const daemon: Replaying.ReplayedDaemon = await ReplayedDaemon.create(recording, {
     verify: verified,
     plugins: options.plugins === true,
     loggerOf: (replayed) =>

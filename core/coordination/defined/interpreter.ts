@@ -1,6 +1,6 @@
 import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/sessions.js';
-import { DISKS_NEARLY_FULL } from '../../replication/sessions/admission.js';
+import { DISKS_NEARLY_FULL } from '../../replication/sessions/disks-full.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
 import { Entry } from '../engine/map/entry.js';
 import { once } from '../idempotency/results.js';

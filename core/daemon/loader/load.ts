@@ -7,14 +7,17 @@ import type * as Entries from './entries.js';
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
 const SHARED = '../bundle/shared.js';
 
-type BundleName = 'daemon' | 'commands';
-type Bundle<Exports> = (require: (name: string) => unknown, url: string, load: (url: string) => unknown) => Exports;
+type BundleName = 'daemon' | 'plugins' | 'service' | 'commands';
+type Importer = (specifier: string) => unknown;
+type Bundle<Exports> = (require: Importer, url: string, load: Importer) => Exports;
+type Plugins = { readonly default: Record<string, () => Promise<unknown>> };
 
 /** Written by esbuild.config.js. A bundle is a script, because Node.js has no API for the code cache of a module. */
 const bundleFile = (name: BundleName): string => fileURLToPath(new URL(`../bundle/${name}.js`, import.meta.url));
 
-/** The daemon calls most of its functions, and a command only a few. */
-export const cacheBundle = (name: BundleName): Script => writeCodeCache(bundleFile(name), name === 'daemon');
+/** The daemon calls most of its functions, and a command only a few. Few daemons have all plugins. */
+export const cacheBundle = (name: BundleName): Script =>
+  writeCodeCache(bundleFile(name), name === 'daemon' || name === 'service');
 
 /**
  * The npm package has no install script, so the first start writes the cache. A build and the Debian package bring their own. V8
@@ -26,20 +29,25 @@ function mayWriteCache(file: string): boolean {
 }
 
 /** @param shared the modules that the bundle uses and does not contain */
-export function runBundle<Exports>(name: BundleName, shared: Record<string, object> = {}): Exports {
+export function runBundle<Exports>(
+  name: BundleName,
+  shared: Record<string, object> = {},
+  load: Importer = (specifier) => import(specifier),
+): Exports {
   const file = bundleFile(name);
   const renew = mayWriteCache(file) ? () => cacheBundle(name) : undefined;
   const bundle = compileScript(file, renew).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
-  return bundle(
-    (specifier) => shared[specifier] ?? require(specifier),
-    pathToFileURL(file).href,
-    (url) => import(url),
-  );
+  return bundle((specifier) => shared[specifier] ?? require(specifier), pathToFileURL(file).href, load);
 }
 
 /** Loads the daemon's code: the bundle in a build, and the modules otherwise. */
 export async function loadEntries(): Promise<typeof Entries> {
   if (!HAS_BUNDLES) return import('./entries.js');
-  return runBundle('daemon', ((await import(SHARED)) as { default: Record<string, object> }).default);
+  const shared = ((await import(SHARED)) as { default: Record<string, object> }).default;
+  let plugins: Plugins | undefined;
+  return runBundle('daemon', shared, async (specifier) => {
+    if (specifier.startsWith('chorale/')) plugins ??= runBundle<Plugins>('plugins', shared);
+    return plugins?.default[specifier]?.() ?? import(specifier);
+  });
 }

@@ -5,4 +5,4 @@ import { cacheBundle } from './load.js';
 cacheBundle('commands');
 // V8 accepts a cache only with the flags that it was written with. An embedded node therefore compiles the source.
 setV8Flags();
-cacheBundle('daemon');
+for (const name of ['daemon', 'plugins', 'service'] as const) cacheBundle(name);

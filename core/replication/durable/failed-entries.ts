@@ -8,23 +8,13 @@ import { bodyOf } from '../../protocol/packet.js';
 import { OperationField, operationOf } from '../engine-wire.js';
 import { ownerId } from '../owner.js';
 import type { Position } from '../storage/durable-log.js';
+import { CallFailure } from './call-failure.js';
 import type { Skip } from './messages.proto.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind, Fn, comparePositions, decodeReport } from './wire.js';
 import type { Report } from './wire.js';
 
 /** A snapshot follows each skip, so only members that are behind need the earlier ones. */
 const MAX_SKIPPED = 64;
-
-/** An exception in one of the calls of an entry. `call` counts from 1, and the message names the operation and the client. */
-export class CallFailure extends Error {
-  constructor(
-    readonly call: number,
-    what: string,
-    cause: unknown,
-  ) {
-    super(what, { cause });
-  }
-}
 
 /** The entry whose handler has thrown, and those that the operator has chosen to skip. Each engine inherits them from the last. */
 export class FailedEntries implements EntryFailures {

@@ -1,11 +1,12 @@
 import { concat } from '../../base/bytes.js';
-import { ClusterError, FRAGMENT_BYTES, MAX_CHANGE_BYTES, SessionChange } from '../../protocol/sessions.js';
+import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, SessionChange } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import type { Replica } from '../durable/replica.js';
 import { NEAR_QUOTA_BYTES } from '../storage/disk-space.js';
 import { failureOf, unknownOperation } from './client-end.js';
 import type { ClientEnd } from './client-end.js';
+import { DISKS_NEARLY_FULL } from './disks-full.js';
 import { FOOTPRINT } from './footprint.js';
 import type { LoggedCalls } from './logged-calls.js';
 import type { Result } from './messages.proto.js';
@@ -18,10 +19,6 @@ import type { Sessions } from './table.js';
  */
 const REFUSED: Call = { operation: 7, body: new Uint8Array(0), number: 0 };
 const RECORDED = failureOf(unknownOperation(REFUSED.operation));
-export const DISKS_NEARLY_FULL = new ClusterError(
-  'LIMIT_EXCEEDED',
-  'the disks of too many nodes are nearly full, so the state may not grow: delete keys or jobs, or add space to the state directories',
-);
 const NO_SPACE = failureOf(DISKS_NEARLY_FULL);
 /**
  * These take the place of a refused change's fragments, which would fill the log and the snapshots. No request begins with this tag,

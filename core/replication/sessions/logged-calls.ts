@@ -2,7 +2,7 @@ import { rethrowViolation } from '../../base/invariant.js';
 import { recordedOperation } from '../../protocol/released-texts.js';
 import { ClusterError, FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
-import { CallFailure } from '../durable/failed-entries.js';
+import { CallFailure } from '../durable/call-failure.js';
 import type { DurableMode } from '../durable/mode.js';
 import { failureOf, unknownOperation } from './client-end.js';
 import type { Result } from './messages.proto.js';
