@@ -1,7 +1,7 @@
 // An AMF component that tries calls beyond its own name once it is active, and prints their outcomes.
 import { connect } from 'chorale';
 import { AmfLibrary, RecommendedRecovery } from 'chorale/amf';
-import { B_01_01 } from 'chorale/sdk';
+import { B_01_01 } from 'chorale/sdk/library';
 
 const outcome = (call: Promise<unknown>): Promise<string> =>
   call.then(

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { ControlClient } from '../../core/client/control-client.js';
 import { freePort } from '../../core/platform/free-port.js';
-import { eventually } from '../support/wait.js';
+import { PATIENCE_MS, eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
 import { programFile } from '../support/program-file.js';
 
@@ -215,11 +216,12 @@ export class TestDaemon {
 
   /** Waits until the daemon says that it is on a ring with exactly these nodes. */
   async isWith(cluster: TestCluster, ids: readonly number[]): Promise<void> {
+    const path = join(cluster.runDirectory, `choraled-n${this.id}.sock`);
     for (let seen = 0; ;) {
       await this.log.find(/Completed service synchronization/, seen);
       seen = this.log.all.length;
-      const { stdout } = await cluster.command(this.id, 'status', '--json');
-      const status = JSON.parse(stdout) as { state: string; members: number[] };
+      const control = await ControlClient.connect({ path, timeoutMs: PATIENCE_MS });
+      const status = await control.status().finally(() => control.close());
       if (status.state === 'operational' && status.members.join(' ') === ids.join(' ')) return;
     }
   }

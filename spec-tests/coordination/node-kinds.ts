@@ -2,15 +2,11 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type * as Chorale from 'chorale';
 import type { Cluster, EmbeddedCluster, StartNodeOptions } from 'chorale';
 import { reservePort } from '../../core/platform/free-port.js';
 import { TestCluster } from '../cli/processes.js';
+import { connect, startNode } from '../embedded/built-client.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from './satellite-daemon.js';
-
-// From the build, whose threads load the bundle.
-const BUILT = new URL('../../dist/core/coordination/client/index.js', import.meta.url);
-const { connect, startNode } = (await import(BUILT.href)) as typeof Chorale;
 
 /** These hold on a busy machine. */
 const PATIENT = { timeoutMs: 120_000, sessionTimeoutMs: 120_000 };

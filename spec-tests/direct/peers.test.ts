@@ -37,7 +37,8 @@ const MUTATIONS: readonly (readonly [why: string, file: string, from: string, to
 ];
 
 function compile(sources: string, to: string, ...flags: string[]): void {
-  const files = PARTS.map((name) => join(sources, name));
+  // One translation unit, because the standard headers take most of the time.
+  const files = PARTS.flatMap((name) => ['-include', join(sources, name)]);
   const program = join(sources, 'peers.cc');
   const text = readFileSync(PROGRAM, 'utf8').replace('../../native/direct/peer.h', join(sources, 'peer.h'));
   writeFileSync(program, text);

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startNode } from 'chorale';
 import { jsonCodec } from 'chorale/sdk';
 import { SessionClient, change } from 'chorale/sdk/sessions';
+import { startNode } from '../embedded/built-client.js';
 import { eventually } from '../support/wait.js';
 
 const ADD = change(8, jsonCodec<number>(), jsonCodec<number>());

@@ -3,7 +3,7 @@
  * section without end, and prints the number of each write that was answered.
  */
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import { flushAndExit } from '../../core/platform/process-end.js';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
 

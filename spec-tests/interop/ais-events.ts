@@ -4,7 +4,7 @@
  * prints what is delivered, `LOST` for a loss notice.
  */
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import type { SaError } from 'chorale/sdk';
 import { flushAndExit } from '../../core/platform/process-end.js';
 import { ChannelOpenFlags, EvtLibrary, SA_EVT_EVENTID_LOST } from '../../plugins/evt/index.js';

@@ -1,7 +1,7 @@
 /**
  * A program that holds an exclusive lock until it is killed: `ais-holder SOCKET RESOURCE FLAGS`. It prints `held` when it has it.
  */
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import { LckLibrary, LockMode, ResourceOpenFlags } from '../../plugins/lck/index.js';
 
 const [path, name, flags] = process.argv.slice(2) as [string, string, string];

@@ -3,7 +3,7 @@
  * unlocks, without end. It says `held TIME` and `free TIME`, `stripped TIME` when partitions met, `lost TIME` with its daemon.
  */
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from '../../plugins/lck/index.js';
 import { forever, now, say } from './ais-program.js';
 

@@ -5,7 +5,7 @@
  * Both say `lost TIME` with their daemon, and begin again; a sender has another LIFE then.
  */
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import type { SaError } from 'chorale/sdk';
 import { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
 import type { Msg, MsgQueue } from '../../plugins/msg/index.js';

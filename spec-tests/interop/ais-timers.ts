@@ -3,7 +3,7 @@
  * which are started again and again. It checks each expiry: it says `bad WHAT` for one too many, too early, or out of order;
  * `expired COUNT` now and then, and `lost TIME` with its daemon.
  */
-import { DispatchFlags, A_01_01, SA_TIME_ONE_MILLISECOND, daemonBindings } from 'chorale/sdk';
+import { DispatchFlags, A_01_01, SA_TIME_ONE_MILLISECOND, daemonBindings } from 'chorale/sdk/library';
 import type { SaError } from 'chorale/sdk';
 import { TimeType, TmrLibrary } from '../../plugins/tmr/index.js';
 import { forever, now, say } from './ais-program.js';

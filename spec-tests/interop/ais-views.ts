@@ -3,10 +3,13 @@
  * each view that it is told; `asked COUNT` now and then, and `lost TIME`
  * with its daemon.
  */
-import { B_01_01, SA_TIME_ONE_SECOND, daemonBindings } from 'chorale/sdk';
+import { setTimeout } from 'node:timers/promises';
+import { B_01_01, SA_TIME_ONE_SECOND, daemonBindings } from 'chorale/sdk/library';
 import { ClmLibrary, SA_CLM_LOCAL_NODE_ID, TrackFlags, notificationBuffer } from '../../plugins/clm/index.js';
 import { viewOf } from '../ais/clm/views.js';
 import { forever, say } from './ais-program.js';
+
+const PAUSE_MS = 5;
 
 const [path] = process.argv.slice(2) as [string];
 await forever(async (ready) => {
@@ -29,6 +32,6 @@ await forever(async (ready) => {
       throw new Error(`node ${own.nodeId} is not in its view ${buffer.viewNumber}`);
     }
     if (asked % 50 === 0) say('asked', asked);
-    await new Promise((resolve) => setImmediate(resolve));
+    await setTimeout(PAUSE_MS);
   }
 });

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -101,17 +101,18 @@ export class Pacemaker {
   /** Waits for a designated controller that all these hosts agree on, with quorum; returns its node name. */
   async controller(...hosts: number[]): Promise<string> {
     return this.eventually(`one controller of hosts ${hosts.join(' ')}`, hosts, async () => {
-      const seen = await Promise.all(
-        hosts.map(async (host) => ({
-          controller: (await this.run(host, 'crmadmin', '-D', '-q')).trim(),
-          quorate: (await this.run(host, 'crm_node', '-q')).trim(),
-          members: (await this.run(host, 'crm_node', '-p')).trim().split(/\s+/).sort().join(' '),
-        })),
-      );
-      const [{ controller }] = seen as [(typeof seen)[0]];
       const members = hosts.map((host) => `n${host}`).join(' ');
-      const agreed = seen.every((at) => at.controller === controller && at.quorate === '1' && at.members === members);
-      return agreed && controller !== '' && controller;
+      let agreed: string | undefined;
+      // Pacemaker's commands are expensive, so a poll ends at the first answer that does not fit.
+      for (const host of hosts) {
+        const controller = (await this.run(host, 'crmadmin', '-D', '-q')).trim();
+        if (controller === '' || controller !== (agreed ??= controller)) return false;
+      }
+      for (const host of hosts) {
+        if ((await this.run(host, 'crm_node', '-p')).trim().split(/\s+/).sort().join(' ') !== members) return false;
+        if ((await this.run(host, 'crm_node', '-q')).trim() !== '1') return false;
+      }
+      return agreed;
     });
   }
 
@@ -124,9 +125,10 @@ export class Pacemaker {
   /** Waits until all these hosts see the resource at one host that satisfies `fits`; returns that host. */
   async running(hosts: readonly number[], fits: (host: number) => boolean = () => true): Promise<number> {
     return this.eventually(`the resource at one host, seen by ${hosts.join(' ')}`, hosts, async () => {
-      const seen = await Promise.all(hosts.map((host) => this.places(host)));
-      const [place] = seen[0]!;
-      return seen.every((at) => at.length === 1 && at[0] === place) && place !== undefined && fits(place) && place;
+      const [place, ...others] = await this.places(hosts[0]!);
+      if (place === undefined || others.length > 0 || !fits(place)) return false;
+      const seen = await Promise.all(hosts.slice(1).map((host) => this.places(host)));
+      return seen.every((at) => at.length === 1 && at[0] === place) && place;
     });
   }
 
@@ -210,7 +212,7 @@ export class Pacemaker {
 
 function nameOf(pid: number): string {
   try {
-    return execFileSync('ps', ['-o', 'comm=', '-p', `${pid}`], { encoding: 'utf8' });
+    return readFileSync(`/proc/${pid}/comm`, 'utf8');
   } catch {
     return ''; // gone meanwhile
   }

@@ -2,9 +2,10 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect, startNode } from 'chorale';
+import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { TestCluster } from '../cli/processes.js';
+import { startNode } from '../embedded/built-client.js';
 import { execFileSync } from '../support/commands.js';
 import { expectHistory, expectSample } from './sample-state.js';
 import type { Sample } from './sample-state.js';

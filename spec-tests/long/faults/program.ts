@@ -5,7 +5,7 @@
  */
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
-import { daemonBindings } from 'chorale/sdk';
+import { daemonBindings } from 'chorale/sdk/library';
 import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Random } from '../../../core/sim/random.js';
 import { isOnSatellite } from './history.js';
