@@ -1,13 +1,13 @@
 import { AgentRunner, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
 import type { Processes, Timer } from 'chorale/sdk/engine';
-import { resourceKeyOf, resourcesIn } from './configuration/agents.js';
 import type { ComponentConfiguration } from './configuration/types.js';
 import { PROBE_MS } from './inspection.js';
 import type { ProbeResult } from './messages.proto.js';
 import type { Application, Group, Unit } from './model/entities.js';
-import { probeResultsOf, unstartedDigestOf } from './model/first-start.js';
+import { probeResultsOf, unstartedDigestOf, unstartedResourcesOf } from './model/first-start.js';
 import { failTrial } from './model/trial.js';
 import { Operations } from './operations.js';
+import { isSameJson } from './reconfiguration.js';
 import type { Replica } from './replica.js';
 
 const REPEAT_MS = 5000;
@@ -66,11 +66,12 @@ export class OutsideProbes {
   private probe(group: Group): void {
     const { nodeId, machine } = this.replica.context;
     const digest = unstartedDigestOf(group)!;
-    // Two applications may run the same unit or script, each on its own nodes.
+    // Two applications may run the same program, each on its own nodes and under its own resource name.
     const own = group.units[0]!.cluster.nodes.filter((node) => node.isOn(nodeId, machine.name));
-    const isManaged = (key: string): boolean =>
-      own.some(({ units }) => units.some((unit) => resourcesIn(unit.group.configuration).has(key)));
-    const resources = [...resourcesIn(group.configuration).values()].filter((one) => !isManaged(resourceKeyOf(one)));
+    const managed = own.flatMap(({ units }) => units.flatMap(({ configuration }) => configuration.components));
+    const isManaged = ({ instantiate }: ComponentConfiguration): boolean =>
+      managed.some((one) => isSameJson(one.instantiate, instantiate));
+    const resources = unstartedResourcesOf(group).filter((one) => !isManaged(one));
     this.running.add(group.name);
     this.findActive(resources, (finding) => {
       this.running.delete(group.name);

@@ -86,7 +86,8 @@ export async function review(change: Change, members: Members, options: ReviewOp
     ...copies.warnings,
     ...(absent ? [`${absent} is down or lacks AMF, and is not probed: a copy there is stopped when it returns`] : []),
   ];
-  const spared = options.takeOver || options.force ? [] : fresh.map(({ name }) => name);
+  // AMF probes the others when its own copy has stopped, so what it finds then is not the cluster's either.
+  const spared = options.takeOver || options.force ? [] : resources.map(({ name }) => name);
   // `set` has not probed the whole stack.
   return { warnings, spared, hasOutsideCopy: copies.hasOutsideCopy || (options.force === true && before.length > 0) };
 }

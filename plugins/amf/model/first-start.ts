@@ -1,4 +1,6 @@
-import { resourcesDigestOf } from '../configuration/agents.js';
+import { resourceKeyOf, resourcesDigestOf, resourcesIn, trialIn } from '../configuration/agents.js';
+import { digestOf } from '../configuration/text.js';
+import type { ComponentConfiguration } from '../configuration/types.js';
 import type { Group } from './entities.js';
 
 /** The digest of an SG's resources if they have not been started yet, and must not be active on any other node. */
@@ -8,9 +10,26 @@ export function unstartedDigestOf({ configuration, state, units }: Group): strin
   return digest === state.started ? undefined : digest;
 }
 
+const digests = new WeakMap<ComponentConfiguration, string>();
+
+function digestOfResource(resource: ComponentConfiguration): string {
+  if (!digests.has(resource)) digests.set(resource, digestOf(resourceKeyOf(resource)));
+  return digests.get(resource)!;
+}
+
+/** It leaves out those that a change keeps, or that a rollback restores. */
+export function unstartedResourcesOf({ configuration, state }: Group): ComponentConfiguration[] {
+  return [...resourcesIn(configuration).values()].filter((one) => !state.lastActive?.includes(digestOfResource(one)));
+}
+
 export function noteFirstStart(group: Group): void {
+  if (resourcesIn(group.configuration).size === 0) return;
+  const active = group.units.find((unit) => unit.hasActiveAssignment);
+  if (!active?.cluster.rules.has('probesEverywhere')) return;
+  if (trialIn(active.configuration) === undefined)
+    group.state.lastActive = active.configuration.components.map(digestOfResource);
   const digest = unstartedDigestOf(group);
-  if (digest === undefined || !group.units.some((unit) => unit.hasActiveAssignment)) return;
+  if (digest === undefined) return;
   group.state.started = digest;
   delete group.state.probes;
 }

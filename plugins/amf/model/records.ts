@@ -98,6 +98,8 @@ export interface GroupRecord extends FaultRecord {
   failedTrial?: { readonly id: string; readonly cause: string };
   /** The digest of the resources that have been started last. */
   started?: string;
+  /** The digest of each resource that was last active outside a trial. Its next start is not a first one. */
+  lastActive?: readonly string[];
   /** Before the first start of the resources with this digest: the findings of the nodes without an SU. */
   probes?: { readonly digest: string; readonly results: Readonly<Record<number, string>> };
 }

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { sharedIdentity, withShortNames } from '../../../plugins/amf/cli/identity.js';
+import { review } from '../../../plugins/amf/cli/review.js';
 import { stackOf } from '../../../plugins/amf/cli/stack.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
@@ -38,6 +39,17 @@ describe('AMF: the arguments of "add"', () => {
     const names = [...first, ...withShortNames('a', stack('@b-c'), first)].map(({ instance }) => instance);
     expect([names[0], new Set(names).size]).to.deep.equal(['a-b-c', 5]);
     for (const name of names) expect(name).to.match(/^[\w.-]{1,16}$/);
+  });
+
+  it('lets a change stop no copy that only its new parameters find', async () => {
+    const [before, resources] = [
+      stack('@Filesystem device=/d directory=/a'),
+      stack('@Filesystem device=/d directory=/b'),
+    ];
+    const change = { name: 'a', before, resources, others: new Map(), hosts: [], activeOn: [], isEverywhere: false };
+    const members = { inspect: () => Promise.resolve([]), runChecks: () => Promise.resolve([]) };
+    expect((await review(change, members, {})).spared).to.deep.equal(['Filesystem']);
+    expect((await review(change, members, { takeOver: true })).spared).to.deep.equal([]);
   });
 
   for (const [line, keys] of [

@@ -144,13 +144,18 @@ class TrialRun extends ClusterRun {
     this.expect(FOREIGN, this.lab.active, ['own on 3']);
     this.lab.machine(3).active.clear();
     await this.expectActive(FOREIGN, 'own');
+    // An unrelated copy that appears later does not keep the application down after a rollback.
+    this.lab.machine(3).active.add('own');
+    this.fail((action, name) => name === 'bad' && action === 'start');
+    await this.change('web', 'bad', { nodes: ['1', '2'] });
+    await this.expectActive(OUTCOME, 'own', 'own');
     // As `load --force` does, which a later change and its rollback must not undo.
     await this.ask((amf) =>
       amf.perform(Operations.configure, { file: 'f', text: JSON.stringify({ applications }), unprobed: 'web' }),
     );
-    this.lab.machine(3).active.add('own');
-    this.fail((action, name) => name === 'bad' && action === 'start');
     await this.change('web', 'bad', { nodes: ['1', '2'] });
+    await this.expectActive(OUTCOME, 'own', 'own');
+    await this.restartAll(() => this.lab.machine(3).active.add('own'));
     await this.expectActive(OUTCOME, 'own', 'own');
   }
 
