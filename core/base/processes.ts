@@ -87,4 +87,9 @@ export interface Processes {
   end(name: string, ended: () => void, failed?: (reason: string) => void, graceMs?: number): void;
   /** Reports the exit of any process of this machine and of its descendants: direct children with a `depth` of 1, all with -1. */
   watch(pid: number, depth: number, ended: (end: WatchedEnd) => void): { stop(): void };
+  /**
+   * @internal When the node's lease expires, the programs with these names and their guards are left to the engine. They are killed
+   * only if the daemon then hangs for `limitMs`. Each call replaces the previous one.
+   */
+  exemptFromLease?(names: readonly string[], limitMs: number): void;
 }

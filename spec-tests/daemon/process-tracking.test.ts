@@ -11,6 +11,7 @@ import { expect } from 'chai';
 import type { ProcessCommand, ProcessEvent } from '../../core/base/processes.js';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
+import { Exemptions } from '../../core/daemon/process-helper/exemptions.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import { Programs } from '../../core/daemon/process-helper/programs.js';
 import { execFileSync } from '../support/commands.js';
@@ -192,6 +193,28 @@ describe('tracking of programs that engines start', () => {
       programs.killAllPrograms();
       for (const pid of pids) await death(pid);
     }
+  });
+
+  it('spares an exempt program and its guard when the lease expires, unless the daemon hangs', async () => {
+    const programs = new Programs({ socket, daemon: socket });
+    const start = async (name: string, command: ProcessCommand, guarded?: string): Promise<number> => {
+      const { listener, next } = user.follow<ProcessEvent | { kind: 'closed' }>();
+      programs.start(command, `${socket}/${name}/`, listener, guarded);
+      return pidsIn(new TextDecoder().decode((await next('output')).bytes))[0];
+    };
+    const mark = `${socket}/one/`;
+    const guard = { ...shell('echo $$; exec cat >/dev/null'), input: 'a', outlives: true, holdsInput: true };
+    const exempt = [await start('guard', guard, mark), await start('one', SERVER)];
+    const other = await start('other', SERVER);
+    const exemptions = new Exemptions((marks) => programs.killAllPrograms(marks));
+    exemptions.add(1, { marks: [mark], limitMs: 0, expired: () => exemptions.forget(1) });
+    exemptions.leaseExpired();
+    await death(other);
+    const wereAlive = exempt.map(isAlive);
+    exemptions.add(2, { marks: [mark], limitMs: 0, expired: () => undefined });
+    exemptions.leaseExpired();
+    for (const pid of exempt) await death(pid);
+    expect(wereAlive).to.deep.equal([true, true]);
   });
 
   it('passes on what is printed after the program has exited, if asked to', async () => {

@@ -58,6 +58,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
         return { signal: noop };
       },
       end: (name, ended, failed) => void ports.open(user, `end of ${name}`, endListener(ended, failed)),
+      exemptFromLease: noop,
       watch: (pid, _depth, ended) => {
         ports.open(user, `watch on ${pid}`, ended);
         return { stop: noop };

@@ -12,6 +12,9 @@ export class LocalProcesses implements Processes {
   /** Process groups that are killed when the engine stops. */
   private readonly groups = new Set<number>();
   private hasStarted = false;
+  private exemption: { readonly marks: readonly string[]; readonly limitMs: number } | undefined;
+  /** The request by which the current helper knows it. */
+  private exemptionId: number | undefined;
 
   constructor(
     private readonly user: CapabilityUser,
@@ -21,6 +24,7 @@ export class LocalProcesses implements Processes {
     // Without the addon the plugin fails to load, instead of failing at its first program.
     loadNative();
     user.onEnd(() => {
+      this.exemptFromLease([], 0);
       if (!this.hasStarted) return;
       // Kill immediately: other nodes may take over their work.
       for (const pid of this.groups) signalGroup(pid, 'SIGKILL');
@@ -30,6 +34,7 @@ export class LocalProcesses implements Processes {
 
   start(command: ProcessCommand, listener: (event: ProcessEvent) => void): RunningProcess {
     this.hasStarted = true;
+    if (this.exemptionId === undefined) this.sendExemption();
     const port = this.ports.open(this.user, `process ${command.program}`, listener);
     let group: number | undefined;
     let hasEnded = false;
@@ -98,6 +103,23 @@ export class LocalProcesses implements Processes {
         this.helper.forget(id);
       },
     };
+  }
+
+  exemptFromLease(names: readonly string[], limitMs: number): void {
+    this.exemption = names.length === 0 ? undefined : { marks: names.map((name) => this.markOf(name)), limitMs };
+    this.sendExemption();
+  }
+
+  private sendExemption(): void {
+    const { exemption, exemptionId: previous } = this;
+    this.exemptionId =
+      exemption &&
+      this.helper.ask({ kind: 'exempt', ...exemption }, ({ kind }) => {
+        if (kind === 'expired') this.sendExemption();
+        // The helper has died. Its successor is told before it starts a program.
+        else this.exemptionId = undefined;
+      });
+    if (previous !== undefined) this.helper.forget(previous);
   }
 
   private get engineMark(): string {

@@ -3,13 +3,14 @@ import { loadNative } from '../../platform/native.js';
 import { watchLeaseExpiry } from '../leases/expiry-watch.js';
 import { SharedTable } from '../leases/shared-table.js';
 import { Cgroups } from './cgroups.js';
+import { Exemptions } from './exemptions.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 import { Programs } from './programs.js';
 import { WatchedProcesses } from './watched-processes.js';
 
 /*
  * The process helper starts programs on behalf of the daemon, so that the real-time daemon never forks. When the daemon exits for any
- * reason, the helper kills those programs and exits. When the node's lease expires, it kills them and keeps running.
+ * reason, the helper kills those programs and exits. When the node's lease expires, it kills all but the exempt ones, and keeps running.
  */
 
 const [socket = '', daemon = '', leaseTable] = process.argv.slice(2);
@@ -24,6 +25,7 @@ const programs = new Programs({
   reap: (pid) => native.reap(pid),
   ended: (pid, how) => watched.ended(pid, how),
 });
+const exemptions = new Exemptions((marks) => programs.killAllPrograms(marks));
 
 const daemonPid = process.ppid;
 let isOrphaned = false;
@@ -41,13 +43,14 @@ function take(request: HelperRequest): void {
   };
   if (request.kind === 'start') programs.start(request.command, request.mark, answer, request.guarded);
   else if (request.kind === 'end') programs.end(request.mark, answer, request.graceMs);
-  else if (request.kind === 'forget') watched.forget(id);
+  else if (request.kind === 'exempt') exemptions.add(id, { ...request, expired: () => answer({ kind: 'expired' }) });
+  else if (request.kind === 'forget') for (const requests of [watched, exemptions]) requests.forget(id);
   else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
 }
 
 if (leaseTable !== undefined) {
   // Other nodes take over soon after the lease has expired, and a stopped daemon cannot kill its programs itself.
-  watchLeaseExpiry(new SharedTable(Number(leaseTable)), () => programs.killAllPrograms());
+  watchLeaseExpiry(new SharedTable(Number(leaseTable)), () => exemptions.leaseExpired());
   closeSync(Number(leaseTable));
 }
 

@@ -12,6 +12,7 @@ export type HelperRequest =
   /** Kills the programs whose mark has this prefix. */
   | { readonly kind: 'end'; readonly id: number; readonly mark: string; readonly graceMs?: number | undefined }
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }
+  | { readonly kind: 'exempt'; readonly id: number; readonly marks: readonly string[]; readonly limitMs: number }
   | { readonly kind: 'forget'; readonly id: number };
 
 /** `closed` comes last: the program has ended, and nothing holds its output open. */
@@ -23,7 +24,11 @@ export type EndEvent = { readonly kind: 'denied'; readonly pid: number } | { rea
 /** A message from the helper to the daemon. */
 export interface HelperAnswer {
   readonly id: number;
-  readonly event: ProgramEvent | EndEvent | { readonly kind: 'watched'; readonly end: WatchedEnd };
+  readonly event:
+    | ProgramEvent
+    | EndEvent
+    | { readonly kind: 'watched'; readonly end: WatchedEnd }
+    | { readonly kind: 'expired' };
 }
 
 /** Reports the end of a program that has no subreaper to do so. */

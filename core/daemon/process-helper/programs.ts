@@ -86,21 +86,28 @@ export class Programs {
   /**
    * Sends SIGKILL to every program and its descendants at once, except to programs that outlive the daemon. It waits for nothing and
    * scans nothing. Each program is reported as ended by SIGKILL, and later ones start as usual.
+   * @param exempt the marks of programs that keep running, with their guards
    */
-  killAllPrograms(): void {
-    this.kill('', isAbortable);
+  killAllPrograms(exempt: readonly string[] = []): void {
+    const guards = exempt.flatMap((mark) => this.guards.get(mark)?.launch.inputMark ?? []);
+    this.kill('', isAbortable, new Set([...exempt, ...guards]));
   }
 
   isRunning(pid: number): boolean {
     return [...this.subreapers].some(({ programPid }) => programPid === pid);
   }
 
-  private kill(prefix: string, isSpared?: (command: ProcessCommand) => boolean): Subreaper[] {
+  private kill(
+    prefix: string,
+    isSpared?: (command: ProcessCommand) => boolean,
+    exempt?: ReadonlySet<string>,
+  ): Subreaper[] {
+    const isMeant = (mark: string | undefined): boolean => mark?.startsWith(prefix) === true && !exempt?.has(mark);
     const matches = ({ mark, command }: Pick<StartRequest, 'mark' | 'command'>): boolean =>
-      mark?.startsWith(prefix) === true && !isSpared?.(command);
+      isMeant(mark) && !isSpared?.(command);
     const matching = [...this.subreapers].filter(({ launch, isReleased }) => !isReleased && matches(launch));
     for (const subreaper of matching) subreaper.kill();
-    for (const subreaper of this.subreapers) if (subreaper.launch.inputMark?.startsWith(prefix)) subreaper.endInput();
+    for (const subreaper of this.subreapers) if (isMeant(subreaper.launch.inputMark)) subreaper.endInput();
     for (const request of this.queued) {
       if (!matches(request)) continue;
       this.queued.delete(request);

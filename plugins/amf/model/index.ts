@@ -168,6 +168,7 @@ export class AmfModel {
     delete state.reboots;
     state.failovers = 0;
     for (const unit of node.units) {
+      if (retained?.has(unit)) continue;
       // A change on trial may be the cause, and must not get a second node.
       if (unit.hasActiveAssignment)
         failTrial(unit, `${node.configuration.name} was lost while it started the application`);

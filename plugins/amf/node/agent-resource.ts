@@ -31,6 +31,15 @@ interface Dependencies {
   probed(): void;
 }
 
+/** The name under which a component's agent runs. */
+export function processNameOf({ name }: { readonly name: string }): string {
+  return name
+    .split(',')
+    .map((part) => part.slice(part.indexOf('=') + 1))
+    .reverse()
+    .join(',');
+}
+
 /** Starts, monitors and stops one component through its agent, one action at a time. */
 export class AgentResource extends Resource {
   private wasRefused = false;
@@ -55,11 +64,7 @@ export class AgentResource extends Resource {
     private readonly dependencies: Dependencies,
   ) {
     super(definition, dependencies.clock);
-    this.instance = definition.name
-      .split(',')
-      .map((part) => part.slice(part.indexOf('=') + 1))
-      .reverse()
-      .join(',');
+    this.instance = processNameOf(definition);
   }
 
   get drainTimeoutMs(): number {
@@ -144,7 +149,8 @@ export class AgentResource extends Resource {
       });
     const probe = (): void =>
       run('monitor', (result) => {
-        if (this.mustSpare(result)) return done(false, `it may be active already, and is left alone: ${result.text}`);
+        if (this.mustSpare(result))
+          return done(false, `it may be active already, and only --take-over stops it: ${result.text}`);
         return this.needsStop(result) ? stop() : stopped();
       });
     const begin = (): void =>

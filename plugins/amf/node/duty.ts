@@ -25,6 +25,7 @@ import { Backoff } from './backoff.js';
 import { Callbacks } from './callbacks.js';
 import type { CrashLoops } from './crash-loops.js';
 import { HealthChecks } from './health-checks.js';
+import { LeaseExemption } from './lease-exemption.js';
 import { isEmptyReport, reportOf } from './leftover-report.js';
 import { Monitors } from './monitors.js';
 import { privateModelOf } from './private-model.js';
@@ -85,6 +86,7 @@ export class NodeDuty {
   private readonly backoff: Backoff;
   private readonly takeovers: TakeoverGate;
   private readonly retained: RetainedUnits;
+  private readonly exemption: LeaseExemption;
   private cluster: Cluster | undefined;
   /** Components whose records may have changed since they were handled. */
   private readonly pending = new Set<Component>();
@@ -154,6 +156,7 @@ export class NodeDuty {
       units: () => (this.cluster === undefined ? [] : this.ownUnits(this.cluster)),
       isWithdrawn: () => this.isWithdrawn,
     });
+    this.exemption = new LeaseExemption(common);
     this.gate = new QuorumGate({
       ...common,
       retainsWork: () => this.resources.retainsWork,
@@ -193,6 +196,7 @@ export class NodeDuty {
 
   synchronized(): void {
     this.retained.review();
+    if (this.cluster !== undefined) this.exemption.update(this.ownUnits(this.cluster));
     // The merged state may expect a report, or lack the last one.
     if (this.dependencies.leftovers() || (this.reported && !isEmptyReport(this.reported))) this.reported = undefined;
     this.reportLeftovers();
@@ -211,6 +215,7 @@ export class NodeDuty {
     const isNew = cluster !== this.cluster;
     if (isNew) this.pending.clear();
     if (isNew) this.leftoversChanged();
+    if (isNew) this.exemption.update(this.ownUnits(cluster));
     if (isNew && !this.dependencies.isServing()) this.probeAdded(cluster);
     this.cluster = cluster;
     this.observe(changed);

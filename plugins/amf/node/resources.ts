@@ -157,8 +157,8 @@ export class Resources {
     if (this.records.has(name) && !isSameJson(before, configuration)) this.records.save(name, resource.definition);
   }
 
-  updateChecks({ name, unit }: Component): void {
-    this.resources.get(name)?.updateChecks?.(unit.group.application.isFrozen);
+  updateChecks({ name, unit }: Component, areSuspended = false): void {
+    this.resources.get(name)?.updateChecks?.(areSuspended || unit.group.application.isFrozen);
   }
 
   carryOut(component: Component, kind: Order['kind'], report: OrderDone): void {

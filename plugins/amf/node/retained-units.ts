@@ -72,6 +72,9 @@ export class RetainedUnits {
       this.lives.delete(name);
       resources.stopRetained(name, delayMs !== undefined);
     }
+    // The outage itself can fail a check, and nothing could be recovered without quorum.
+    for (const name of this.lives.keys())
+      for (const component of byName.get(name)!.components) resources.updateChecks(component, !quorum.quorate);
   }
 
   private causeToStop(unit: Unit | undefined, life: number, delayMs: number | undefined): string | undefined {

@@ -40,7 +40,9 @@ export class UnitCarriers {
     );
     const { deadLink } = unit.state;
     if (addresses.length === 0 && deadLink === undefined) return undefined;
-    return { name: unit.name, addresses, deadLink, canLeave: () => this.targetOf(unit) !== undefined };
+    // Without quorum, the model still has the absent nodes in service, and with a carrier.
+    const canLeave = (): boolean => this.replica.context.quorum.quorate && this.targetOf(unit) !== undefined;
+    return { name: unit.name, addresses, deadLink, canLeave };
   }
 
   private targetOf(unit: Unit): Unit | undefined {

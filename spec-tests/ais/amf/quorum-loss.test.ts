@@ -9,7 +9,7 @@ const stack = (names: string[], fenceOnStopFailure = true): object => ({
   components: Object.fromEntries(
     names.map((name, level) => [
       name,
-      { agent: 'ocf:test:Address', level, parameters: { name }, monitorInterval: 500 },
+      { agent: 'ocf:test:IPaddr2', level, parameters: { name, ip: '192.0.2.100' }, monitorInterval: 500 },
     ]),
   ),
 });
@@ -44,7 +44,10 @@ describe('AMF: a fenced application at a loss of quorum', () => {
 
   it('keeps running beside one that is killed, and is supervised afterwards', async () => {
     await cutAll();
+    // As the check of an address does while its interface is down.
+    agents.machine(2).fault = (action, name) => (action === 'monitor' && name === 'web' ? 1 : undefined);
     await agents.run(2000);
+    agents.machine(2).fault = () => undefined;
     expect(running()).to.deep.equal(['db', 'disk', 'web']);
     await heal();
     expect(actions().filter((call) => !call.endsWith('other'))).to.deep.equal([]);
@@ -53,7 +56,8 @@ describe('AMF: a fenced application at a loss of quorum', () => {
     expect(running()).to.include('web');
   });
 
-  it('stops in order after quorum_loss_delay', async () => {
+  it('stops in order after quorum_loss_delay, and no earlier for the lost carrier', async () => {
+    agents.machine(2).links = () => 'eth0 DOWN 192.0.2.2/24\n';
     await cutAll();
     await agents.run(9000);
     expect(running()).to.deep.equal(['db', 'disk', 'web']);
