@@ -66,4 +66,12 @@ for (const manager of [AMF, RESOURCE_MANAGER])
       await cluster.whole();
       expect(cluster.fenced).to.deep.equal([1]);
     });
+
+    if (manager === AMF)
+      it('keeps the workloads of a running daemon while its unit is given back to Corosync', async () => {
+        const place = await cluster.placeOf('db');
+        await exec(place.host, 'chorale systemd restore-corosync');
+        await cluster.served(5000);
+        expect(await cluster.placeOf('db')).to.deep.equal(place);
+      });
   });

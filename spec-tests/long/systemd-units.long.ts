@@ -28,6 +28,7 @@ const UNITS = {
   queued: `${SLEEP}\n[Unit]\nWants=slow.service\nAfter=slow.service`,
   loose: `${ONESHOT}\nExecStart=/bin/true\n[Unit]\nWants=late.service`,
   late: `${ONESHOT}\nExecStart=/bin/sh -c 'sleep 1; false'\n[Unit]\nPartOf=loose.service`,
+  'instance@': SLEEP,
   whole: `${ONESHOT}\nExecStart=/bin/true\n[Unit]\nWants=part\\x2da.service`,
   'part\\x2da': `${STUBBORN}\n[Unit]\nPartOf=whole.service\nBefore=whole.service`,
 };
@@ -70,7 +71,7 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
     folder = mkdtempSync(`${tmpdir()}/chorale-units-`);
     group = `${/(\S+) cgroup2 /.exec(readFileSync('/proc/mounts', 'utf8'))![1]}/chorale-units-${process.pid}`;
     mkdirSync(group);
-    writeFileSync(`${folder}/default.target`, '[Unit]\n');
+    for (const target of ['default', 'basic']) writeFileSync(`${folder}/${target}.target`, '[Unit]\n');
     for (const [name, text] of Object.entries(UNITS))
       writeFileSync(
         `${folder}/${name}.service`,
@@ -79,7 +80,7 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
     const script = `echo $$ > ${group}/cgroup.procs; exec unshare --cgroup --mount --net sh -ec '
       mount -t cgroup2 none /sys/fs/cgroup; mount -t tmpfs none /run; mkdir -p /run/systemd/system; exec /lib/systemd/systemd --user'`;
     manager = spawn('sh', ['-ec', script], {
-      env: { HOME: folder, XDG_RUNTIME_DIR: folder, SYSTEMD_UNIT_PATH: folder },
+      env: { HOME: folder, XDG_RUNTIME_DIR: folder, SYSTEMD_UNIT_PATH: `${folder}/systemd/transient:${folder}` },
       stdio: 'ignore',
     });
     await eventually('the manager', () => existsSync(`${folder}/systemd/private`));
@@ -140,6 +141,15 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
   it('waits for the start of a part that is not ordered before its unit', async () => {
     expect(await run('loose', 'start stop')).to.equal('unknown ok');
   });
+
+  for (const [unit, last] of [['whole', 'part\\x2da'], ['instance@a\\x2db', 'instance@a\\x2db']] as const)
+    it(`orders ${last} before the workloads for as long as it runs`, async () => {
+      await run(unit, 'start');
+      expect(show(last, 'Before')).to.include('chorale-order-');
+      expect(show(unit, 'ConsistsOf')).to.include('chorale-order-');
+      await run(unit, 'stop');
+      await eventually('the end of the order', () => !show(last, 'Before').includes('chorale-order-'));
+    });
 
   it('lets systemd restart a program', async () => {
     await run('restarting', 'start');

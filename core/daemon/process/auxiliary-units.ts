@@ -94,7 +94,9 @@ export class AuxiliaryUnits {
 
   private async serve(socket: Socket): Promise<void> {
     const heartbeat = setInterval(() => socket.write('.'), HEARTBEAT_MS).unref();
-    const hasBegun = await this.stopWorkloads();
+    // The unit also stops when `chorale systemd restore-corosync` takes the name choraled.service from a running daemon.
+    const hasJob = (await show(DAEMON_UNIT, 'Job').catch(() => undefined)) !== '';
+    const hasBegun = hasJob && (await this.stopWorkloads());
     clearInterval(heartbeat);
     socket.end();
     if (hasBegun) await this.restartIfCancelled();
