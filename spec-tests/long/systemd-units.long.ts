@@ -142,7 +142,10 @@ describe('the runner of resource agents, with a user manager of systemd', () => 
     expect(await run('loose', 'start stop')).to.equal('unknown ok');
   });
 
-  for (const [unit, last] of [['whole', 'part\\x2da'], ['instance@a\\x2db', 'instance@a\\x2db']] as const)
+  for (const [unit, last] of [
+    ['whole', 'part\\x2da'],
+    ['instance@a\\x2db', 'instance@a\\x2db'],
+  ] as const)
     it(`orders ${last} before the workloads for as long as it runs`, async () => {
       await run(unit, 'start');
       expect(show(last, 'Before')).to.include('chorale-order-');
