@@ -1,5 +1,3 @@
-import { RECORDS_SUBJECT } from './start-records.js';
-
 /** This failure of a workload on one node moves it, however long ago the earlier ones were. */
 const MOVING_FAILURE = 3;
 const MAX_CAUSE_LENGTH = 500;
@@ -39,10 +37,8 @@ export function countFailure(record: FaultRecord, failure: Failure, canMove: boo
   return moves;
 }
 
-/** @internal */
+/** @internal Only for an action that has run. A failing disk has a warning of its own, which ends with its cause. */
 export function noteInability(record: FaultRecord, failure: Failure, cannot: 'start' | 'probe'): void {
-  // A failing disk has a warning of its own, which ends with its cause.
-  if (failure.cause.startsWith(RECORDS_SUBJECT)) return;
   const known = faultOn(record, failure.node);
   note(record, failure, { count: 0, ...known, cannot: known?.cannot === 'start' ? 'start' : cannot });
 }

@@ -4,8 +4,6 @@ import type { RecordDisk, RecordRequest, RecordResult } from '../base/record-dis
 
 const TIMEOUT_MS = 5000;
 const RETRY_MS = 2000;
-/** Each reason why a start cannot be recorded begins with these words. */
-export const RECORDS_SUBJECT = 'the start records';
 
 export interface StartRecordsOptions<Definition> {
   /** The capability `recordDisk`. */
@@ -83,7 +81,7 @@ export class StartRecords<Definition> {
   /** `done` is called in a later turn. After an error the resource must not start, and its record stays until it is removed. */
   save(name: string, definition: Definition, done?: (error?: string) => void): void {
     if (!this.isLoaded) {
-      const error = this.failure ?? `${RECORDS_SUBJECT} have not been read yet`;
+      const error = this.failure ?? 'the start records have not been read yet';
       return this.options.clock.timer(() => done?.(error)).start(0);
     }
     this.records.set(name, { definition });
@@ -151,7 +149,7 @@ export class StartRecords<Definition> {
   private fail(participle: string, cause: string): void {
     if (!this.retry.running) this.retry.start(RETRY_MS);
     if (this.failure !== undefined) return;
-    this.failure = `${RECORDS_SUBJECT} cannot be ${participle} (${cause}): free, mount or repair the disk of system.state_dir`;
+    this.failure = `the start records cannot be ${participle} (${cause}): free, mount or repair the disk of system.state_dir`;
     this.options.log.log('error', `This node starts no resource, because ${this.failure}`);
   }
 }

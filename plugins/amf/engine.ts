@@ -126,10 +126,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.configurator = new Configurator(replica, this.lostNodes, this.duty, this.crashLoops);
     this.outsideProbes = new OutsideProbes(replica);
     this.handover = this.newHandover();
-    this.supervision = new Supervision(replica, this.crashLoops, (to) => {
-      this.lostNodes.stopFailures.wake();
-      this.configurator.replyWhenStored(to, Operations.freeze, {});
-    });
+    this.supervision = this.newSupervision(replica);
     this.serveLocal(Operations.history, () => ({ json: JSON.stringify(this.supervision.history.stored.events) }));
     serveComponents({
       duty: this.duty,
@@ -515,6 +512,17 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.groups.update(model);
     this.outsideProbes.update(changed);
     this.duty.update(model.cluster, changed);
+  }
+
+  private newSupervision(replica: Replica): Supervision {
+    const changed = (to: ReplyTo): void => {
+      this.lostNodes.stopFailures.wake();
+      this.configurator.replyWhenStored(to, Operations.freeze, {});
+    };
+    return new Supervision(replica, this.crashLoops, changed, (application) => {
+      this.lostNodes.expectReports();
+      this.duty.probeUnfrozen(application);
+    });
   }
 
   private newReplica(): Replica {

@@ -235,7 +235,7 @@ export function* planOf(model: AmfModel, next: ClusterConfiguration): Steps<stri
   return ['settings change; nothing is restarted, and no SI moves'];
 }
 
-/** Whether the next configuration would restart or remove the application, or take it from its node. */
+/** Whether the next configuration would restart or remove the application, or may take it from its node. */
 export function isInterruptedBy({ name, groups, instances }: Application, next: ClusterConfiguration): boolean {
   const counterpartOf = <T extends { name: string }>({ name }: T, all: readonly T[] = []): T | undefined =>
     all.find((one) => one.name === name);
@@ -246,6 +246,7 @@ export function isInterruptedBy({ name, groups, instances }: Application, next: 
       const other = counterpartOf(unit.configuration, group?.units);
       return other === undefined ? !unit.hasActiveAssignment : canKeepRunning(unit.configuration, other);
     };
+    if (group?.apartFrom?.some((other) => !configuration.apartFrom?.includes(other))) return false;
     return group?.model === configuration.model && units.every(keepsUnit);
   };
   const keepsInstance = ({ configuration }: Instance): boolean => {

@@ -59,6 +59,7 @@ import type { LocalView } from './status.js';
 import { SERVICE_ACTIONS, fullNameOf } from './types.js';
 import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus, RequestResult } from './types.js';
 import { SINCE } from './rules.js';
+import { degradationsOf } from './warnings.js';
 
 const FOR_ROOT: readonly number[] = [Operations.request.id, Operations.preview.id];
 const ACTIONS: readonly string[] = [...SERVICE_ACTIONS, 'lock', 'unlock'];
@@ -194,7 +195,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   dump(): unknown {
-    return { ...this.status, history: this.past.events };
+    return { ...this.status, history: this.past.events, degraded: degradationsOf(this.cluster, this.view.nowMs) };
   }
 
   // ServiceEngine

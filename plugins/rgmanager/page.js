@@ -1,18 +1,12 @@
 const BADGES = { started: 'good', disabled: 'plain', failed: 'bad' };
-const DEGRADING = ['workload-failing', 'workload-cannot-start', 'workload-no-carrier'];
 const MAX_EVENTS = 10;
 
 /** Draws the resource manager's section of the web page. It runs in the browser. */
-export default function draw({ nodes, services, locked, history, conditions = [] }, { el, table, state }) {
+export default function draw({ nodes, services, locked, history, degraded = {} }, { el, table, state }) {
   const timeOf = (timeMs) => (timeMs > 0 ? new Date(timeMs).toLocaleString() : '');
   const nameOf = (id) => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const ownerOf = ({ owner, lastOwner }) => (owner ? nameOf(owner) : lastOwner ? `(${nameOf(lastOwner)})` : '');
-  const warningOf = (service) =>
-    service.state === 'started'
-      ? conditions.find(
-          ({ code, text }) => DEGRADING.includes(code) && text.split(/ (?:has|could|on) /)[0].endsWith(service.name),
-        )
-      : undefined;
+  const warningOf = (service) => (service.state === 'started' ? degraded[service.name] : undefined);
   const rows = services.map((service) => [
     service.name,
     [
@@ -23,7 +17,7 @@ export default function draw({ nodes, services, locked, history, conditions = []
     ],
     ownerOf(service),
     timeOf(service.lastTransitionMs),
-    warningOf(service)?.text ?? service.reason,
+    warningOf(service) ?? service.reason,
   ]);
   const events = history
     .slice(-MAX_EVENTS)

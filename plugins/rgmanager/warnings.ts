@@ -52,6 +52,16 @@ export function conditionsOf(cluster: Cluster, view: LocalView): Condition[] {
   return [...warnings, ...view.fencingWarnings, ...supervisionWarnings(supervisedOf(cluster), view.nowMs)];
 }
 
+/** By service: the first warning of a recent failure, a lost carrier or a node that cannot start it. */
+export function degradationsOf(cluster: Cluster, nowMs: number): Record<string, string> {
+  const texts: Record<string, string> = {};
+  for (const service of supervisedOf(cluster)) {
+    const [warning] = supervisionWarnings([{ ...service, isFrozen: false }], nowMs);
+    if (warning !== undefined) texts[service.name] = warning.text;
+  }
+  return texts;
+}
+
 function supervisedOf(cluster: Cluster): Supervised[] {
   const placement = new Placement(cluster);
   const wanted = cluster.records.filter((record) => isWanted(cluster, record) && record.state !== 'disabled');

@@ -6,7 +6,6 @@ import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
-import { SUPERVISION } from '../../core/supervision/conditions.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
 import { LISTS, amfTree, clusterPicture } from './cluster-snapshots.js';
 import { serve } from './http-server.js';
@@ -196,13 +195,8 @@ describe('daemon: the page (needs chromium)', () => {
     const script = new URL('../../plugins/rgmanager/page.js', import.meta.url).href;
     served.daemon.plugins.push({ service: 'rgmanager', page: script, hasOperations: false });
     const services = ['web', 'web2', 'db', 'mail'].map((name) => ({ name: `service:${name}`, state: 'started' }));
-    const values = { node: 'n1', cause: 'it needs service:web', times: 'once', manager: 'rgmanager', link: 'eth1' };
-    const conditions = [
-      SUPERVISION.raise('workload-failing', { ...values, name: 'service:web2' }),
-      SUPERVISION.raise('workload-cannot-start', { ...values, name: 'service:db' }),
-      SUPERVISION.raise('workload-no-carrier', { ...values, name: 'service:mail' }),
-    ];
-    const rgmanager = { nodes: [], history: [], services, conditions };
+    const degraded = Object.fromEntries(services.slice(1).map(({ name }, at) => [name, `has failed once on n${at}`]));
+    const rgmanager = { nodes: [], history: [], services, degraded };
     served.daemon.picture = { ...clusterPicture(), sections: ['rgmanager'], ...{ rgmanager } };
     await page.goto(`http://127.0.0.1:${served.port}/`);
     await page.getByText('has failed once on n1').waitFor();

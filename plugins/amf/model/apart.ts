@@ -41,8 +41,8 @@ export function applicationsKeptApart(cluster: Cluster): Application[] {
 /** The application that keeps work away from this SU. */
 export function displacerOf({ cluster, group, node }: Unit): Application | undefined {
   const { avoids, displaces } = relationsOf(cluster);
-  // A frozen application cannot give way.
-  const frozen = displaces.get(group)?.filter(({ application }) => application.isFrozen) ?? [];
+  // A frozen application cannot give way, but it displaces no work that runs already.
+  const frozen = displaces.get(group)?.filter((other) => other.application.isFrozen && !occupies(group, node)) ?? [];
   return [...(avoids.get(group) ?? []), ...frozen].find((other) => occupies(other, node))?.application;
 }
 
@@ -52,15 +52,9 @@ export function awaitsDisplaced({ cluster, group, node }: Unit): boolean {
   return others?.some((other) => occupies(other, node)) === true;
 }
 
-/** A frozen application does not give way. */
-function hasFrozenNeighbour({ cluster, group, node }: Unit): boolean {
-  const others = relationsOf(cluster).displaces.get(group) ?? [];
-  return others.some((other) => other.application.isFrozen && occupies(other, node) && !occupies(group, node));
-}
-
 /** The SUs in service that may get or keep work. An SG displaces another only for lack of a free node, or on request. */
 export function keptApart(group: Group, units: readonly Unit[]): readonly Unit[] {
-  const allowed = units.filter((unit) => displacerOf(unit) === undefined && !hasFrozenNeighbour(unit));
+  const allowed = units.filter((unit) => displacerOf(unit) === undefined);
   if (group.configuration.model !== '2n') return allowed;
   const free = allowed.filter(
     (unit) => !awaitsDisplaced(unit) || occupies(group, unit.node) || unit.name === group.state.swap?.active,

@@ -30,6 +30,7 @@ const COUNTER_TIMERS = ['node', 'unit', 'restarts'];
 interface OrderDetails {
   readonly cancelled?: boolean;
   readonly ineligible?: boolean;
+  readonly unrecorded?: boolean | undefined;
   readonly cause?: string;
   readonly advice?: AdvisedTimeouts | undefined;
 }
@@ -181,7 +182,7 @@ export class AmfModel {
     name: string,
     id: number,
     ok: boolean,
-    { cancelled, ineligible, cause = '', advice }: OrderDetails = {},
+    { cancelled, ineligible, unrecorded, cause = '', advice }: OrderDetails = {},
   ): void {
     const component = this.cluster.components.get(name);
     const order = component?.state.order;
@@ -191,7 +192,7 @@ export class AmfModel {
     if (!ok && !cancelled) noteError(component, cause);
     if (!ok && !cancelled && (!ineligible || component.configuration.agent?.trial?.spares))
       failTrialOf(component, cause);
-    if (!ok && !cancelled) noteFailedOrder(component, order, ineligible === true, cause, this.effects);
+    if (!ok && !cancelled) noteFailedOrder(component, order, { isProbe: ineligible, unrecorded }, cause, this.effects);
     if (cancelled && this.effects.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
     else if (ineligible && this.cluster.rules.has('eligibility')) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);

@@ -20,12 +20,13 @@ export function hasFailedTooOften(component: Component, cause: string, effects: 
 export function noteFailedOrder(
   component: Component,
   { kind }: Order,
-  isProbe: boolean,
+  { isProbe, unrecorded }: Record<'isProbe' | 'unrecorded', boolean | undefined>,
   cause: string,
   effects: Effects,
 ): void {
   const action = kind === 'instantiate' ? 'start' : isProbe ? 'probe' : 'stop';
   effects.recordFailure?.(component, action === 'probe' ? 'cannot be probed' : `has failed to ${action}`, cause);
+  if (unrecorded) return;
   // The change is rolled back, and says nothing about the node.
   const trial = component.configuration.agent?.trial;
   if (trial !== undefined && (action === 'start' || trial.spares)) return;

@@ -234,6 +234,16 @@ export class NodeDuty {
     this.gate.close(reboots);
   }
 
+  /** The operator may have started a copy on a drained node, which gets no orders. The others wait for its report instead. */
+  probeUnfrozen({ name }: Application): void {
+    if (this.dependencies.isServing()) return;
+    this.reported = undefined;
+    this.leftoversChanged();
+    if (this.cluster === undefined || (!this.hasProbed && !this.hasAnnounced)) return;
+    const own = this.ownComponents(this.cluster).filter(({ unit }) => unit.group.application.name === name);
+    this.resources.suspect(own, []);
+  }
+
   /** Passes a response to the private model. Those of other nodes are not its own, although they may have the same ids. */
   answered(nodeId: number, invocation: number, ok: boolean, completes = false): boolean {
     return nodeId === this.context.nodeId && this.privateModel?.answered(invocation, ok, completes) === true;

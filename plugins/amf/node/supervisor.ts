@@ -64,6 +64,7 @@ export class Supervisor {
       if (!ok) this.dependencies.log.log('warning', `${name}: ${kind} has failed: ${cause}`);
       const isAbsent = configuration.agent !== undefined && !this.resources.records.has(name);
       const ineligible = !ok && kind === 'cleanup' && isAbsent;
+      const unrecorded = !ok && kind === 'instantiate' && this.resources.records.failure !== undefined;
       this.dependencies.report({
         component: name,
         order: id,
@@ -71,6 +72,7 @@ export class Supervisor {
         cause,
         cancelled: false,
         ineligible,
+        ...(unrecorded && { unrecorded }),
         ...(advice && { advice }),
       });
       return true;

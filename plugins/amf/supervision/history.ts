@@ -43,7 +43,8 @@ export class ApplicationHistory {
     this.stored = new History({
       ...{ nodeId, clock, log, store },
       idOf: ({ id }) => id,
-      workloadOf: ({ application }) => application,
+      // The retries on a broken standby must not displace the application's moves.
+      workloadOf: ({ application, kind }) => (kind === 'failed' ? `${application} ${kind}` : application),
       send: (history) => replica.command(Operations.reported, { reports: [], history }),
     });
   }

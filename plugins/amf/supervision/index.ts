@@ -35,6 +35,7 @@ export class Supervision {
     private readonly crashLoops: CrashLoops,
     /** Answers a `freeze` that has been applied. */
     changed: (to: ReplyTo) => void,
+    private readonly unfrozen: (application: Application) => void,
   ) {
     this.history = new ApplicationHistory(replica, () => this.timeMs);
     this.carriers = new UnitCarriers(replica);
@@ -112,6 +113,7 @@ export class Supervision {
     // The id of the event contains this number.
     state.lastId++;
     if (isChange) this.history.freezeChanged(application, on, host);
+    if (isChange && !on) this.unfrozen(application);
   }
 
   private get timeMs(): number {

@@ -255,7 +255,7 @@ export class Executor {
     this.rules.settled(name);
     // The cluster may have chosen this node before it learnt of the obstacle.
     const obstacle = this.dependencies.obstacleTo(name);
-    if (obstacle !== undefined) return job.end('failed', obstacle);
+    if (obstacle !== undefined) return job.refuse(obstacle);
     const instance: Instance = { isUp: false };
     this.instances.set(name, instance);
     this.abandoned.delete(name);
@@ -280,7 +280,7 @@ export class Executor {
     job.repeat((_record, mayStart) => {
       if (this.saving > 0 || !mayStart) return false;
       if (failure === undefined) start();
-      else job.end('failed', failure);
+      else job.refuse(failure);
       return true;
     });
   }

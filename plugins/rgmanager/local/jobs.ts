@@ -15,6 +15,8 @@ export interface Job {
   isCurrent(): boolean;
   end(finding: Finding, text?: string): void;
   done(outcome: Outcome): void;
+  /** See `Report.isRefused`. */
+  refuse(text: string): void;
   /** Repeats the step at each update, while the job is current. */
   repeat(step: Step): void;
 }
@@ -46,13 +48,15 @@ export class Jobs {
     const { cluster, generation, report, changed } = this.dependencies;
     const begunIn = generation();
     this.begun.set(name, task.id);
+    const end = (finding: Finding, text?: string, rest?: Pick<Report, 'isRefused'>): void => {
+      if (!job.isCurrent()) return changed();
+      report({ service: name, task: task.id, finding, ...(text && { text: text.slice(0, MAX_TEXT_LENGTH) }), ...rest });
+    };
     const job: Job = {
       name,
       isCurrent: () => begunIn === generation() && this.isLast(name, task) && name in cluster().state.services,
-      end: (finding, text) => {
-        if (!job.isCurrent()) return changed();
-        report({ service: name, task: task.id, finding, ...(text && { text: text.slice(0, MAX_TEXT_LENGTH) }) });
-      },
+      end,
+      refuse: (text) => end('failed', text, { isRefused: true }),
       done: (outcome) => (outcome.ok ? job.end('ok') : job.end('failed', outcome.reason)),
       repeat: (step) => void this.waiting.set(job, step),
     };

@@ -38,6 +38,8 @@ export interface Report {
   readonly task: number;
   readonly finding: Finding;
   readonly text?: string;
+  /** The task has failed without any action, because the node is ineligible. */
+  readonly isRefused?: true;
 }
 
 /** The state of a service on a node other than its owner. `incoming`: the node is the target of a migration. */

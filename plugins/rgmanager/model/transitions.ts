@@ -67,7 +67,7 @@ export function applyReport(cluster: Cluster, nodeId: number, report: Report): v
   if (task.kind === 'probe') probed(cluster, record, nodeId, report);
   else if (task.kind === 'migrate') migrated(cluster, record, task, report);
   else if (report.finding === 'ok') succeeded(cluster, record, nodeId, task);
-  else failed(cluster, record, nodeId, task, report.text ?? '');
+  else failed(cluster, record, nodeId, task, report);
 }
 
 function found(cluster: Cluster, record: ServiceRecord, nodeId: number, { finding, text }: Report): void {
@@ -140,13 +140,15 @@ function succeeded(cluster: Cluster, record: ServiceRecord, nodeId: number, { ki
   }
 }
 
-function failed(cluster: Cluster, record: ServiceRecord, nodeId: number, { kind }: Task, text: string): void {
+function failed(cluster: Cluster, record: ServiceRecord, nodeId: number, { kind }: Task, report: Report): void {
+  const { text = '', isRefused } = report;
   const node = cluster.nameOf(nodeId);
   if (kind === 'stop' || kind === 'stopChanged') return stopFailed(cluster, record, nodeId, text);
   if (kind === 'convalesce') return cluster.answer(record, 'failure', text);
   if (record.state === 'stopping') return;
   if (kind === 'startChanged') return recover(cluster, record, 'its update', text);
-  if (cluster.rules.has('commonPolicy')) noteInability(record, { node, timeMs: cluster.timeMs, cause: text }, 'start');
+  if (cluster.rules.has('commonPolicy') && !isRefused)
+    noteInability(record, { node, timeMs: cluster.timeMs, cause: text }, 'start');
   const plan = record.plan ?? { excluded: [] };
   plan.excluded.push(nodeId);
   beginStop(cluster, record, `it has failed to start on ${node}: ${text}`, plan, 'error');

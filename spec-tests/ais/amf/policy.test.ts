@@ -2,7 +2,8 @@
 import { expect } from 'chai';
 import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
 import type { AmfTree } from '../../../plugins/amf/index.js';
-import { ManagedByAmf, policyFile } from '../../sim/mutations/policy-managers.js';
+import { recordsOf } from '../../sim/harness/faulty-records.js';
+import { ManagedByAmf, ManagedByRgmanager, policyFile } from '../../sim/mutations/policy-managers.js';
 import { POLICY_EPISODES, runPolicy } from '../../sim/mutations/policy-run.js';
 import { seeds } from '../../support/effort.js';
 import { olderPlugin } from '../older.js';
@@ -16,6 +17,24 @@ describe('the supervision policy of both managers', function () {
       expect((await runPolicy(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });
   }
+
+  for (const Manager of [ManagedByAmf, ManagedByRgmanager])
+    it(`${Manager.name}: reports a crash, but no failed start for a disk that was full`, async () => {
+      const world = new Manager(1);
+      world.start(1, 2, 3);
+      await world.run(8000);
+      recordsOf(world.cluster.disk(1)).trouble = 'full';
+      world.setActive(1, false);
+      await world.run(4000);
+      recordsOf(world.cluster.disk(1)).trouble = undefined;
+      await world.run(3000);
+      const codes = world.warnings(3).map(({ code }) => code);
+      expect(world.nodesWith('web')).to.deep.equal([2]);
+      expect(codes).to.include('workload-failing').and.not.include('workload-cannot-start');
+      if (world instanceof ManagedByRgmanager)
+        expect(world.engine(3).dump()).to.have.property('degraded').with.keys('service:web');
+      world.cluster.close();
+    });
 });
 
 describe('AMF under the supervision policy', function () {
@@ -87,6 +106,55 @@ describe('AMF under the supervision policy', function () {
     await world.freeze(false);
     await world.run(6000);
     expect(world.actions).to.deep.equal(['stop web on 3', 'stop web on 1', 'start web on 1']);
+  });
+
+  it('stops a copy from the freeze on a drained node too', async () => {
+    await start();
+    world.engine(3).drainNode(() => undefined);
+    await world.run(1000);
+    await world.freeze(true);
+    world.setActive(1, false);
+    world.setActive(3, true);
+    world.lab.machine(3).delayMs = () => 1000;
+    await world.freeze(false);
+    await world.run(6000);
+    expect(world.actions).to.deep.equal(['stop web on 3', 'stop web on 1', 'start web on 1']);
+  });
+
+  it('displaces a frozen application only when it is unfrozen', async () => {
+    await start({ group: { apartFrom: ['db'] } });
+    const [frozenOn] = world.nodesWith('web');
+    await world.freeze(true);
+    world.fails = (action, name, nodeId) => action === 'start' && name === 'db' && nodeId !== frozenOn;
+    world.lab.machine(world.nodesWith('db')[0]!).active.delete('db');
+    await world.run(4000);
+    expect(world.actions.filter((one) => one.endsWith(`on ${frozenOn}`))).to.deep.equal([]);
+    await world.freeze(false);
+    await world.run(4000);
+    expect(world.nodesWith('db')).to.deep.equal([frozenOn]);
+  });
+
+  it('refuses to keep a frozen application apart from a further one', async () => {
+    await start();
+    await world.freeze(true);
+    const file = policyFile({ group: { apartFrom: ['db'] } });
+    const refusal = await refusalOf(world.ask((amf) => amf.load(file, 'new.json')));
+    await world.run(1000);
+    expect(world.actions).to.deep.equal([]);
+    expect(refusal).to.contain('amf unfreeze web');
+  });
+
+  it('keeps a move in the history through a night of retries on the broken node', async () => {
+    await start();
+    await crash(3);
+    const { stored } = world.engine(3).supervision.history;
+    const failure = stored.latest(({ kind }) => kind === 'failed')!;
+    for (let retry = 1; retry <= 1000; retry++)
+      stored.add({ ...failure, id: `${retry}`, timeMs: failure.timeMs + retry * 30_000 });
+    await world.run(500);
+    expect(world.history(3)).to.have.length(500);
+    expect(summary().sinceMs).to.be.a('number');
+    expect(world.history(3).join()).to.contain('web runs on 2, because web keeps failing on 1');
   });
 
   it('sums an application up, and forgets its failures at a repair', async () => {
