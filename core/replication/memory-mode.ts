@@ -20,6 +20,7 @@ import { Expiries } from './expiries.js';
 import { Join } from './join.js';
 import { Chunk, Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
+import { nodeOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
 import { lostOwners } from './quorum/rejoin.js';
 import type { Rejoined } from './quorum/rejoin.js';
@@ -445,6 +446,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       context.log.log('notice', `Service ${engine.name} on node ${context.nodeId} was left out, and has joined again`);
       this.endClients(lost, 'the others have released what this client had');
     }
+    const isBack = (owner: OwnerId): boolean => nodes.includes(nodeOfOwner(owner)) && !lost.has(owner);
+    if (rules?.prepare !== undefined) yield* rules.prepare(engine.state(), isBack);
     for (const handle of handles) {
       if (lost.has(handle.owner)) rules?.discard?.(handle);
       else rules?.restore(engine.state(), handle);

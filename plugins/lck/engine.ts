@@ -97,7 +97,6 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       return LATER;
     });
     this.serve(Operations.open, (request, { owner }) => {
-      this.releaseKeptLocks(this.state, owner);
       this.state.open(owner, request);
       const client = this.clientOf(owner);
       if (client === undefined) return {};
@@ -213,7 +212,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
 
   /** @internal */
   protected override createRejoinRules(): RejoinRules<LockSpace> {
-    return rejoinRules(this.limits, (space, owner) => this.releaseKeptLocks(space, owner));
+    return rejoinRules(this.limits, (space, isBack) => this.releaseKeptLocks(space, isBack));
   }
 
   /** The quorate side will pass these locks on. A closed connection tells a C program too. */
@@ -277,11 +276,15 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     this.lostHolders.clear();
   }
 
-  /** A lost holder that is served again without a merge has given its locks up meanwhile. Their deadline must not end it. */
-  private releaseKeptLocks(space: LockSpace, holder: OwnerId): void {
-    if (this.expiries.remaining(holder) === undefined) return;
-    this.expiries.stop(holder);
-    finishSteps(space.ownersGone((owner) => owner === holder));
+  /**
+   * A lost holder whose node joins again without its locks has given them up. They must not wait for their deadline: a merge would
+   * cancel it, and it would end the holder's later locks too.
+   */
+  private *releaseKeptLocks(space: LockSpace, isBack: (owner: OwnerId) => boolean): Steps {
+    const isKept = (owner: OwnerId): boolean => this.expiries.remaining(owner) !== undefined;
+    const released = new Set([...space.owners].filter((one) => isKept(one) && isBack(one) && !this.isLost(one)));
+    for (const owner of released) this.expiries.stop(owner);
+    yield* space.ownersGone((owner) => released.has(owner));
   }
 
   private endLease(owner: OwnerId): void {

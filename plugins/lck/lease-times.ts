@@ -30,8 +30,7 @@ export class LeaseTimes {
 
   /** The start of a lease that is given now. */
   get confirmedAt(): number {
-    const { ring, quorum } = this.context;
-    if (this.doubt?.isActivated === true && !ring.synchronizing && quorum.quorate) this.doubt = undefined;
+    this.resolveDoubt();
     const confirmedAt = this.contact.confirmedAt();
     if (this.requiresQuorum()) return this.doubt?.confirmedAt ?? confirmedAt;
     // A node that serves in any partition keeps its holders, however long its next ring takes to form.
@@ -60,6 +59,7 @@ export class LeaseTimes {
 
   activated(participants: ReadonlyMap<number, Participant>): void {
     if (this.doubt !== undefined) this.doubt.isActivated = true;
+    this.resolveDoubtWhenSynchronized();
     const { timeoutMs } = this.contact;
     for (const [node, { announcement }] of participants) {
       const { lease_ms: leaseMs } = fieldsOf(announcement);
@@ -80,6 +80,19 @@ export class LeaseTimes {
     const leaseMs = Math.max(ringMs, isSatellite ? MIN_SATELLITE_LEASE_MS : 0);
     const elapsedMs = Math.max(0, context.clock.now() - contact.lastConfirmedBy(node));
     return Math.max(NOTICE_MS, MARGIN * (leaseMs + graceOf(leaseMs)) - elapsedMs);
+  }
+
+  private resolveDoubt(): void {
+    const { ring, quorum } = this.context;
+    if (this.doubt?.isActivated === true && !ring.synchronizing && quorum.quorate) this.doubt = undefined;
+  }
+
+  /** A node without holders does not ask for `confirmedAt`, and its next grant may fall into a later synchronization. */
+  private resolveDoubtWhenSynchronized(): void {
+    const { ring } = this.context;
+    if (this.doubt?.isActivated !== true || !this.requiresQuorum()) return;
+    if (ring.synchronizing) ring.whenRoom(() => this.resolveDoubtWhenSynchronized());
+    else this.resolveDoubt();
   }
 }
 

@@ -1,4 +1,4 @@
-import type { OwnerId, RejoinRules } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/engine';
 import { attempt, keyBytes } from 'chorale/sdk/library';
 import type { LockSpace } from './lock-space.js';
 import type { OpenRequest } from './messages.proto.js';
@@ -12,7 +12,7 @@ type Opening = Pick<OpenRequest, 'process' | 'opener'> & { readonly name: string
 /** The handles of a client without locks outlast its node's state. */
 export function rejoinRules(
   limits: LockSpace['limits'],
-  returned: (space: LockSpace, owner: OwnerId) => void,
+  prepare: NonNullable<RejoinRules<LockSpace>['prepare']>,
 ): RejoinRules<LockSpace> {
   return {
     // Closing a handle can leave an orphan behind, but the others have done the same.
@@ -26,10 +26,10 @@ export function rejoinRules(
       }
     },
     canRestore: (_space, { flags }) => flags !== HAS_LOCK,
+    prepare,
     restore(space, { owner, handle, object }) {
       const { name, ...opening } = JSON.parse(object) as Opening;
       space.limits = limits;
-      returned(space, owner);
       // The handle may be open already. At a limit it stays closed, and its calls fail with ERR_BAD_HANDLE.
       attempt(() => space.open(owner, { ...opening, resource: handle, name: keyBytes(name), create: true }));
     },

@@ -20,6 +20,7 @@ import type { CkptEngine } from '../../plugins/ckpt/engine.js';
 import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST } from '../../plugins/evt/index.js';
 import type { EvtCallbacks } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary, LockMode } from '../../plugins/lck/index.js';
+import type { LeaseTimes } from '../../plugins/lck/lease-times.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { A1, RWC, text } from './ckpt/cluster.js';
@@ -153,6 +154,19 @@ describe('the SA Forum services and quorum', () => {
     await split(NODES);
     await cluster.until(() => locking.outcome !== 'waits', 'the answer');
     expect(locking.outcome).to.equal('OK');
+  });
+
+  it('do not date the lease of a grant during a synchronization from an earlier failure', async () => {
+    await start(lckPlugin, 'yes');
+    await split([1, 2], [3]);
+    await cluster.run(10_000);
+    const engine = cluster.node(1).host.service('lck')!.engine;
+    const healedAt = cluster.now;
+    cluster.partition();
+    while (engine.isTransferring !== true && cluster.now < healedAt + 5000) await cluster.run(0.1);
+    expect(engine.isTransferring).to.equal(true);
+    const { confirmedAt } = Reflect.get(engine, 'times') as LeaseTimes;
+    expect(cluster.program(1).clock.now() - confirmedAt).to.be.below(1000);
   });
 
   it("share their rules with a user's plugin that asks for them, whatever the setting", async () => {

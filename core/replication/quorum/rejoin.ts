@@ -16,6 +16,8 @@ export interface RejoinRules<S> {
   handles(state: S): Iterable<ClientHandle>;
   /** Whether the handle would work in this other state, which may have it already. */
   canRestore(state: S, handle: ClientHandle): boolean;
+  /** Precedes `restore`. `isBack` selects the owners of the returning nodes, except those that are now disconnected. */
+  prepare?(state: S, isBack: (owner: OwnerId) => boolean): Steps;
   /** Every member calls it, before `ownersGone`. */
   restore(state: S, handle: ClientHandle): void;
   /** Replaces `restore` for all handles of a client that is disconnected. */

@@ -41,6 +41,25 @@ describe('LCK: the holder lease', () => {
     expect([waiting.outcome, await holder.unlock(lockId)]).to.deep.equal(['GRANTED', 'OK']);
   });
 
+  it('passes on the lock of a holder that exits in a partition, which then heals in two steps', async () => {
+    const all = await LckCluster.of([1, 2, 3]);
+    const { cluster } = all.ais;
+    const holder = await all.process(3);
+    await all.granted(await holder.open(), EX);
+    await all.granted(await (await all.process(2)).open('S'), EX);
+    const waiting = await all.waiting(await (await all.process(1)).open(), EX);
+    cluster.partition([1], [2], [3]);
+    for (const node of [1, 2, 3]) await cluster.formed(node);
+    await all.ais.settled(holder.lck.finalize());
+    await all.ais.quiet(10);
+    cluster.partition([1, 3], [2]);
+    await cluster.formed(1, 3);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await all.ais.quiet(30_000);
+    expect(waiting.outcome).to.equal('GRANTED');
+  });
+
   it("releases a lost node's locks at once beside an earlier release, as that does", async () => {
     const older = olderPlugin(lckPlugin, SINCE.patientRequests, 5);
     const ais = await AisCluster.of([1, 2, 3], (node) => [node === 3 ? older : lckPlugin]);
