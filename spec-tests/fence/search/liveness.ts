@@ -1,5 +1,7 @@
 import { isOnQuorateRing } from './checker.js';
 import type { Checker } from './checker.js';
+import { votesOf } from './configuration.js';
+import type { Setting } from './history.js';
 import type { Host } from './host.js';
 import { Property } from './properties.js';
 import { perform, repairOf } from './steps.js';
@@ -55,9 +57,23 @@ function serverOf(world: World): Host | undefined {
   return world.copies.find((host) => isOnQuorateRing(host) && !host.resource.isStopping);
 }
 
+/** A member is fenced for a failed stop only if the others keep quorum. */
+function wouldBeQuorate(rest: readonly Host[], setting: Setting): boolean {
+  const { rule } = setting;
+  let surplus = 0;
+  for (const [node, votes] of votesOf(setting)) surplus += rest.some(({ id }) => id === node) ? votes : -votes;
+  const hasDevice = rest.every(({ isBlind, isCut }) => !isBlind && !isCut);
+  if (rule === 'two_node' || rule === 'disk') return true;
+  if (rule === 'lms') return hasDevice;
+  const winsTie = rule === 'ffsplit' ? hasDevice : rule === 'tie' && rest.some(({ id }) => id === 1);
+  return surplus > 0 || (surplus === 0 && winsTie);
+}
+
 function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, host: Host): boolean {
   const { daemon, ring } = host;
   if (!host.isQuorate || daemon!.isStopping || host.isDrained || host.resource.failsToStop) return false;
+  const sound = ring.filter(({ resource }) => !resource.failsToStop);
+  if (sound.length < ring.length && !wouldBeQuorate(sound, setting)) return false;
   // Without a plain majority, startup fencing relies only on the watchdogs that a node has stored.
   if (setting.method === 'watchdog')
     return setting.rule === 'majority' || ring.length === hosts.length || ring.some((other) => !other.hasNewDisk);
