@@ -48,6 +48,22 @@ describe('an SA Forum service that is full of its smallest items', function () {
       console.log(`      ${name}: ${count} items; the daemons took at most ${peaks.join(' and ')} MiB`);
     });
   }
+
+  it('leaves room for the other three, also when all are full and a node joins', async () => {
+    cluster = await TestCluster.make({ nodes: 2, services: SERVICES.map(({ name }) => `chorale/${name}`) });
+    for (const members of [[1], [1, 2]]) {
+      const id = members.length;
+      cluster.configure(id, ['token: 10000']);
+      await cluster.start(id, [], { NODE_OPTIONS: '--max-old-space-size=256' }).isWith(cluster, members);
+      const path = join(cluster.runDirectory, `choraled-n${id}.sock`);
+      for (const { name, containers } of SERVICES) {
+        const filler = await FILLERS[name]({ path, timeoutMs: 600_000 }, containers);
+        const { count, refusal } = await fill(filler, id * 1_000_000, 1_000_000);
+        expect(refusal).to.include('share of the heap');
+        expect(count > 0, `node ${id} adds items to ${name}`).to.equal(id === 1);
+      }
+    }
+  });
 });
 
 function peakMiB(pid: number): number {
