@@ -127,7 +127,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     this.outsideProbes = new OutsideProbes(replica);
     this.handover = this.newHandover();
     this.supervision = this.newSupervision(replica);
-    this.serveLocal(Operations.history, () => ({ json: JSON.stringify(this.supervision.history.stored.events) }));
+    this.serveLocal(Operations.history, () => ({ json: JSON.stringify(this.supervision.history.events) }));
     serveComponents({
       duty: this.duty,
       groups: this.groups,

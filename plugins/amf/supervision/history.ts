@@ -49,6 +49,19 @@ export class ApplicationHistory {
     });
   }
 
+  /** The oldest first. A stop during a partition is recorded by its node, and again by the others when they learn of it. */
+  get events(): ApplicationEvent[] {
+    const stopped = new Set<string>();
+    return this.stored.events.filter(({ application, node, kind }) => {
+      const key = JSON.stringify([application, node]);
+      if (kind === 'started') stopped.delete(key);
+      if (kind !== 'stopped') return true;
+      const isFirst = !stopped.has(key);
+      stopped.add(key);
+      return isFirst;
+    });
+  }
+
   /** This node's state has lost a merge. The others have recorded what it has missed. */
   stateReplaced(): void {
     this.working.clear();

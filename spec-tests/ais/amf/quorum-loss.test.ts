@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import { FencedAgents } from './fenced-agents.js';
 
 const stack = (names: string[], fenceOnStopFailure = true): object => ({
@@ -65,6 +66,9 @@ describe('AMF: a fenced application at a loss of quorum', () => {
     expect(running()).to.deep.equal([]);
     expect(actions().filter((call) => / d/.test(call))).to.deep.equal(['stop db', 'stop disk']);
     await heal();
+    const { events } = (agents.world.cluster.node(3).host.service('amf')!.engine as AmfEngine).supervision.history;
+    const stops = events.filter(({ text }) => /^db stops.*quorum/.test(text));
+    expect(stops.map(({ text }) => text)).to.deep.equal(['db stops on 2, because 2 has lost quorum']);
   });
 
   it('is restarted alone if it fails meanwhile', async () => {

@@ -92,6 +92,11 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'a probe after fabric fencing does not end the record of a failed stop',
     history: 'majority 3 fabric rgmanager 5000 2555: jam 1 5, split 1 settle, start 1 4298, heal 1 settle',
   },
+  {
+    name: 'a node whose stop fails is spared if the others need its vote',
+    history: 'majority 3 off amf 20 1: stop 3 settle, jam 1 5, kill 1 5, start 1 settle',
+    owner: 1,
+  },
   ...['majority 3 off', 'majority 3 fabric', 'majority 3 watchdog', 'majority 5 reboot'].map((cluster) => ({
     name: `an application outlasts the restart of a switch: ${cluster}`,
     history: `${cluster} amf 20 1 leases: outage 1 settle, outage 2 settle`,

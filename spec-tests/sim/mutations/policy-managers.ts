@@ -79,7 +79,7 @@ export class ManagedByAmf extends Managed {
   setActive = (nodeId: number, on: boolean) => void this.lab.machine(nodeId).active[on ? 'add' : 'delete']('web');
   engine = (nodeId: number) => this.cluster.node(nodeId).host.service('amf')!.engine as AmfEngine;
   warnings = (nodeId: number) => monitoring.status!(this.engine(nodeId)).conditions ?? [];
-  history = (nodeId: number) => this.engine(nodeId).supervision.history.stored.events.map(({ text }) => text);
+  history = (nodeId: number) => this.engine(nodeId).supervision.history.events.map(({ text }) => text);
   freeze = (on: boolean) => this.ask((amf) => amf.perform(Operations.freeze, { application: 'safApp=web', on }));
 
   ask<T>(request: (amf: OpenAmf) => Promise<T>): Promise<T> {
