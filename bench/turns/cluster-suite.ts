@@ -1,6 +1,6 @@
 import { CmanClient } from '../../plugins/cman/client.js';
 import { Operations as Fence } from '../../plugins/fence/operations.js';
-import { Operations as Manager } from '../../plugins/rgmanager/operations.js';
+import { Operations as Manager, NodeOperations } from '../../plugins/rgmanager/operations.js';
 import type { RequestResult } from '../../plugins/rgmanager/types.js';
 import type { Caller } from './caller.js';
 import { fenceDevice } from './fence.js';
@@ -67,7 +67,10 @@ export const clusterSuite: Scenario = {
       }),
       STATUS,
       DUMP,
-      row('release; a node joins, takes a service, and is lost', async (rig) => {
+      row('carrier; 300, refused because a client sends them', () =>
+        atOnce(() => ignored(one.call(NodeOperations.carrier))),
+      ),
+      row('release, pastEvents; a node joins, takes a service, and is lost', async (rig) => {
         await rig.start(2);
         await until(async () => {
           const { json } = await one.call(Manager.request, {

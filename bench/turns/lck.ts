@@ -43,6 +43,13 @@ export const lck: Scenario = {
           await clientOf(i).call(Lck.purge, { resource: LOCKS });
         }),
       ),
+      row('acknowledge; 300 clients answer a lease', () =>
+        atOnce((i) => {
+          // It has no reply.
+          void ignored(clientOf(i).call(Lck.acknowledge, { clockMs: 1 }));
+          return open(clientOf(i), LOCKS + 1, `r${i}`, `q${i}`);
+        }),
+      ),
       STATUS,
       DUMP,
       MEMBERSHIP,
