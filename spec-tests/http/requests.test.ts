@@ -207,12 +207,15 @@ describe('the HTTP routes before the gateway', () => {
   it('limit the open requests of a token, and free those of a lost connection', async () => {
     const { port, calls, put, answerAll } = await serve();
     const socket = connect(port, '127.0.0.1');
+    // The server may close it first, because the replies to the refused requests cannot be sent in time.
+    const closed = once(socket, 'close');
     socket.write('DELETE /v1/map/a HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer one\r\n\r\n'.repeat(300));
     await eventually('256 calls', () => calls.length >= 256);
     expect([await put({}, '?'), await put({ authorization: 'Bearer two' }, '?'), calls.length]).to.deep.equal([
       429, 400, 256,
     ]);
-    await once(socket.destroy(), 'close');
+    socket.destroy();
+    await closed;
     answerAll();
     await eventually('room', async () => (await put({}, '?')) === 400);
     const again = range(0, 256).map(() => put());
