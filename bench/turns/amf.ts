@@ -88,16 +88,19 @@ export const amf: Scenario = {
       row('editable, configure, settled; an application is added and stored', () =>
         replaceLast(one, [['added', { nodes: ['n1', 'n2'], components: { w: { command: '/bin/sleep 900' } } }]]),
       ),
-      row('probed, trials, freeze, history; an agent is probed outside its nodes, and frozen', async (rig) => {
-        const w = { agent: 'ocf:heartbeat:Dummy', parameters: { state: join(rig.directory, 'dummy.state') } };
-        await rig.start(2);
-        await replaceLast(one, [['probed', { nodes: ['n1'], components: { w } }]]);
-        await until(() => succeeds(one.call(Amf.freeze, { application: 'safApp=probed', on: true })));
-        await one.call(Amf.freeze, { application: 'safApp=probed', on: false });
-        await times(30, () => Promise.all([one.call(Amf.trials), one.call(Amf.history)]));
-        await rig.keepLongestTurn();
-        await rig.stop(2);
-      }),
+      row(
+        'configure, probed, trials, freeze, history; an agent is probed outside its nodes, and frozen',
+        async (rig) => {
+          const w = { agent: 'ocf:heartbeat:Dummy', parameters: { state: join(rig.directory, 'dummy.state') } };
+          await rig.start(2);
+          await replaceLast(one, [['probed', { nodes: ['n1'], components: { w } }]]);
+          await until(() => succeeds(one.call(Amf.freeze, { application: 'safApp=probed', on: true })));
+          await one.call(Amf.freeze, { application: 'safApp=probed', on: false });
+          await times(30, () => Promise.all([one.call(Amf.trials), one.call(Amf.history)]));
+          await rig.keepLongestTurn();
+          await rig.stop(2);
+        },
+      ),
       row('failed; a process that 40 components monitor exits', async () => {
         const child = spawn('/bin/sleep', ['60']);
         await times(RUNNING - 10, (i) => one.call(Amf.pmStart, { ...component(i), pid: child.pid!, errors: 3 }));
