@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../support/wait.js';
 import { APPLICATIONS } from './applications.js';
 import type { Name } from './applications.js';
+import { PATIENCE_MS } from './cluster.js';
 import type { Cluster } from './cluster.js';
 import { CHECK_MS } from './judge.js';
 
@@ -102,6 +103,21 @@ export const FAULTS: readonly Fault[] = [
     host: 'reboots',
     moves: true,
     inject: ({ hosts }, host) => hosts.restart(host),
+  },
+  {
+    title: 'a failed stop',
+    victims: ['web'],
+    host: 'is fenced',
+    async inject({ hosts, fenced }, host) {
+      await hosts.exec(host, `touch /run/web.stuck && ${kill('web', 'STOP')}`);
+      await eventually('a fencing', () => fenced.length > 0, PATIENCE_MS);
+    },
+  },
+  {
+    title: 'a power failure',
+    victims: ['db', 'shop'],
+    host: 'is fenced',
+    inject: ({ hosts }, host) => hosts.cutPower(host),
   },
 ];
 
