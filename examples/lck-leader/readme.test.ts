@@ -31,6 +31,6 @@ describe('the README of the leader with LCK', function () {
     // "Kill node b."
     await nodes[1]!.end('SIGKILL');
     await third.says(/^carla leads$/m);
-    expect(await second.output()).to.match(/^bert waits\nbert leads\nSA_AIS_ERR_LIBRARY: /);
+    expect(await second.output()).to.match(/^bert waits\nbert leads\nbert leads no more\nSA_AIS_ERR_LIBRARY: /);
   });
 });
