@@ -104,7 +104,8 @@ async function move(
     const target = units.find((unit) => shortOf(unit.node) === to);
     if (to === undefined || !usable.includes(to)) {
       const what = node === undefined ? 'has no standby' : `cannot run on ${printable(node)} now`;
-      throw failed(`${name} ${what}; it can run on ${usable.join(', ')}: see "chorale amf"`);
+      const remedy = `see "chorale amf". After a failed start, wait for its retry, or run "chorale amf repaired ${name}"`;
+      throw failed(`${name} ${what}; it can run on ${usable.join(', ')}: ${remedy}`);
     }
     if (to === from) return done(io, options, `${name} runs on ${to} already.`, { name, node: to });
     if (options.dryRun)

@@ -124,4 +124,6 @@ export const FAULTS: readonly Fault[] = [
 export async function repair(cluster: Cluster): Promise<void> {
   for (const host of cluster.ids) cluster.setCarrier(host, true);
   await cluster.onAll('rm -f /etc/web.broken /etc/front.crashing /run/web.stuck');
+  const { clearsFailures } = cluster.manager;
+  if (clearsFailures !== undefined) await cluster.hosts.exec(1, clearsFailures);
 }

@@ -19,6 +19,8 @@ export interface Manager {
   readonly hasAllVotes: string;
   /** Starts a cluster with fencing and the applications, also at boot. */
   setUp(rack: Rack): Promise<void>;
+  /** A command that ends the pauses after failed starts, in which a move is refused. */
+  readonly clearsFailures?: string;
   move(name: Name, host: number): string;
 }
 
@@ -26,6 +28,8 @@ export const AMF: Manager = {
   name: 'AMF',
   device: 'corosync-qdevice',
   hasAllVotes: "chorale status | grep '3 of 3 votes'",
+  // It is refused for an application without a failure.
+  clearsFailures: NAMES.map((name) => `chorale amf repaired ${name} || true`).join('; '),
   move: (name, host) => `chorale amf move ${name} n${host}`,
   async setUp(rack) {
     const { hosts, ids } = rack;
