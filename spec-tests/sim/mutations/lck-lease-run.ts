@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
 import type { LibraryBindings, Plugin } from 'chorale/sdk';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
@@ -160,6 +161,8 @@ class LeaseRun extends ClusterRun {
         await passesOn();
         unblock();
         void holder.listen();
+        // A C program's grace period begins with its dispatch, which has to precede the next event of the simulation.
+        await setImmediate();
         await cluster.run(510);
         if (holder.toldAt === Infinity) this.violate(TOLD, 'a busy holder is not told when it looks');
         return;
