@@ -11,7 +11,7 @@ import type { RingParameters } from '../totem/srp/parameters.js';
 import type { NetworkFault } from './conditions.js';
 import { Conditions } from './conditions.js';
 import { simulatedAddress, withCoreServices } from './core-services.js';
-import { VirtualNetwork } from './network.js';
+import { minLatencyMs, VirtualNetwork } from './network.js';
 import type { Latencies } from './network.js';
 import type { NodeObserver } from './observer.js';
 import { SimulatedProgram } from './program.js';
@@ -52,6 +52,8 @@ export interface SimulatedClusterOptions {
   readonly capabilities?: (nodeId: number) => Capabilities;
   /** Time of a frame from node to node; 0.2 ms if not given. */
   readonly latencyMs?: number;
+  /** Unequal distances: the time that a frame from one node to another takes beyond `latencyMs`. */
+  readonly distanceMs?: (from: number, to: number) => number;
   /** The steps of long work after which a node's turn ends; 512 if not given. Give the nodes small, different numbers to test it. */
   readonly stepsPerTurn?: (nodeId: number) => number;
 }
@@ -118,7 +120,10 @@ export class SimulatedCluster {
       return withCoreServices(own, nodeId, options.nodes, wanted);
     };
     const random = new Random(options.seed ?? 1, 'cluster');
-    const latencies = { latencyMs, jitterMs: latencyMs / 10, selfLatencyMs: latencyMs / 4 };
+    const distancesMs = options.nodes.map((from) => options.nodes.map((to) => options.distanceMs?.(from, to) ?? 0));
+    if (!distancesMs.flat().every((ms) => ms >= 0 && ms < Infinity))
+      throw new RangeError('distanceMs must return a finite number of 0 or more; partition() cuts links');
+    const latencies = { latencyMs, jitterMs: latencyMs / 10, selfLatencyMs: latencyMs / 4, distancesMs };
     const [network, hosts] = this.createNetwork([...options.nodes], latencies, random);
     const positionOf = new Map(options.nodes.map((nodeId, position) => [nodeId, position]));
     const peers = options.nodes.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
@@ -282,7 +287,8 @@ export class SimulatedCluster {
   /** @internal Chorale's own tests use a network with more kinds of fault. */
   protected createNetwork(nodeIds: number[], latencies: Latencies, random: Random): [VirtualNetwork, VirtualHosts] {
     const conditions = new Conditions(nodeIds.length, random.split('conditions'));
-    const delayOf = (from: number, to: number): number => (conditions.loses(from, to) ? Infinity : latencies.latencyMs);
+    const delayOf = (from: number, to: number): number =>
+      conditions.loses(from, to) ? Infinity : minLatencyMs(latencies, from, to);
     const network = new VirtualNetwork(this.scheduler, latencies, conditions, random.split('network'));
     return [network, new VirtualHosts(this.scheduler, nodeIds, delayOf)];
   }

@@ -10,6 +10,12 @@ export interface Latencies {
   readonly jitterMs: number;
   /** Time from a node to itself. */
   readonly selfLatencyMs: number;
+  /** Unequal distances: the time that is added to the latency, by source and destination. */
+  readonly distancesMs?: readonly (readonly number[])[];
+}
+
+export function minLatencyMs({ latencyMs, distancesMs }: Latencies, from: number, to: number): number {
+  return latencyMs + (distancesMs?.[from]?.[to] ?? 0);
 }
 
 /** The destination of a node's frames: the transport of its running process. */
@@ -67,7 +73,7 @@ export class VirtualNetwork {
 
   protected sendInOrder(burst: Packet[], from: number, to: number, delayMs = 0): void {
     const link = from * this.conditions.nodes + to;
-    this.lastArrival[link] = Math.max(this.scheduler.now + this.latency() + delayMs, this.lastArrival[link]!);
+    this.lastArrival[link] = Math.max(this.scheduler.now + this.latency(from, to) + delayMs, this.lastArrival[link]!);
     this.deliverAt(this.lastArrival[link], burst, to);
   }
 
@@ -83,8 +89,9 @@ export class VirtualNetwork {
     else endpoint.arrive(packet);
   }
 
-  protected latency(): number {
-    const { latencyMs, jitterMs } = this.traits;
+  protected latency(from: number, to: number): number {
+    const { jitterMs } = this.traits;
+    const latencyMs = minLatencyMs(this.traits, from, to);
     return jitterMs > 0 ? latencyMs + this.random.exponential(jitterMs) : latencyMs;
   }
 }

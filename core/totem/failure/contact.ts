@@ -42,6 +42,11 @@ export class Contact implements RingContact {
     return this.ended.has(node) && !this.ring.members.includes(node);
   }
 
+  /** @internal */
+  roundTripMs(node?: number): number {
+    return node === this.ring.nodeId ? 0 : this.ring.statistics.rotationMs;
+  }
+
   tokenArrived(now: number): void {
     const { ring } = this;
     if (ring.ringId.seq !== this.visitRingSeq) {

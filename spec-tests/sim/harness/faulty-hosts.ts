@@ -1,3 +1,4 @@
+import { minLatencyMs } from '../../../core/sim/network.js';
 import type { LeaseRelay } from '../../../core/net/lease-relay.js';
 import { VirtualHosts } from '../../../core/sim/virtual-hosts.js';
 import type { LeaseMessage } from '../../../core/totem/failure/lease-agent.js';
@@ -23,7 +24,8 @@ export class FaultyHosts extends VirtualHosts {
       let delayMs = Infinity;
       for (const { conditions, traits } of networks) {
         const fate = conditions.fateOf(from, to, TYPES[kind], BYTES);
-        if (fate.lost === '') delayMs = Math.min(delayMs, traits.latencyMs + fate.delayMs + fate.overtakenMs);
+        if (fate.lost === '')
+          delayMs = Math.min(delayMs, minLatencyMs(traits, from, to) + fate.delayMs + fate.overtakenMs);
       }
       return delayMs;
     });

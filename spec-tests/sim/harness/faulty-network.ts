@@ -124,6 +124,6 @@ export class FaultyNetwork extends VirtualNetwork {
 
   /** A frame that travels by itself, in no order with others. */
   private sendAlone(packet: Packet, to: number, delayMs: number): void {
-    this.deliverAt(this.scheduler.now + this.latency() + delayMs, [packet], to);
+    this.deliverAt(this.scheduler.now + this.latency(packet.from, to) + delayMs, [packet], to);
   }
 }
