@@ -10,7 +10,7 @@ import { TransferWindow } from './transfer-window.js';
 const WINDOW = 4;
 /** The shortest wait for a piece before the requests are repeated. It doubles each time. */
 const RETRY_MS = 20;
-/** After a silence of this length, unicasts count as blocked, and the next chunks come through the ring. */
+/** After a silence of this length, and of several round trips, unicasts count as blocked, and the next chunks come through the ring. */
 const BLOCKED_MS = 2000;
 const CHUNKS_BY_RING = 1024;
 
@@ -143,10 +143,11 @@ export class SnapshotFetch {
 
   private retry(): void {
     const silentMs = this.options.clock.now() - this.heardAt;
+    const blockedMs = Math.max(BLOCKED_MS, 2 * this.retryMs);
     if (silentMs < this.retryMs) return this.timer.start(Math.ceil(this.retryMs - silentMs));
-    if (silentMs >= BLOCKED_MS) this.byRingUntil = this.received + CHUNKS_BY_RING;
+    if (silentMs >= blockedMs) this.byRingUntil = this.received + CHUNKS_BY_RING;
     for (const [chunk, incoming] of this.incoming) if (!isWhole(incoming)) this.ask(chunk, incoming);
-    this.timer.start(Math.min(silentMs, BLOCKED_MS));
+    this.timer.start(Math.min(silentMs, blockedMs));
   }
 }
 

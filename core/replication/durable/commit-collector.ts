@@ -1,10 +1,10 @@
 import type { Timer } from '../../base/clock.js';
+import { RetransmissionTimeout } from '../retransmission-timeout.js';
 import type { Epoch, EpochContext } from './epoch.js';
 import { quorumIndex } from './voters.js';
 import { AckKind, Fn, pair } from './wire.js';
 
-/** A report that has led to no commit for this long may be lost, and is repeated as an ordered acknowledgement. */
-const REPEAT_MS = 5;
+const MARGIN_MS = 5;
 
 /**
  * While one member proposes all entries, the token rests there, and ordered acknowledgements would fetch it once for each disk. So the
@@ -19,6 +19,9 @@ export class CommitCollector<S> {
   /** The last index that this node has reported, and the last commit that it has multicast. */
   private reported = 0;
   private announced = 0;
+  /** A report that has led to no commit in this time may be lost, and is repeated as an ordered acknowledgement. */
+  private readonly timeout = new RetransmissionTimeout(MARGIN_MS);
+  private waitsSince: number | undefined;
   /** Created on first use, because recordings number the timers. */
   private timer: Timer | undefined;
 
@@ -44,7 +47,8 @@ export class CommitCollector<S> {
     if (index <= committed) return true;
     this.reported = index;
     this.timer ??= clock.timer(this.acknowledgeInOrder);
-    if (!this.timer.running) this.timer.start(REPEAT_MS);
+    this.waitsSince ??= clock.now();
+    if (!this.timer.running) this.timer.start(this.timeout.ms);
     if (to === nodeId) this.onStored(nodeId, index);
     return true;
   }
@@ -59,8 +63,12 @@ export class CommitCollector<S> {
   }
 
   onCommit(): void {
-    if (this.epoch.committed >= this.reported) this.timer?.stop();
-    else if (this.timer?.running === true) this.timer.start(REPEAT_MS);
+    if (this.waitsSince === undefined) return;
+    const now = this.context.clock.now();
+    this.timeout.measured(now - this.waitsSince);
+    this.waitsSince = this.epoch.committed < this.reported ? now : undefined;
+    if (this.waitsSince === undefined) this.timer!.stop();
+    else if (this.timer!.running) this.timer!.start(this.timeout.ms);
   }
 
   close(): void {

@@ -194,7 +194,8 @@ export class Epoch<S> {
   }
 
   private commit(index: number): void {
-    this.committed = Math.max(this.committed, index);
+    if (index <= this.committed) return;
+    this.committed = index;
     this.collector.onCommit();
     this.applyCommitted();
   }

@@ -80,7 +80,7 @@ export const joinMutations: readonly Mutation[] = [
     'blocked-unicasts',
     'the ring replaces unicasts that do not arrive',
     'snapshot-fetch.ts',
-    'silentMs >= BLOCKED_MS',
+    'silentMs >= blockedMs',
     'false',
     ['join: it ends'],
   ),

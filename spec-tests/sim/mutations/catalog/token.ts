@@ -127,7 +127,7 @@ export const tokenMutations: readonly Mutation[] = [
     'report-sent-once',
     'a lost report of a disk is repeated',
     'commit-collector.ts',
-    'if (!this.timer.running) this.timer.start(REPEAT_MS);',
+    'if (!this.timer.running) this.timer.start(this.timeout.ms);',
     '',
   ),
   mutation(
