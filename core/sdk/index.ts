@@ -20,6 +20,7 @@ export { ContainerModule, inject, injectable } from '../host/container.js';
 export { defineService } from '../coordination/defined/define.js';
 export type { Service } from '../coordination/defined/define.js';
 export type {
+  FullContext,
   ServiceContext,
   ServiceDefinition,
   ServiceDescription,

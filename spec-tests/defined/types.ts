@@ -90,11 +90,31 @@ export function passed<C, R>(definition: ServiceDefinition<C, R>): [Service<C, R
 export const start: ServiceContext['timers']['start'] = (key: string, ms: number, handler: string) =>
   void [key, ms, handler];
 
-/** The compiler cannot compare a validator's output with another type parameter, so this needs the cast of the upgrade steps. */
-export function narrowed<Key extends string>() {
-  return defineService({
+export function narrowed<Key extends string>(key: Key): Promise<boolean> {
+  const service = defineService({
     name,
     changes: { drop: ({ state }, key: Key) => state.delete(key) },
-    validate: { drop: [text] as never[] },
+    validate: { drop: [text] },
   });
+  return cluster.service(service).drop(key);
+}
+
+type Output<S> = S extends Schema<infer Value, unknown> ? Value : never;
+
+export function table<S extends Schema<unknown>>(schema: S, row: Output<S>): Promise<void> {
+  const service = defineService({
+    name,
+    changes: { put: ({ state }, row: Output<S>) => state.set('row', row) },
+    validate: { put: [schema] },
+  });
+  return cluster.service(service).put(row);
+}
+
+export const fieldThen = defineService({ name, reads: { rule: () => ({ when: 'a', then: 'b' }) } });
+
+export function optionalInFakes({ state, log }: ServiceContext): void {
+  // @ts-expect-error -- these members keep their types
+  state.count(1);
+  // @ts-expect-error -- the same
+  log.trace('a');
 }

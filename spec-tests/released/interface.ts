@@ -131,9 +131,12 @@ class ShapeReader {
   #members(file: string, node: ts.ClassDeclaration | ts.InterfaceDeclaration): void {
     this.#isExtended ??= this.#isMade && (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Abstract) !== 0;
     for (const base of node.heritageClauses?.flatMap((clause) => clause.types) ?? []) {
-      const declared = this.#sources.find(file, text(base.expression));
+      // Readers see these members as required.
+      const name = text(base.expression) === 'OptionalInFakes' ? base.typeArguments![0]! : base.expression;
+      const declared = this.#sources.find(file, text(name));
       if (declared) this.read(declared);
       else this.#shape[`extends ${text(base)}`] = '';
+      if (declared && ts.isInterfaceDeclaration(node)) base.typeArguments?.forEach((type) => this.#text(file, type));
     }
     node.members.forEach((member) => this.#member(file, member));
   }

@@ -57,27 +57,9 @@ const WIDER: Readonly<Record<string, string>> = {
 const HOST_CHECK =
   "(configuration: Pick<ConfigurationView, 'get' | 'keys'>) => Promise<{ readonly errors: readonly string[];";
 
-const SERVICE_TIMERS =
-  '{ start(key: string, delayMs: number, handler: string, ...args: unknown[]): void; stop(key: string): boolean;';
-
-const CHECKED_TIMERS = SERVICE_TIMERS.replace('start', 'start<Name extends string>').replace(
-  'handler: string',
-  'handler: TimerName<Name, Timer>',
-);
-
-/** Types that let the compiler check a service's definition. spec-tests/defined/types.ts shows that released programs compile. */
-const CHECKED: Readonly<Record<string, string>> = {
-  'Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>':
-    'Readonly<Record<Name, (context: Context, ...args: any[]) => unknown>>',
-  '?Changes & Handlers<ServiceContext>': '?Changes & Handlers<ServiceContext<NoInfer<Timer>>>',
-  "?Handlers<Omit<ServiceContext, 'caller'>>": "?Handlers<Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, Timer>",
-  "?(context: Omit<ServiceContext, 'caller'>, from: number) => void":
-    "?(context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void",
-  'ServiceDefinition<Changes, Reads>':
-    'ServiceDescription<Changes, Reads, Timer> & Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>',
-  'NoInfer<Service<Changes, Reads>>':
-    'NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>>',
-};
+/** Generic types whose text says nothing about compatibility. programs.test.ts compiles the programs of each release with them. */
+const COMPILED =
+  /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers)\b/;
 
 /** Types of properties that were replaced by one that promises more. */
 const NARROWER: Readonly<Record<string, string>> = {
@@ -86,7 +68,6 @@ const NARROWER: Readonly<Record<string, string>> = {
   '{ readonly version: number; readonly isLocal: boolean; }':
     '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
   [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
-  [`${SERVICE_TIMERS} }`]: `${CHECKED_TIMERS} list(prefix?: string, options?: { after?: string; limit?: number; }): ServiceTimer[]; }`,
   'readonly { readonly name: string; readonly devices: readonly string[]; }[]': 'readonly MethodStatus[]',
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
@@ -138,7 +119,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
     if (UNREACHABLE.test(`${name} ${part}`)) return false;
     if (NO_LONGER_CALLED.test(`${name} ${part}`)) return today[part.replace('(', '?(')] !== type;
     if (now === undefined) return !((REDECLARED[part] ?? '') in today);
-    if (now === type || now === CHECKED[type]) return false;
+    if (now === type || COMPILED.test(`${name} ${part}`)) return false;
     if (!isArgument(part)) {
       return now !== NARROWER[type] && !(now === `?${type}` && NOW_OPTIONAL.includes(`${name} ${part}`));
     }

@@ -22,13 +22,14 @@ import { untilStopped } from './until-stopped.js';
 
 type Arguments<Handler> = Handler extends (context: never, ...args: infer A) => unknown ? A : never;
 type Result<Handler> = Handler extends (...args: never) => infer R ? R : never;
+/** @internal Unlike a function, a method accepts a test's fake that takes only the handler's arguments, and not its validators' input. */
+type HandlerCall<Handler> = { call(...args: Arguments<Handler>): Promise<Result<Handler>> }['call'];
 
 /** A method for each change and read of a service. */
 export type ServiceClient<Changes, Reads> = {
-  readonly [Name in keyof Changes]: (...args: Arguments<Changes[Name]>) => Promise<Result<Changes[Name]>>;
+  readonly [Name in keyof Changes]: HandlerCall<Changes[Name]>;
 } & {
-  readonly [Name in keyof Reads]: {
-    (...args: Arguments<Reads[Name]>): Promise<Result<Reads[Name]>>;
+  readonly [Name in keyof Reads]: HandlerCall<Reads[Name]> & {
     /** Yields the present result, and then the latest one whenever it differs. It continues through outages. */
     watch(...args: Arguments<Reads[Name]>): AsyncIterableIterator<Result<Reads[Name]>> & AsyncDisposable;
   };

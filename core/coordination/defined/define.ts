@@ -3,8 +3,14 @@ import { PluginError } from '../../host/errors.js';
 import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { own } from '../protocol/defined.js';
-import type { Defined, ServiceDescription } from '../protocol/definition.js';
-import type { Checked, WithInputs } from '../protocol/definition-checks.js';
+import type {
+  Defined,
+  FullContext,
+  ServiceContext,
+  ServiceDefinition,
+  ServiceDescription,
+} from '../protocol/definition.js';
+import type { Checked, UnlessId, WithInputs } from '../protocol/definition-checks.js';
 import { pluginOf } from './plugin.js';
 import { DEFAULT_LIMITS, checkLimit } from './thread.js';
 import { SYNCHRONOUS } from './transaction.js';
@@ -17,7 +23,7 @@ const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'validate', 'version
 /**
  * Creates a durable, replicated service from its handlers. Export it as the default of its module. Throws a PluginError.
  *
- * Leave the type parameters to the compiler. It then refuses an `async` handler, a misspelt timer and a validator of another type.
+ * Leave the type parameters to the compiler. Without an `id`, it then refuses an `async` handler, a misspelt timer and a validator of another type.
  */
 export function defineService<
   Changes,
@@ -28,12 +34,19 @@ export function defineService<
   Timers = unknown,
   Migrate = unknown,
   Validators = unknown,
+  Id = unknown,
 >(
-  definition: ServiceDescription<Changes, Reads, Timer> &
-    Checked<KnownChanges, KnownReads, Timers, Migrate, Validators>,
+  definition: ServiceDescription<
+    Changes,
+    Reads,
+    Timer,
+    FullContext<ServiceContext<NoInfer<UnlessId<Id, Timer, string>>>>
+  > &
+    Checked<KnownChanges, KnownReads, Timers, Migrate, Validators, Id>,
 ): NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>> {
-  check(definition);
-  return pluginOf({ ...definition, id: definition.id ?? SHARED_SERVICE_ID, version: definition.version ?? 1 });
+  const code = definition as Omit<ServiceDefinition, 'id'>;
+  check(code);
+  return pluginOf({ ...code, id: definition.id ?? SHARED_SERVICE_ID, version: code.version ?? 1 });
 }
 
 function check(definition: ServiceDescription): void {

@@ -7,7 +7,8 @@ import type { StandardSchema } from './definition.js';
  *
  * @internal
  */
-export type Checked<Changes, Reads, Timers, Migrate, Validators> = {
+export type Checked<Changes, Reads, Timers, Migrate, Validators, Id> = {
+  readonly id?: Id;
   readonly changes?: Members<Changes>;
   readonly reads?: Members<Reads>;
   readonly timers?: Members<Timers>;
@@ -16,48 +17,78 @@ export type Checked<Changes, Reads, Timers, Migrate, Validators> = {
     Readonly<Record<string, StandardSchema | readonly StandardSchema[] | readonly []>>;
   readonly migrate?: Migrate;
 } & NoInfer<
-  Refuse<
-    'a handler must be synchronous',
-    Asynchronous<Changes> | Asynchronous<Reads> | Asynchronous<Timers> | Asynchronous<{ migrate: Migrate }>
-  > &
-    Refuse<"a validator's output must fit the handler's parameter", Unfit<Validators, Changes & Reads>>
+  UnlessId<
+    Id,
+    Refuse<
+      'a handler must be synchronous',
+      Asynchronous<Changes> | Asynchronous<Reads> | Asynchronous<Timers> | Asynchronous<{ migrate: Migrate }>
+    > &
+      Refuse<"a validator's output must fit the handler's parameter", Unfit<Validators, Changes & Reads>>,
+    unknown
+  >
 >;
+
+/** @internal Release 0.4.0 required an `id` and made none of these checks, so a definition with one is exempt. */
+export type UnlessId<Id, Check, Exempt> = unknown extends Id ? Check : Exempt;
+
+/**
+ * Members that an object may lack, but that a reader need not test for. Tests for release 0.4.0 have fakes without them, and helper
+ * functions for later releases use them, under the same type names.
+ *
+ * A mapped type that inherits a `?` adds no `undefined` to a member that mentions `void`, and this intersection has no values.
+ *
+ * @internal
+ */
+export type OptionalInFakes<Members> = {
+  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- see above
+  [Name in keyof Partial<Members>]: Members[Name] | (void & { kind: 0 } & { kind: 1 });
+};
+
+/**
+ * The names whose result includes `true`. The compiler defers a result that depends on a type parameter, but decides this comparison
+ * of objects with a wildcard in the parameter's place.
+ */
+type NamesWithTrue<Results> = {
+  [Name in keyof Results]: { result: true } extends { result: Results[Name] } ? Name : never;
+}[keyof Results];
 
 /** Infers the known members of a table. It is always `unknown`, so that the handlers keep the types of their contexts. */
 type Members<Table> = Table extends unknown ? unknown : Readonly<Table>;
 
 type Refuse<Rule extends string, Names> = [Names] extends [never] ? unknown : Record<Rule, Names>;
 
-/** Every result matches the union, so this is decided for a generic one too. Only a promise gives `Then` a type. */
+/** Every result matches the union, so this is decided for a generic one too. Only a result with `then` gives `Then` a type. */
 type Asynchronous<Table> = {
   [Name in keyof Table]-?: Table[Name] extends (
     ...args: never
   ) => { then: infer Then } | NonNullable<unknown> | null | undefined
     ? unknown extends Then
       ? never
-      : Name
+      : [Then] extends [(...args: never) => unknown]
+        ? Name
+        : never
     : never;
 }[keyof Table];
 
-type Unfit<Validators, Handlers> = {
+type Unfit<Validators, Handlers> = NamesWithTrue<{
   [Name in keyof Validators & keyof Handlers]: Handlers[Name] extends (context: never, ...args: infer Args) => unknown
-    ? false extends AllFit<Validators[Name], Args>
-      ? Name
-      : never
-    : never;
-}[keyof Validators & keyof Handlers];
+    ? Misfits<Validators[Name], Args>
+    : false;
+}>;
 
 /** In an array that is no tuple, the place of each validator is unknown. */
-type AllFit<Given, Args> = Given extends readonly unknown[]
-  ? { [At in keyof Given & keyof Args & `${number}`]: Fits<Given[At], Args[At]> }[keyof Given &
+type Misfits<Given, Args> = { given: Given } extends { given: StandardSchema }
+  ? Differs<Given, Args>
+  : { [At in keyof Given & keyof Args & `${number}`]: Differs<Given[At], Args[At]> }[keyof Given &
       keyof Args &
-      `${number}`]
-  : Fits<Given, Args>;
+      `${number}`];
 
 /** Methods compare their parameters in both directions: a handler may declare more than its validator proves, as it may without one. */
-type Fits<Schema, Parameter> = { take(value: TypeOf<Schema, 'output'>): void } extends { take(value: Parameter): void }
-  ? true
-  : false;
+type Differs<Schema, Parameter> = { take(value: TypeOf<Schema, 'output'>): void } extends {
+  take(value: Parameter): void;
+}
+  ? false
+  : true;
 
 type TypeOf<Schema, Side extends 'input' | 'output'> = Schema extends {
   readonly '~standard': { readonly types?: infer Types };

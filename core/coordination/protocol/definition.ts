@@ -1,11 +1,16 @@
 /* eslint-disable @typescript-eslint/no-explicit-any -- a service without type annotations must compile, and so must its callers */
 import type { DEFINITION } from '../../protocol/sessions.js';
+import type { OptionalInFakes } from './definition-checks.js';
 
-export interface ReadonlyServiceStore {
+export interface ReadonlyServiceStore extends OptionalInFakes<KeyQueries> {
   /** A copy of the value, or undefined. A modification has no effect until it is `set`. */
   get<T = any>(key: string): NoInfer<T> | undefined;
   /** The keys that begin with the prefix, in order. */
   list<T = any>(prefix?: string, options?: { after?: string; limit?: number }): { key: string; value: T }[];
+}
+
+/** @internal */
+interface KeyQueries {
   /** Like `list`, but decodes no value. */
   keys(prefix?: string, options?: { after?: string; limit?: number }): string[];
   /** The number of keys that begin with the prefix. It decodes no value. */
@@ -40,18 +45,23 @@ export interface ServiceLog {
   error(...values: unknown[]): void;
 }
 
-export interface ServiceReadContext {
+/** The context of a read, for the parameter of a helper function. A test's fake may lack `log`, `settings`, `keys` and `count`. */
+export interface ServiceReadContext extends OptionalInFakes<NodeContext> {
   readonly state: ReadonlyServiceStore;
   /** The cluster's time in milliseconds since 1970. */
   readonly now: number;
   readonly caller: ServiceCaller;
+}
+
+/** @internal */
+interface NodeContext {
   /** Its lines remain if the handler throws, and appear again if the handler runs again. */
   readonly log: ServiceLog;
   /** The keys of the `service` section, besides `name` and `ver`, on the node that runs the handler. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
-/** `Timer` has the names of the service's `timers`. */
+/** The context of a change, for the parameter of a helper function. `Timer` has the names of the service's `timers`. */
 export interface ServiceContext<Timer extends string = string> extends ServiceReadContext {
   readonly state: ServiceStore;
   /** With the `name` of its `connect`, and the id of its session. */
@@ -63,10 +73,19 @@ export interface ServiceContext<Timer extends string = string> extends ServiceRe
     start<Name extends string>(key: string, delayMs: number, handler: TimerName<Name, Timer>, ...args: unknown[]): void;
     /** Returns whether the timer existed. */
     stop(key: string): boolean;
-    /** The timers whose keys begin with the prefix, in order, including failed ones. */
-    list(prefix?: string, options?: { after?: string; limit?: number }): ServiceTimer[];
-  };
+  } & OptionalInFakes<TimerQueries>;
 }
+
+/** @internal */
+interface TimerQueries {
+  /** The timers whose keys begin with the prefix, in order, including failed ones. */
+  list(prefix?: string, options?: { after?: string; limit?: number }): ServiceTimer[];
+}
+
+/** A context as a node passes it to a handler: no member is optional. */
+export type FullContext<Context> = {
+  [Name in keyof Context]-?: Name extends 'state' | 'timers' ? Required<Context[Name]> : Context[Name];
+};
 
 /** @internal A name that is known at compile time has to be that of a timer. */
 type TimerName<Name extends string, Timer> = Record<never, never> extends Record<Name, true> ? Name : Timer;
@@ -111,21 +130,30 @@ export interface Validation {
 }
 
 /** The argument of `defineService`. */
-export interface ServiceDescription<Changes = unknown, Reads = unknown, Timer extends string = string> {
+export interface ServiceDescription<
+  Changes = unknown,
+  Reads = unknown,
+  Timer extends string = string,
+  Context = FullContext<ServiceContext<Timer>>,
+  ReadContext = FullContext<ServiceReadContext>,
+> {
   readonly name: string;
-  /** Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. */
+  /**
+   * Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. As in that
+   * release, the compiler then checks less, and a service from a file has one instance of its module on each node.
+   */
   readonly id?: number;
   /** Each call is a transaction: if the handler throws, nothing changes. */
-  readonly changes?: Changes & Handlers<ServiceContext<NoInfer<Timer>>>;
-  readonly reads?: Reads & Handlers<ServiceReadContext>;
+  readonly changes?: Changes & Handlers<Context>;
+  readonly reads?: Reads & Handlers<ReadContext>;
   /** Changes that only timers call. */
-  readonly timers?: Handlers<Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, Timer>;
+  readonly timers?: Handlers<Omit<Context, 'caller'>, Timer>;
   /** By operation: a validator for each argument, or one for the array of them. The handler gets their output. */
   readonly validate?: Readonly<Record<string, StandardSchema | readonly StandardSchema[]>>;
   /** The handlers of a higher version take over when all listed nodes have it. Default: 1. */
   readonly version?: number;
   /** Converts the state of the version `from`, in one transaction. */
-  readonly migrate?: (context: Omit<ServiceContext<NoInfer<Timer>>, 'caller'>, from: number) => void;
+  readonly migrate?: (context: Omit<Context, 'caller'>, from: number) => void;
   readonly limits?: ServiceLimits;
 }
 
@@ -134,7 +162,7 @@ export interface ServiceDefinition<
   Changes = unknown,
   Reads = unknown,
   Timer extends string = string,
-> extends ServiceDescription<Changes, Reads, Timer> {
+> extends ServiceDescription<Changes, Reads, Timer, ServiceContext<Timer>, ServiceReadContext> {
   readonly id: number;
 }
 
