@@ -102,6 +102,16 @@ describe('a backup', () => {
     expect(await restore()).to.deep.include({ missing, services: [{ service: 'test', index: 3 }] });
   });
 
+  it('replaces no earlier backup if it lacks a service', async () => {
+    await take();
+    const complete = readFileSync(file);
+    const summary = await take({ missing: [{ service: 'failed', reason: 'a mistake' }] });
+    expect(readFileSync(file)).to.deep.equal(complete);
+    expect(summary.file).to.equal(`${file}.partial`);
+    file = summary.file!;
+    expect(await restore()).to.deep.include({ missing: summary.missing });
+  });
+
   it('of a stopped node also has the changes that may have been acknowledged', async () => {
     await take();
     await restore();

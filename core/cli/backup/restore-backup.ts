@@ -23,6 +23,9 @@ import { explainedAs, namesIn, progressOf } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
 const STAGED = '.restoring';
+const UNFENCED =
+  "Warning: the backup's applications start with the daemon, and the new cluster has no fencing. The old hosts must be off. " +
+  'Set up fencing again after the joins.';
 
 export interface BackupContents extends BackupTrailer {
   readonly services: DurableState['services'];
@@ -52,6 +55,7 @@ export async function openBackup(name: string, say: (line: string) => void) {
   const file = await backupSource(name, progressOf(say));
   const { services, missing = [] } = await checkBackup(file);
   for (const { service, reason } of missing) say(printable(`Warning: the backup lacks service ${service}: ${reason}`));
+  if (services.some(({ service }) => DURABLE_PLUGINS.has(service))) say(UNFENCED);
   const restore = async (stateDir: string, nodeId: number): Promise<string[]> => {
     const restored = await restoreBackup({ file, stateDir, nodeId, replace: false, progress: progressOf(say) });
     const names = restored.services.map(({ service }) => service);

@@ -34,6 +34,8 @@ export interface BackupOptions extends Pick<DurableState, 'missing'> {
 
 export interface BackupSummary extends Pick<DurableState, 'missing'> {
   readonly bytes: number;
+  /** The file that was written in place of the requested one, which a partial backup must not replace. */
+  readonly file?: string;
   readonly services: DurableState['services'];
 }
 
@@ -76,14 +78,15 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
 type Fill = (handle: FileHandle) => Promise<BackupSummary>;
 
 async function toFile(path: string, fill: Fill): Promise<BackupSummary> {
-  if ((await stat(path).catch(() => undefined))?.isFile() === false)
-    throw failed(`${path} is not a regular file: name the file to write`);
+  const existing = await stat(path).catch(() => undefined);
+  if (existing?.isFile() === false) throw failed(`${path} is not a regular file: name the file to write`);
   const temporary = `${path}.${process.pid}.new`;
   try {
     const summary = await using(await open(temporary, 'wx', 0o600), fill);
-    await rename(temporary, path);
+    const file = summary.missing !== undefined && (existing?.size ?? 0) > 0 ? `${path}.partial` : path;
+    await rename(temporary, file);
     await syncDirectory(dirname(path));
-    return summary;
+    return file === path ? summary : { ...summary, file };
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     throw error;

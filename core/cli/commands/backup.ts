@@ -48,7 +48,8 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
         'Writes the durable state of the cluster to one file: the map, the queues, and the state of every durable plugin. The file ' +
           'has each change that was acknowledged before the command began, and the cluster keeps serving. Run it on any ring ' +
           'node, as root or as the user of the daemon. The file is not encrypted, and only its owner can read it. ' +
-          'If a service has failed or is not loaded, the file has the others, and the exit code is 4.',
+          'If a service has failed or is not loaded, the backup has the others, and the exit code is 4. ' +
+          'Such a backup replaces no file: if FILE exists, it becomes FILE.partial.',
       )
       .argument(
         '<file>',
@@ -63,9 +64,10 @@ export const backupFamily: CommandFamily = (program, { io, daemon, finish }) => 
     const { takeBackup } = await import('../backup/take-backup.js');
     const source = (await namedDirectory(options, true)) ?? (await currentState(daemon()));
     const summary = await takeBackup({ file, ...source, timeoutMs: timeoutOf(daemon()), progress });
-    const text = `wrote ${file === '-' ? 'to standard output' : file}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
+    const text = `wrote ${file === '-' ? 'to standard output' : (summary.file ?? file)}, ${summary.bytes} bytes: ${servicesText(summary.services)}`;
     done(isStandardOutput(namedFile(file, 1)) ? { ...io, out: io.err } : io, options, text, { file, ...summary });
     if (warnOfMissing(summary)) finish(CommandExit.UNHEALTHY);
+    if (summary.file !== undefined) io.err(`${file} is unchanged, because the new backup is partial`);
   });
   withExamples(backup, [
     ['Take a backup, and verify it', ['chorale backup cluster.backup', 'chorale restore --check cluster.backup']],

@@ -35,7 +35,10 @@ export function addSetupCommands(program: Command, context: CommandContext, open
         .default(2),
     )
     .addOption(lifetimeOption())
-    .option('--from-backup <file>', 'start with the state in a file of "chorale backup", or - for standard input')
+    .option(
+      '--from-backup <file>',
+      'start with the state in a file of "chorale backup", or - for standard input; its applications start, so the old hosts must be off',
+    )
     .option('--set <key=value>', 'a further directive, such as totem.token=5000; may be repeated', collect);
   withHostOptions(init)
     .option('--no-start', 'only write the files')
