@@ -18,7 +18,13 @@ describe('chorale node drain', () => {
     const [first, , third] = await cluster.formed();
     const pacemaker = await openCpg({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
     await pacemaker.join('crmd\0');
-    const drain = await cluster.command(2, 'node', 'drain', 'n1').finally(() => pacemaker.close());
+    const early = await cluster.command(2, 'node', 'drain', 'n1', '--wait', '2');
+    expect(early.stderr).to.match(/is not drained.*Pacemaker runs only on node 1/);
+    const successor = await openCpg({ path: join(cluster.runDirectory, 'choraled-n2.sock') });
+    await successor.join('crmd\0');
+    const drain = await cluster
+      .command(2, 'node', 'drain', 'n1')
+      .finally(() => Promise.all([pacemaker.close(), successor.close()]));
     expect(drain.stdout).to.match(/^Node 1 is drained.*\nPacemaker's resources were not moved/);
     const status = await cluster.command(3, 'status', '--check');
     expect(status.code).to.equal(4);

@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
 import { ReaderState } from '../../base/reader-state.js';
+import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import type { SyncParticipant } from '../../sync/participant.js';
@@ -21,6 +22,7 @@ import { Holds } from './holds.js';
 import { checkList } from './lists.js';
 import type { Lists } from './lists.js';
 import { Membership } from './membership.js';
+import { CONTROLLER_GROUP, checkPacemaker } from './pacemaker.js';
 import type { Group } from './processes.js';
 import { NO_MARK, markOf } from './outside.js';
 import type { DeliveredMessage, OutsideNodes, ProxyAccess } from './outside.js';
@@ -230,6 +232,10 @@ export class CpgEngine implements ServiceEngine {
   nodesOf(group: string): number[] {
     const processes = this.membership.table.named(new TextEncoder().encode(group))?.processes ?? [];
     return [...new Set(processes.map(({ nodeId }) => nodeId))];
+  }
+
+  checkDeparture(departure: Departure): DepartureAnswer {
+    return checkPacemaker(this.nodesOf(CONTROLLER_GROUP), departure);
   }
 
   dump(): unknown {
