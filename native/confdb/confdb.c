@@ -1,6 +1,6 @@
 /*
  * The part of Corosync 1's configuration database that cman_tool needs. Chorale has no such database, but "cman_tool version -r" fails
- * unless it can read which configuration modules the cluster uses. Writes succeed and are discarded.
+ * unless it can read which configuration modules the cluster uses. Writes are refused, which "cman_tool join" tolerates.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -9,6 +9,7 @@
 
 #define CS_OK 1
 #define CS_ERR_ACCESS 11
+#define CS_ERR_NOT_SUPPORTED 19
 #define VALUETYPE_STRING 8
 
 typedef uint64_t confdb_handle_t;
@@ -42,13 +43,12 @@ int confdb_object_find(confdb_handle_t handle, hdb_handle_t parent, const void *
 }
 
 int confdb_object_create(confdb_handle_t handle, hdb_handle_t parent, const void *name, size_t length, hdb_handle_t *object) {
-  *object = OBJECT_HANDLE;
-  return CS_OK;
+  return CS_ERR_NOT_SUPPORTED;
 }
 
 int confdb_key_create_typed(confdb_handle_t handle, hdb_handle_t object, const char *name, const void *value, size_t length,
                             int type) {
-  return CS_OK;
+  return CS_ERR_NOT_SUPPORTED;
 }
 
 int confdb_key_iter_start(confdb_handle_t handle, hdb_handle_t object) {

@@ -5,11 +5,14 @@
 #include <string.h>
 
 #define OBJECT_PARENT_HANDLE 0xffffffff00000000ULL
+#define NOT_SUPPORTED 19
 
 extern int confdb_initialize(uint64_t *, void *);
 extern int confdb_finalize(uint64_t);
 extern int confdb_object_find_start(uint64_t, uint64_t);
 extern int confdb_object_find(uint64_t, uint64_t, const void *, size_t, uint64_t *);
+extern int confdb_object_create(uint64_t, uint64_t, const void *, size_t, uint64_t *);
+extern int confdb_key_create_typed(uint64_t, uint64_t, const char *, const void *, size_t, int);
 extern int confdb_key_iter_start(uint64_t, uint64_t);
 extern int confdb_key_iter(uint64_t, uint64_t, void *, size_t *, void *, size_t *);
 extern int confdb_key_iter_typed2(uint64_t, uint64_t, char *, void **, size_t *, int *);
@@ -31,5 +34,7 @@ int main(void) {
     printf("%s=%.*s %d\n", name, (int)length, (char *)allocated, type);
     free(allocated);
   }
+  if (confdb_key_create_typed(handle, object, "key", "value", 5, 8) != NOT_SUPPORTED) return 5;
+  if (confdb_object_create(handle, OBJECT_PARENT_HANDLE, "other", 5, &object) != NOT_SUPPORTED) return 6;
   return confdb_finalize(handle) == 1 ? 0 : 4;
 }

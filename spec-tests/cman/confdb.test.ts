@@ -13,7 +13,7 @@ describe('libconfdb.so.4 for cman_tool', function () {
   const directory = mkdtempSync(join(tmpdir(), 'chorale-confdb-'));
   after(() => rmSync(directory, { recursive: true }));
 
-  it('names the modules that read the configuration, under the version that cman_tool asks for', function () {
+  it('names the modules that read the configuration, under the version that cman_tool asks for, and refuses writes', function () {
     const hasTools = ['cc', 'make'].every((tool) => spawnSync(tool, ['--version']).status === 0);
     if (!hasTools && process.env['CI'] !== 'true') this.skip();
     execFileSync('make', ['-s', '-C', LIBRARY, `BUILD=${directory}`, 'CFLAGS=-Werror'], { stdio: 'inherit' });
