@@ -39,7 +39,10 @@ describe('cli: chorale amf', function () {
   it('loads what is kept up, and shows it', async () => {
     const plan = 'AMF begins\n1 application will start: "chorale amf watch" shows the progress';
     expect((await amf('load', file, '--preview')).stdout.trim()).to.equal(plan);
-    expect((await amf('load', file)).stdout.trim()).to.equal(plan);
+    const { stdout, stderr } = await amf('load', file);
+    expect(stdout.trim()).to.equal(plan);
+    for (const output of [stderr, (await cluster.command(1, 'doctor')).stdout])
+      expect(output).to.include('neither fencing nor leases');
     const text = await shown(/shop +fully assigned/);
     expect(text).to.match(/shop\/n1 +n1 +in service +active shop +web/);
     expect(text).to.match(/shop\/n2 +n2 +in service +standby shop +web/);

@@ -5,6 +5,7 @@ import type { GroupConfiguration } from '../configuration/types.js';
 import { isSameJson } from '../reconfiguration.js';
 import { editConfiguration, groupsIn, reviewIn } from './edit.js';
 import type { Current, Edit, EditOptions } from './edit.js';
+import { NO_FENCING } from './hazards.js';
 import { withShortNames } from './identity.js';
 import { untilRunning } from './outcome.js';
 import { review } from './review.js';
@@ -21,9 +22,6 @@ export interface AddOptions extends EditOptions {
 }
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,99}$/;
-const NO_FENCING =
-  'the cluster has no fencing. A node that hangs or is cut off may keep running this application while another starts it, ' +
-  'which destroys shared data, and a failed stop blocks the failover. Set it up with "chorale fence add"';
 
 export async function add(name: string, words: string[], options: AddOptions, context: CommandContext): Promise<void> {
   if (!NAME.test(name))

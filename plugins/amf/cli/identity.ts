@@ -1,4 +1,4 @@
-// What tells one resource from another: for the cluster, and for its agent.
+// The identity of a resource: for the cluster, and for its agent.
 import { isIPv6, SocketAddress } from 'node:net';
 import { posix } from 'node:path';
 import { digestOf } from '../configuration/text.js';

@@ -13,6 +13,7 @@ import type { Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { addApplicationCommands } from './applications.js';
 import { assertInactiveElsewhere, notStored } from './edit.js';
+import { recordingHazard, takeoverHazard } from './hazards.js';
 import { entityOf } from './names.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
@@ -133,7 +134,8 @@ function addOperations(amf: Command, { io, daemon }: CommandContext): void {
   }
 }
 
-function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
+function addConfiguration(amf: Command, context: CommandContext): void {
+  const { io, daemon } = context;
   withJson(
     amf
       .command('load')
@@ -150,7 +152,7 @@ function addConfiguration(amf: Command, { io, daemon }: CommandContext): void {
     const preview = options.preview ?? options.dryRun;
     const text = decodeConfig(await readFile(file));
     const plan = await withService(daemon(), openAmf, async (amf) => {
-      const source = await sourceOf(amf, text, file, options, io);
+      const source = await sourceOf(amf, text, file, options, context);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
     });
     warn(io, plan);
@@ -187,9 +189,12 @@ async function sourceOf(
   text: string,
   file: string,
   { force, dryRun, preview }: LoadOptions,
-  io: CommandContext['io'],
+  context: CommandContext,
 ) {
+  const { io } = context;
   const configuration = readConfiguration(text, file);
+  for (const hazard of [await takeoverHazard(configuration, context), await recordingHazard(configuration, amf)])
+    if (hazard !== undefined) io.err(`Warning: ${hazard}`);
   const hasAgents = usesAgents(configuration);
   text = withoutOtherSections(text);
   if (hasMaskedPassword(text)) {

@@ -16,7 +16,7 @@ const POLL_MS = 100;
 const PROGRESS_MS = 10_000;
 /** The time for which an application may have no node that could start it. */
 const NO_NODE_MS = 15_000;
-/** How long a command waits for the disks after a trial. */
+/** The timeout of a command that waits for the disks after a trial. */
 const STORE_MS = 5000;
 
 export function applicationIn(tree: Partial<AmfTree>, name: string): Application | undefined {

@@ -1,4 +1,4 @@
-// What the members find out before `add` or `set` changes anything.
+// The members' checks before `add` or `set` changes anything.
 import type { NodeFindings } from '../messages.proto.js';
 import { checkOf } from './checks.js';
 import type { RunChecks } from './checks.js';
