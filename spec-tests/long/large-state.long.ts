@@ -202,6 +202,8 @@ describe('membership changes with a large state, on encrypted knet', function ()
       const costs = Object.entries({ cut, merge, 'merge after a change': changed, kill, join });
       for (const [what, { turnMs }] of costs)
         expect(turnMs, `the longest turn at the ${what}`).to.be.at.most(MAX_TURN_MS);
+      for (const [what, { pauseCpuMs }] of costs)
+        expect(pauseCpuMs, `the CPU time in the pause at the ${what}`).to.be.at.most(MAX_PAUSE_MS);
       // Last, because only this depends on the machine being idle.
       for (const [what, { uncontendedPauseMs }] of costs) {
         const detectionMs = what === 'cut' ? 2 * HOST_TIMEOUT_MS : 0;

@@ -248,10 +248,13 @@ class JoinRun extends ClusterRun {
     if (this.due.size > 0) this.violate(PUNCTUAL, `${[...this.due.keys()].join()} never expired`);
     if (this.event === 'the joiner has queued changes' && this.applied.get('queued') !== 1)
       this.violate(ONCE, `a queued change took effect ${this.applied.get('queued') ?? 0} times on its node`);
-    if (!this.hasUnicasts || this.event === 'unicasts are blocked' || this.event === 'writers flood the ring') return;
+    if (this.event === 'writers flood the ring') return;
+    // Without unicasts, the ring carries one copy for each joiner, and a part of another if a new ring interrupts that.
+    const attempts = this.event === 'nothing' || this.event === 'frames are lost' ? 1 : 2;
+    const copies = this.hasUnicasts && this.event !== 'unicasts are blocked' ? 0 : attempts * this.joiners.length;
     for (const node of this.holders) {
       const bytes = this.received.get(node)![Fn.CHUNK]!;
-      if (bytes > STATE_BYTES / 4) this.violate(ONLY, `node ${node} has received ${bytes} bytes`);
+      if (bytes > (copies + 1 / 4) * STATE_BYTES) this.violate(ONLY, `node ${node} has received ${bytes} bytes`);
     }
   }
 
