@@ -126,6 +126,10 @@ describe("a highly available database from the README's two commands, on Debian"
       expect(await hosts.exec(watcher, metrics)).to.include('chorale_workload_down{service="amf",name="shop"} 1');
       await end;
       site.setClientNetwork(true);
+      await site.serving(address);
+      // No start has shown yet that the standbys work again.
+      await hosts.untilShown(watcher, 'chorale status', 'shop could not start on');
+      await hosts.exec(watcher, 'chorale amf repaired shop');
     });
     expect(notifications).to.include(NOWHERE).and.include('shop outage ended');
   });
