@@ -127,7 +127,10 @@ async function untilOnRing(
     if (rows.some(({ nodeId, state }) => nodeId !== localNode.nodeId && state === 'up')) return;
     await delay(POLL_MS);
   }
-  if (rows.length === 0) throw failed('the daemon is not running: see its log');
+  if (rows.length === 0) {
+    const isSlow = await isRunning(node.daemon);
+    throw failed(`${isSlow ? 'the daemon has not answered in time' : 'the daemon is not running'}: see its log`);
+  }
   const ports = (totem.links ?? [totem.interface]).map(({ mcastPort }) => mcastPort).join(' and ');
   throw failed(`the node did not get on the ring: open UDP port ${ports} between all hosts, in both directions`);
 }
