@@ -208,6 +208,18 @@ export const NETWORK = defineConditions({
       'cause: packet loss, a full receive buffer, or the MTU if only long frames are missing. The node leaves the ' +
       'ring if this persists. The others show `node … does not receive retransmitted messages`.',
   },
+  'leases-beside-sbd': {
+    severity: 'warning',
+    text: 'leases are in force beside sbd, so resources can run twice if a killed daemon restarts within the watchdog timeout; remove totem.host_timeout',
+    notes: 'See [Pacemaker and sbd](../concepts/failure-detection.md#pacemaker-and-sbd).',
+  },
+  'ring-tcp-blocked': {
+    severity: 'warning',
+    text: "there is no TCP connection to node {nodes}; open the ring's ports for TCP",
+    notes:
+      'Without [these ports](ports.md), empty nodes cannot ask an absent node for its state, and only a timeout detects ' +
+      'a killed daemon. On a ring without leases, only `chorale doctor` reports this.',
+  },
   'path-broken': {
     severity: 'warning',
     text: 'the path is broken {paths}; check cables, routes and firewalls',

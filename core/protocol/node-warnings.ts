@@ -12,6 +12,8 @@ const SLOW_ROTATION = 0.25;
 /** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
 const MAX_LISTED_PATHS = 8;
+/** The overview escapes the NUL at the name's end. */
+const SBD_GROUP = 'sbd:cluster\\x00';
 
 /** A condition, and the service that reports it, unless the node itself does. */
 export type NodeCondition = Condition & { readonly service?: string };
@@ -32,6 +34,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     ...memberWarnings(overview),
     ...networkWarnings(overview),
     ...leaseWarnings(overview),
+    ...detectionWarnings(overview),
     ...(overview.rings ? conditionsIn(overview.rings) : []),
     ...serviceWarnings(overview),
     ...configWarnings(overview),
@@ -222,6 +225,17 @@ function leaseWarnings({ failover }: Overview): Condition[] {
   const { nodeId } = members.find(({ roundTripMs }) => roundTripMs === slowestMs)!;
   const neededMs = Math.ceil((4 * slowestMs) / 100) * 100;
   return [NETWORK.raise('lease-too-short', { nodeId, roundTripMs: Math.round(slowestMs), leaseMs, neededMs })];
+}
+
+/** Only on a ring with leases are all members known to listen on TCP. */
+function detectionWarnings({ failover, groups, lastChange, nowMs }: Overview): Condition[] {
+  if (failover === undefined || failover.leaseMs === 0) return [];
+  const isSettled = lastChange !== undefined && nowMs - lastChange.timeMs >= RECENT_MS;
+  const blocked = failover.members.flatMap(({ nodeId, process }) => (isSettled && !process ? nodeId : []));
+  return [
+    ...(groups.some(({ name }) => name === SBD_GROUP) ? [NETWORK.raise('leases-beside-sbd')] : []),
+    ...(blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: blocked.join(', ') })] : []),
+  ];
 }
 
 function serviceWarnings({ status, logLinesLost, logFailure }: Overview): Condition[] {

@@ -116,6 +116,16 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     withRoundTrip(110),
     /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
   ],
+  [
+    'leases beside sbd',
+    { ...withRoundTrip(1), groups: [{ name: 'sbd:cluster\\x00', processes: 3, nodes: [1, 2, 3] }] },
+    /leases are in force beside sbd/,
+  ],
+  [
+    'a blocked TCP port',
+    withFailover({ leaseMs: 300, members: [{ nodeId: 3, process: false, host: true, givesUp: true }] }),
+    /no TCP connection to node 3; open/,
+  ],
   ['a failed service', withStatus({ services: [failed] }), /chorale plugin restart cpg/],
   ['lost log lines', overview({ logLinesLost: 7 }), /7 log lines were lost: a log target was too slow/],
   [

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { ClusterMapEngine } from '../../core/compat/clustermap/engine.js';
 import { connect } from '../../core/coordination/client/index.js';
 import type { DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
@@ -101,11 +102,15 @@ describe("cmap's keys in the durable map", () => {
       ),
     );
     await cluster.run(WRITTEN_MS);
+    const warnings = () => (cluster.node(1).host.service('clustermap')!.engine as ClusterMapEngine).conditions;
+    expect(warnings()).to.deep.equal([]);
     await bench.set(1, 'cluster.second', 'alone');
+    expect(warnings()[0]!.text).to.include('cluster.second are not durable');
     expect(await bench.isCurrent(1)).to.equal(1);
     cluster.start(2);
     await join(3, NODES);
     expect(await keys(2)).to.deep.equal({ first: 'all', second: 'alone' });
+    expect(warnings()).to.deep.equal([]);
   });
 
   it('refuse writes on a majority that has lost the disk with the last changes', async () => {

@@ -1,4 +1,5 @@
 import type { ConditionDefinition } from '../../core/base/conditions.js';
+import { CLUSTER_MAP } from '../../core/compat/clustermap/conditions.js';
 import { DEFINED } from '../../core/coordination/defined/conditions.js';
 import { MANAGEMENT } from '../../core/management/engine/conditions.js';
 import { MEMBERSHIP, NETWORK, NODE, WORKLOADS } from '../../core/protocol/node-conditions.js';
@@ -19,7 +20,7 @@ export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
   'Quorum and membership': [MEMBERSHIP],
   Maintenance: [MAINTENANCE_CONDITIONS],
   'This node': [NODE, MANAGEMENT, CPG],
-  'Replicated and durable state': [REPLICATION],
+  'Replicated and durable state': [REPLICATION, CLUSTER_MAP],
   AMF: [AMF],
   'Defined services': [DEFINED],
   Fencing: [FENCE],

@@ -37,7 +37,7 @@ describe('LCK on three hosts', function () {
     );
     return { lck, stripped };
   };
-  /** What an attempt to lock ends with; by default it does not wait. */
+  /** The result of an attempt to lock; by default it does not wait. */
   const attempt = async (lck: Lck, flags: number = LockFlags.NO_QUEUE): Promise<{ status: string; lockId: bigint }> => {
     const resource = await lck.resourceOpen('kept', ResourceOpenFlags.RESOURCE_CREATE, SA_TIME_END);
     const { lockStatus, lockId } = await resource.lock(LockMode.EX, flags, 0n, 20n * SA_TIME_ONE_SECOND);

@@ -31,7 +31,7 @@ describe('MSG on three hosts', function () {
     await Promise.all([readers.at(-1)!.more('got', 30), ...programs.map((program) => program.more('sent', 30))]);
   };
   const answered = (): string[] => hosts.programs.flatMap((program) => program.said('sent'));
-  /** What the reader had got when its daemon was killed. Only that may come once more, as redelivered. */
+  /** The messages that the reader had got when its daemon was killed. Only those may come once more, as redelivered. */
   let doubted: string[] = [];
   const got = (): string[] => {
     const again = new Set(doubted.map((text) => `${text.replace(' again', '')} again`));

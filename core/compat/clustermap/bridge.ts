@@ -65,6 +65,11 @@ export class Bridge implements DurableListener {
     return isDirect ? count : Math.max(count, this.copy.map().version.revision);
   }
 
+  /** A key that was changed only in the copy, while the durable map cannot take the change. */
+  get volatileKey(): string | undefined {
+    return this.status === 'unavailable' ? [...this.differing].find((key) => this.needsImport(key)) : undefined;
+  }
+
   start(): void {
     this.durable.listener = this;
     this.compareAll();

@@ -1,5 +1,6 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock } from '../../base/clock.js';
+import type { Condition } from '../../base/conditions.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
@@ -17,6 +18,7 @@ import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js'
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { Bridge } from './bridge.js';
 import { ClientChanges, refusalOf, toMapUpdate } from './client-changes.js';
+import { CLUSTER_MAP } from './conditions.js';
 import { Exchange } from './exchange.js';
 import type { Offer } from './exchange.js';
 import { Order } from './messages.proto.js';
@@ -226,6 +228,11 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       waiting: this.pending,
       ...this.bridge?.dump(),
     };
+  }
+
+  get conditions(): Condition[] {
+    const key = this.isCurrent ? this.bridge?.volatileKey : undefined;
+    return key === undefined ? [] : [CLUSTER_MAP.raise('cluster-map-not-durable', { key })];
   }
 
   private get pending(): number {

@@ -1,4 +1,5 @@
 import type { Plugin } from '../../host/plugin.js';
+import type { PluginMonitoring } from '../../host/plugin-monitoring.js';
 import { COORDINATION_SERVICE } from '../../coordination/protocol/service.js';
 import type { SessionEngine } from '../../replication/sessions/session-engine.js';
 import type { CmapEngine } from '../../services/cmap/index.js';
@@ -18,11 +19,14 @@ export interface ClusterMapOptions extends Pick<
   readonly isDurable?: boolean;
 }
 
+const monitoring: PluginMonitoring<ClusterMapEngine> = { status: ({ conditions }) => ({ conditions }) };
+
 /** The plugin that replicates the cmap keys beginning with `cluster.` to all members. */
 export function clusterMapPlugin({ isDurable = false, ...options }: ClusterMapOptions): Plugin {
   return corePlugin(CLUSTER_MAP_SERVICE_ID, 'clustermap', {
     requires: ['cmap', 'quorum', ...(isDurable ? [COORDINATION_SERVICE.name] : [])],
     ringExtensions: ['safeDelivery'],
+    monitoring,
     create: ({ ring, clock, turns, store, log, entropy, capability }) => {
       const cmap = capability<CmapEngine>('cmap');
       const quorum = capability<QuorumEngine>('quorum');

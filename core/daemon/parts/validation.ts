@@ -4,6 +4,7 @@ import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
 import type { Candidate } from '../../config/validation/validator-process.js';
+import { runsDrbd } from '../../platform/drbd.js';
 import type { Overview } from '../../protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { helperPart } from './machine.js';
@@ -11,6 +12,8 @@ import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
 
 const MAX_RUN_MS = 60_000;
+const RELAY_BESIDE_DRBD =
+  'the relay hides a broken path on which DRBD stops replicating, so work can move to outdated data; set totem.relay to no';
 
 export const validationPart = definePart('validation', (daemon) => new Validation(daemon));
 
@@ -32,7 +35,8 @@ export class Validation implements Part {
   }
 
   extendOverview(overview: Overview): Overview {
-    return this.hazards.length === 0 ? overview : { ...overview, configHazards: this.hazards.join('\n') };
+    const hazards = [...this.hazards, ...(this.daemon.config.totem.relay && runsDrbd() ? [RELAY_BESIDE_DRBD] : [])];
+    return hazards.length === 0 ? overview : { ...overview, configHazards: hazards.join('\n') };
   }
 
   basicFaults(config: ClusterConfig): Fault[] {

@@ -8,6 +8,7 @@ import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage, withControl, withService } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { openQuorum } from '../../client/quorum/index.js';
+import { hasDrbd } from '../../platform/drbd.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
 import { LocalNode, checkName } from './local-node.js';
 import type { HostOptions, Restore } from './local-node.js';
@@ -42,6 +43,7 @@ export async function init(
   const settings = (options.set ?? []).map(directiveOf);
   const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
   const own = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
+  if (hasDrbd()) own.set('totem.relay', 'no');
   for (const setting of settings) own.set(...setting);
   const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
   const sections = plugins.map((name) => Buffer.from(`\nservice {\n  name: ${name}\n}\n`));
@@ -103,7 +105,7 @@ totem {
   # Leases: a node that is silent for this many milliseconds has failed. Delete this line if nodes or
   # the network can pause for half as long, as with VM snapshots, spanning tree or switch restarts.
   host_timeout: 500
-  # Nodes that lose each other send through a third one. Turn this off if you use DRBD.
+  # Nodes that lose each other send through a third one. With DRBD this must be off.
   relay: yes
 }
 

@@ -39,7 +39,7 @@ class Run {
   readonly down = new Set<number>();
   readonly stored = new Set<string>();
   readonly got: string[] = [];
-  /** What readers had got when they were lost with their nodes. Each may come once more, as redelivered. */
+  /** The messages that readers had got when they were lost with their nodes. Each may come once more, as redelivered. */
   private readonly doubted = new Set<string>();
   private hired = 0;
 
