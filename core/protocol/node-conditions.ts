@@ -16,12 +16,12 @@ export const MEMBERSHIP = defineConditions({
   'quorum-lost': {
     severity: 'critical',
     text: 'not quorate: {votes} of {needed} votes needed; start or reach more nodes',
-    notes: 'See [lost quorum](troubleshooting.md#recovering-from-lost-quorum).',
+    notes: 'See [lost quorum](lost-quorum.md).',
   },
   'quorum-awaits-all-nodes': {
     severity: 'critical',
     text: 'not quorate: {votes} of {needed} votes needed; wait_for_all waits for every node once',
-    notes: 'Start them, or [force quorum](troubleshooting.md#force-quorum-without-the-missing-nodes).',
+    notes: 'Start them, or [force quorum](lost-quorum.md#force-quorum-without-the-missing-nodes).',
   },
   'quorum-lost-in-plugin': {
     severity: 'critical',
@@ -37,7 +37,7 @@ export const MEMBERSHIP = defineConditions({
     severity: 'critical',
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',
     notes:
-      'See [split brain](troubleshooting.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
+      'See [split brain](lost-quorum.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
       'on this multicast address. The warning lasts a minute.',
   },
   'satellite-without-parent': {

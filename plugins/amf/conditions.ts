@@ -16,7 +16,7 @@ export const AMF = defineConditions({
   'amf-leftover-active': {
     severity: 'critical',
     text: '{components} may still be active on {host}: stop it by hand, or run chorale fence node {host}',
-    notes: 'Its [work waits](../programming/amf.md#start-records-and-leftovers).',
+    notes: 'Its [work waits](../concepts/supervision.md#leftovers-in-amf).',
   },
   'amf-change-not-stored': {
     severity: 'warning',

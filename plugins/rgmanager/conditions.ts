@@ -48,7 +48,8 @@ export const RGMANAGER = defineConditions({
   'rgmanager-node-ineligible': {
     severity: 'warning',
     text: '{node} cannot run {services}, because {reason}',
-    notes: 'That node is [ineligible](resource-manager.md#start-records) until the cause ends.',
+    notes:
+      'That node is [ineligible](../concepts/supervision.md#records-of-the-resource-manager) until the cause ends.',
   },
   'rgmanager-locked': {
     severity: 'info',

@@ -22,7 +22,7 @@ const SEARCHES: readonly (readonly [words: string, page: string])[] = [
   ['firewall', 'operating/ports.md'],
   ['key rotation', 'operating/encryption.md'],
   ['redundant ring protocol', 'operating/links.md'],
-  ['force quorum', 'operating/troubleshooting.md'],
+  ['force quorum', 'operating/lost-quorum.md'],
   ['increase the token timeout', 'operating/tuning.md'],
   ['troubleshooting', 'operating/troubleshooting.md'],
   ['Retransmit List', 'operating/troubleshooting.md'],

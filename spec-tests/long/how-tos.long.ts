@@ -70,12 +70,12 @@ describe('how-tos, by the commands of their pages', function () {
   });
 
   it('a node is removed, and added again', async () => {
-    const [leave, fewer] = blocksOf('changing-a-cluster.md', 'Removing a node by hand');
+    const [leave, fewer] = blocksOf('files-by-hand.md', 'Removing a node by hand');
     await hosts.follow(3, leave!);
     await configure(2, [1, 2]);
     await hosts.follow(1, fewer!);
-    const [more] = blocksOf('changing-a-cluster.md', 'Adding a node by hand');
-    const [join] = blocksOf('changing-a-cluster.md', 'Starting or replacing a node by hand');
+    const [more] = blocksOf('files-by-hand.md', 'Adding a node by hand');
+    const [join] = blocksOf('files-by-hand.md', 'Starting or replacing a node by hand');
     await configure(3);
     await hosts.follow(1, more!);
     await hosts.follow(3, join!);
@@ -86,24 +86,24 @@ describe('how-tos, by the commands of their pages', function () {
     await hosts.boot(3);
     await prepare(3);
     await configure(3, [3]);
-    const [commands] = blocksOf('changing-a-cluster.md', 'Starting or replacing a node by hand');
+    const [commands] = blocksOf('files-by-hand.md', 'Starting or replacing a node by hand');
     await hosts.follow(3, commands!);
   });
 
   it('quorum is lost, and comes back with a missing node', async () => {
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl stop choraled')));
-    const [seen] = blocksOf('troubleshooting.md', 'Recovering from lost quorum');
+    const [seen] = blocksOf('lost-quorum.md', 'Recovering from lost quorum');
     await hosts.untilShown(1, 'chorale status', seen!);
-    const [look] = blocksOf('troubleshooting.md', 'Find a quorate partition');
+    const [look] = blocksOf('lost-quorum.md', 'Find a quorate partition');
     await hosts.follow(1, look!);
-    const [start] = blocksOf('troubleshooting.md', 'Start the missing nodes');
+    const [start] = blocksOf('lost-quorum.md', 'Start the missing nodes');
     await hosts.follow(2, start!);
   });
 
   it('quorum is lost, and the node that is left goes on without the others', async () => {
     await hosts.exec(2, 'systemctl stop choraled');
     await hosts.untilShown(1, 'chorale quorum status', 'no:');
-    const [goOn, cancel, after] = blocksOf('troubleshooting.md', 'Force quorum without the missing nodes');
+    const [goOn, cancel, after] = blocksOf('lost-quorum.md', 'Force quorum without the missing nodes');
     await hosts.follow(1, goOn!);
     await hosts.follow(1, cancel!);
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl start choraled')));

@@ -107,7 +107,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
   });
 
   it('is upgraded node by node, and shows how far it has come', async () => {
-    const [, first, further] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
+    const [first, further] = blocksOf('rolling-upgrade.md', 'From 0.4.0');
     const [drain, restart] = further!.split('\n');
     for (const host of HOSTS) {
       await install(host, '/mnt');

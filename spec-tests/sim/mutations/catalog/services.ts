@@ -273,7 +273,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'sections-not-united',
-    breaks: 'sections that one side alone has made are there after the merge (docs/programming/ckpt.md)',
+    breaks: 'sections that one side alone has made are there after the merge (docs/programming/ais-merges.md)',
     file: 'plugins/ckpt/merge.ts',
     find: 'const sections = sectionsCreatedElsewhere(kept, versions);',
     replace: 'const sections: Section[] = [];',
