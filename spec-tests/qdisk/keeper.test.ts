@@ -81,6 +81,18 @@ describe('qdisk: keepers on one disk', () => {
     expect(first!.restarts).to.deep.equal(['killed by node 2']);
   });
 
+  it('do not kill a node that has rebooted before its eviction', async () => {
+    await begin({ nodes: 2 });
+    const first = cluster.node(1);
+    first.crash();
+    await cluster.run(4000);
+    first.startDaemon();
+    expect(await timeUntil(() => blockOf(1).state === DiskState.EVICTED)).to.be.below(10_000);
+    await cluster.run(1000);
+    await cluster.start(1);
+    expect([first.restarts, cluster.counting]).to.deep.equal([[], [1, 2]]);
+  });
+
   it('restart at their own eviction notice where cman may not kill', async () => {
     await begin({ nodes: 2, rules: { allowKill: false } });
     const [first] = cluster.nodes;

@@ -149,13 +149,18 @@ export class DiskNode {
     return this.members.length;
   }
 
-  start(): void {
-    const { cluster, id, clock } = this;
+  /** A booting machine joins the ring before its keeper starts. */
+  startDaemon(): void {
     this.isUp = true;
     this.ending = undefined;
     this.report = undefined;
-    cluster.ringChanges();
+    this.cluster.ringChanges();
     this.seeRing();
+  }
+
+  start(): void {
+    const { cluster, id, clock } = this;
+    this.startDaemon();
     this.stopping = new AbortController();
     const { scheduler } = cluster;
     const isThis = (): boolean => this.clock === clock;

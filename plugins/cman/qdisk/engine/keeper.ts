@@ -156,7 +156,7 @@ export class Keeper {
       const members = nodes.filter(({ id, state }) => id > 0 && state === NodeState.MEMBER).map(({ id }) => id);
       const blocks = sectors.map((sector, index) => readNodeBlock(sector, index + 1));
       const turn = this.member.cycle({ blocks, members, score: score() });
-      await this.act(turn, members, started);
+      await this.act(turn, started);
       if (turn.problem === undefined) this.badCycles = 0;
       else this.badCycle(turn.problem);
     } catch (error) {
@@ -167,17 +167,13 @@ export class Keeper {
   }
 
   /** Losing the votes is reported at once; gaining them only after this node's block is written, where others can see it. */
-  private async act(
-    { vote, evict, restart, problem }: Turn,
-    members: readonly number[],
-    started: number,
-  ): Promise<void> {
+  private async act({ vote, evict, restart, problem }: Turn, started: number): Promise<void> {
     const { rules } = this;
     const { state } = this.member;
     if (vote === 'no') this.poll(false);
     if (rules.masterWins && state !== DiskState.MASTER) this.setVotes(0);
     if (restart !== undefined) return this.restart(restart);
-    for (const node of evict) await this.evict(node, members);
+    for (const node of evict) await this.evict(node);
     await this.writeOwn();
     const left = started + this.leaseMs - this.given.clock.now();
     if (problem !== undefined || left <= 0) return;
@@ -189,12 +185,12 @@ export class Keeper {
     this.poll(true);
   }
 
-  private async evict(node: number, members: readonly number[]): Promise<void> {
+  private async evict(node: number): Promise<void> {
     const { disk, cman, log, node: writer, incarnation, unixTime } = this.given;
     log.log('warning', `evicting node ${node}`);
     const notice = { ...idleBlock(node, unixTime()), writer, incarnation, state: DiskState.EVICTED };
     await this.timed(DiskOperation.WRITE, disk.write(node, writeNodeBlock(notice, disk.sectorBytes)));
-    if (!this.rules.allowKill || !members.includes(node)) return;
+    if (!this.rules.allowKill || this.member.peers.some((peer) => peer.node === node && peer.hasBeenAbsent)) return;
     cman.killNode(node).catch((error: unknown) => {
       log.log('error', `cman failed to kill node ${node}: ${messageOf(error)}`);
     });

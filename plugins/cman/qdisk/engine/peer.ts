@@ -16,6 +16,8 @@ export class Peer {
   misses = 0;
   /** Its last write made it master. qdiskd publishes the quorate set only with the next write. */
   isNewMaster = false;
+  /** It has been off the ring since its last write, so a member with its id may have rebooted. */
+  hasBeenAbsent = false;
   /** Cycles in which it wrote although it is not a cman member, which indicates a partition. */
   private writesApart = 0;
   /** Cycles in which it wrote. */
@@ -56,6 +58,7 @@ export class Peer {
 
   cycle(found: NodeBlock | Damage, isMember: boolean): PeerChange | undefined {
     this.count(found);
+    this.hasBeenAbsent = !isMember || (this.hasBeenAbsent && this.misses > 0);
     if (isMember || !this.isLive) this.writesApart = 0;
     else if (this.misses === 0) this.writesApart++;
     const { block } = this;
