@@ -2,6 +2,7 @@ import { connect } from 'chorale';
 import type { Cluster, ClusterError, Message, Subscription } from 'chorale';
 import { SimulatedCluster } from 'chorale/testing';
 import { expect } from 'chai';
+import { WINDOW_CALLS } from '../../core/protocol/sessions.js';
 import { BroadcastPieces } from '../../core/replication/sessions/broadcasts.js';
 import { maxMessageBytes } from '../../core/totem/pg/packet.js';
 import { onlyWhereAllIsRun } from '../support/effort.js';
@@ -32,6 +33,22 @@ describe('topics and members', () => {
     clients = await simulated.settled(Promise.all([1, 2, 3].map((id) => connect(simulated.program(id)))));
   });
   afterEach(() => simulated.close());
+
+  for (const [reads, bytes] of [
+    [8, 500_000],
+    [2 * WINDOW_CALLS + 1, 200],
+  ] as const) {
+    it(`a subscription gets its client's next message while ${reads} reads are under way`, async () => {
+      const [{ map }, topic] = [clients[0]!, clients[0]!.topic('news')];
+      await simulated.settled(map.set('key', 'x'.repeat(bytes)));
+      const read = Promise.all(Array.from({ length: reads }, () => map.get('key', { stale: true })));
+      await topic.subscribe().return!();
+      const { seen } = collect(topic.subscribe());
+      await simulated.settled(Promise.all([topic.publish('first'), read]));
+      await simulated.settled(topic.publish('second'));
+      expect(texts(seen)).to.deep.equal(['first', 'second']);
+    });
+  }
 
   it('all subscribers get all messages of their topic in one order, that of each publisher included', async () => {
     const readers = [];

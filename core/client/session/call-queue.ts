@@ -7,6 +7,8 @@ const BATCH_CALLS = 512;
 /** A client's reads, queries or broadcasts. */
 export class CallQueue {
   private unsent = new Set<PendingCall>();
+  /** Those of them that have `isUrgent`. */
+  private readonly urgent = new Set<PendingCall>();
   private readonly sent = new Map<number, PendingCall>();
   /** Sent calls that the node answers soon, unlike those that wait for an event. */
   private brief = 0;
@@ -14,6 +16,7 @@ export class CallQueue {
 
   add(call: PendingCall): void {
     this.unsent.add(call);
+    if (call.options.isUrgent === true) this.urgent.add(call);
   }
 
   find(number: number): PendingCall | undefined {
@@ -23,6 +26,7 @@ export class CallQueue {
   /** Returns true if the node has the call. */
   remove(call: PendingCall): boolean {
     this.unsent.delete(call);
+    this.urgent.delete(call);
     if (!this.sent.delete(call.number)) return false;
     this.count(call, -1);
     return true;
@@ -33,16 +37,20 @@ export class CallQueue {
     const again = [...this.sent.values()].filter(({ options }) => options.perConnection !== true);
     for (const call of again) this.remove(call);
     this.unsent = new Set([...again, ...this.unsent]);
+    for (const call of again) this.add(call);
   }
 
   /** The next batch to send; it may be empty. */
   take(): Call[] {
     const calls: Call[] = [];
     let bytes = 0;
-    for (const call of this.unsent) {
-      if (this.brief >= WINDOW_CALLS || this.briefBytes >= WINDOW_BYTES || calls.length >= BATCH_CALLS) break;
+    const isUrgent = this.urgent.size > 0;
+    for (const call of isUrgent ? this.urgent : this.unsent) {
+      const isFull = this.brief >= WINDOW_CALLS || this.briefBytes >= WINDOW_BYTES;
+      if ((isFull && !isUrgent) || calls.length >= BATCH_CALLS) break;
       if (calls.length > 0 && bytes + call.body.length > FRAGMENT_BYTES) break;
       this.unsent.delete(call);
+      if (isUrgent) this.urgent.delete(call);
       this.sent.set(call.number, call);
       this.count(call, 1);
       call.wasSent = true;

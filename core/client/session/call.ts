@@ -12,6 +12,8 @@ export interface CallOptions<R> {
   readonly perAttachment?: boolean | undefined;
   /** For a query: once it is sent, it rejects with DETACHED when the connection ends, instead of being sent again. */
   readonly perConnection?: boolean | undefined;
+  /** @internal A short query that is sent before the others, also while the window is full. */
+  readonly isUrgent?: boolean | undefined;
   /** The call does not keep the process alive. */
   readonly background?: boolean | undefined;
   /** Called when the reply arrives, before any later reply or notice is handled. */

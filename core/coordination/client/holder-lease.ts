@@ -70,7 +70,8 @@ export class HolderLease {
     this.askedAt = Infinity;
     const sentAt = this.link.clock.now();
     const arrived = (renewal: Renewal): void => this.answered(renewal, sentAt);
-    this.link.call(LockOperations.renew, {}, { timeoutMs: Infinity, background: true, arrived }).catch((error) => {
+    const options = { timeoutMs: Infinity, background: true, isUrgent: true, arrived };
+    this.link.call(LockOperations.renew, {}, options).catch((error) => {
       this.isAsking = false;
       this.listener.failed(error);
     });

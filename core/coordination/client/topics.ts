@@ -105,7 +105,7 @@ export class Subscriptions {
   }
 }
 
-const ONCE = { timeoutMs: Infinity, perConnection: true, background: true };
+const ONCE = { timeoutMs: Infinity, perConnection: true, background: true, isUrgent: true };
 /** The memory of an unread message besides its value. */
 const MESSAGE_BYTES = 128;
 

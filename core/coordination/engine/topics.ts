@@ -13,7 +13,10 @@ export class TopicsPart implements LocalPart {
   private wide: WidePublisher | undefined;
 
   constructor(private readonly host: PartHost<unknown>) {
-    host.serveQuery(Topics.subscribe, ({ topic }, { connection }) => {
+    // A publication goes to the ring at once, and must not pass its client's subscription.
+    const serve: typeof host.serveQuery = (query, handle) =>
+      host.serveUrgentQuery!(query, handle, { usesState: false });
+    serve(Topics.subscribe, ({ topic }, { connection }) => {
       const topics = this.topics.get(connection) ?? new Set();
       if (topics.size >= MAX_TOPICS && !topics.has(topic)) {
         throw limitExceeded(`a client may subscribe to ${MAX_TOPICS} topics: end a subscription`);
@@ -22,7 +25,7 @@ export class TopicsPart implements LocalPart {
       this.subscribers.set(topic, (this.subscribers.get(topic) ?? new Set<Connection>()).add(connection));
       return {};
     });
-    host.serveQuery(Topics.unsubscribe, ({ topic }, { connection }) => {
+    serve(Topics.unsubscribe, ({ topic }, { connection }) => {
       this.unsubscribe(topic, connection);
       return {};
     });

@@ -81,7 +81,8 @@ export class ClientEnds {
 
   enqueue(end: ClientEnd, kind: 'read' | 'query', calls: readonly Call[]): void {
     for (const call of calls) {
-      if (!this.isPaused && this.parts.urgent.has(call.operation)) {
+      const urgent = this.parts.urgent.get(call.operation);
+      if (urgent !== undefined && !(this.isPaused && urgent.usesState)) {
         this.parts.answer(kind, end, call);
         continue;
       }

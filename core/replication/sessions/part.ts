@@ -109,8 +109,12 @@ export interface PartHost<S> {
   serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
   /** Registers the handler of a query, which the client's node answers at once, also without quorum. */
   serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
-  /** @internal A short query that does not wait for its turn, nor for the client's other calls. */
-  serveUrgentQuery?<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: (request: Q) => R): void;
+  /** @internal A short query that does not wait for its turn, nor for the client's other calls. Its call needs `isUrgent`. */
+  serveUrgentQuery?<Q, R>(
+    operation: SessionOperation<Q, R, 'query'>,
+    handle: CallHandler<Q, R>,
+    options?: { usesState: boolean },
+  ): void;
   /**
    * @internal Continues a change, command, broadcast or hook of a session in steps, before the next one. Queries run in between. The
    * steps begin when the hooks of all parts have returned.

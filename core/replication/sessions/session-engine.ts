@@ -429,9 +429,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
       serveChange: (operation, handle) => parts.serve('change', operation, handle),
       serveRead: (operation, handle) => parts.serve('read', operation, handle),
       serveQuery: (operation, handle) => parts.serve('query', operation, handle),
-      serveUrgentQuery: (operation, handle) => {
+      serveUrgentQuery: (operation, handle, options = { usesState: true }) => {
         parts.serve('query', operation, handle);
-        parts.urgent.add(operation.id);
+        parts.urgent.set(operation.id, options);
       },
       inSteps: (steps) => void parts.unfinished.push(steps),
       serveBroadcast: (operation, handle) => parts.serve('broadcast', operation, handle),
