@@ -50,6 +50,20 @@ describe('drains', () => {
     });
   }
 
+  it('wait for an absent node and a quorum device that have not voted since the start', async () => {
+    cluster = new MaintainedCluster({ size: 2, quorum: { 'device.model': 'net', 'device.votes': 1 } });
+    cluster.start(2);
+    await cluster.formed(2);
+    const command = cluster.drain(2);
+    await cluster.run(3000);
+    expect(command.result).to.equal(undefined);
+    expect(command.waiting).to.match(/node 1 must return/);
+    cluster.start(1);
+    await cluster.run(5000);
+    expect(command.result).to.equal(undefined);
+    expect(command.waiting).to.match(/the quorum device must vote on node 1/);
+  });
+
   it('allow the removal of one of two nodes', async () => {
     await form({ size: 2 });
     expect(await cluster.resultOf(cluster.drain(1, 2, 'removal'))).to.equal('drained');

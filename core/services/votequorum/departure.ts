@@ -22,7 +22,9 @@ export function checkVotes(
   const unsupported = remaining.filter(({ flags }) => qdevice.votes > 0 && (flags & NodeFlag.QDEVICE_CAST_VOTE) === 0);
   const total =
     sum(remaining.map(({ votes }) => votes)) + (ids.length > 0 && unsupported.length === 0 ? qdevice.votes : 0);
-  const all = Math.max(options.expectedVotes, us.expectedVotes);
+  // The expected votes include `device.votes` only once all votes were present.
+  const configured = qdevice.votes > 0 ? sum([...options.votesById.values()]) + qdevice.votes : 0;
+  const all = Math.max(options.expectedVotes, us.expectedVotes, configured);
   const removed = departure.kind === 'removal' ? votesOf(departure.nodes) : 0;
   const needed = Math.min(quorum, removed > 0 ? Math.floor((all - removed) / 2) + 1 : Infinity);
   const winsTie = qdevice.votes === 0 && ids.length > 0 && electorate.wouldSuffice(ids, members);
