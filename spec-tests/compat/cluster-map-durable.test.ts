@@ -3,7 +3,10 @@ import type { ClusterMapEngine } from '../../core/compat/clustermap/engine.js';
 import { connect } from '../../core/coordination/client/index.js';
 import type { DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
+import type { CmapEngine } from '../../core/services/cmap/index.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
+
+const ADDED_OR_MODIFIED = 6;
 
 describe("cmap's keys in the durable map", () => {
   let bench: Bench;
@@ -56,6 +59,26 @@ describe("cmap's keys in the durable map", () => {
     await done(map.set('cluster.a', 1, { ttlMs: 100 }));
     await bench.cluster.run(200);
     expect(await bench.values('cluster.a')).to.deep.equal([undefined, undefined, undefined]);
+  });
+
+  it('can be older after a restart than before it, but only until the node reports them as current', async () => {
+    bench = await Bench.formed();
+    const { cluster } = bench;
+    await done(bench.cmap(3).set('cluster.count', 'u32', 0));
+    cluster.partition([1], [2, 3]);
+    await cluster.formed(2, 3);
+    for (let count = 0; count < 3; count++) await done(bench.cmap(3).inc('cluster.count'));
+    // Node 3 has not stored its copy yet, and that of node 1 is as old.
+    cluster.crash(3);
+    cluster.partition([1, 3], [2]);
+    cluster.disk(3).volume.latencyMs = 500;
+    cluster.start(3);
+    const { map } = cluster.node(3).host.service('cmap')!.engine as CmapEngine;
+    const seen: number[] = [];
+    map.track('cluster.count', ADDED_OR_MODIFIED, () => seen.push(map.u32('cluster.count')!));
+    await cluster.until(() => map.u8('runtime.cluster_map.current') === 1, 'the keys are current');
+    expect([seen[0], seen.at(-1)]).to.deep.equal([0, 3]);
+    expect(seen).to.deep.equal(seen.toSorted());
   });
 
   it('count increments and conditional writes together', async () => {

@@ -32,6 +32,19 @@ describe('the map', () => {
     expect((await other.map.get('key')).revision).to.equal(0);
   });
 
+  for (const outage of ['pause', 'crash', 'partition'] as const) {
+    scenario(`fails a watch or read that begins in a ${outage} with UNAVAILABLE`, async ({ cluster, client }) => {
+      const { map } = await client(3, { timeoutMs: 2000 });
+      const { revision: afterRevision } = await map.set('key', 1);
+      if (outage === 'partition') cluster.partition([1, 2], [3]);
+      else cluster[outage](3);
+      const change = failure(map.set('key', 2));
+      const calls = [map.watch('key', { afterRevision }).next(), map.watch('key').next(), map.get('key'), map.list('')];
+      for (const text of await Promise.all(calls.map(failure))) expect(text).to.match(/^UNAVAILABLE/);
+      expect(await change).to.match(outage === 'crash' ? /^UNAVAILABLE|^OUTCOME_UNKNOWN/ : /^OUTCOME_UNKNOWN/);
+    });
+  }
+
   scenario('applies a conditional write only at the given revision', async ({ one: { map }, two: other }) => {
     const { revision } = await map.set('key', 1, { ifRevision: 0 });
     expect(await failure(other.map.set('key', 2, { ifRevision: 0 }))).to.match(/^CONFLICT: "key" has revision \d+/);

@@ -146,6 +146,8 @@ export interface MapChange {
 /** The key that all clients follow has changed. */
 export interface MapNotification {
   readonly is: 'notified';
+  /** A program has a new tracker after each restart of its daemon. */
+  readonly tracker?: number;
   readonly at: number;
   readonly change: string;
 }

@@ -27,11 +27,15 @@ export function clusterMap(history: History): string[] {
   ];
 }
 
-/** A follower may skip values while its node is away, and see one again when a change that was never acknowledged is undone. */
+/**
+ * A follower may skip values while its node is away, and see one again when a change that was never acknowledged is undone. Each
+ * tracker is a follower of its own, because a restarted node replays changes that the program may have skipped before.
+ */
 function followersOrder({ programs }: History, durable: ReadonlySet<string>): string[] {
-  const followers = programs.map(({ program, entries }) => {
-    const seen = entries.flatMap((entry) => (entry.is === 'notified' && durable.has(entry.change) ? entry.change : []));
-    return { program, seen: new Set(seen) };
+  const followers = programs.flatMap(({ program, entries }) => {
+    const all = entries.flatMap((entry) => (entry.is === 'notified' && durable.has(entry.change) ? entry : []));
+    const seenBy = (tracker?: number) => new Set(all.flatMap((one) => (one.tracker === tracker ? one.change : [])));
+    return Array.from(new Set(all.map(({ tracker }) => tracker)), (tracker) => ({ program, seen: seenBy(tracker) }));
   });
   return followers.flatMap((one, i) =>
     followers.slice(i + 1).flatMap((other) => {

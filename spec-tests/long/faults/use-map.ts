@@ -8,12 +8,14 @@ import type { User } from './writing.js';
 /** All programs overwrite this key, and follow it. */
 const SHARED_KEY = 'cluster.shared';
 let changes = 0;
+let trackers = 0;
 
 /** Changes the cluster map. Most changes add a key of their own, so that no later change hides their loss. */
 export async function useMap(user: User): Promise<void> {
   await using cmap = await openCmap({ path: user.path });
+  const tracker = ++trackers;
   await cmap.onChange(SHARED_KEY, ({ newValue }) => {
-    if (newValue !== undefined) write({ is: 'notified', at: now(), change: String(newValue.value) });
+    if (newValue !== undefined) write({ is: 'notified', at: now(), tracker, change: String(newValue.value) });
   });
   for (;;) {
     await restIfQuiet(user, 'cmap');
