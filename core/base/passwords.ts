@@ -38,6 +38,22 @@ export function secretsIn(name: string, value: string): string[] {
   return [...new Set([...found, ...bare])];
 }
 
+/** The section with the settings of defined services. */
+export const SERVICE_SETTINGS = 'service_settings';
+/** The suffix of a key there that names a file with the setting's value. */
+export const FROM_FILE = '_from_file';
+const SECRET_SETTING = /secret|passw|credential|(key|auth|authorization|dsn)$/i;
+/** With the rest of the file. */
+const SETTINGS_SECTION = new RegExp(String.raw`^[ \t#]*${SERVICE_SETTINGS}\b.*`, 'ms');
+
+/** The credentials among a defined service's settings. */
+export function secretsOfSettings(settings: Readonly<Record<string, string>>): string[] {
+  return Object.entries(settings).flatMap(([name, value]) => {
+    if (name.endsWith(FROM_FILE)) return [];
+    return SECRET_SETTING.test(name) || name + FROM_FILE in settings ? value : secretsIn(name, value);
+  });
+}
+
 /** A parameter's value with those credentials masked. */
 export function maskedValue(name: string, value: string): string {
   if (isSecretParameter(name)) return value && MASK;
@@ -91,6 +107,8 @@ export const MIN_KEY_BYTES = 128;
 /** Whether the text of a configuration file has a password or an inline key, also in a comment or an unused section. */
 export function hasPasswords(text: string): boolean {
   const visible = text.replace(INVISIBLE, '');
+  const ofServices = [...(SETTINGS_SECTION.exec(visible)?.[0] ?? '').matchAll(SETTING_LINE)];
+  if (ofServices.some(([, name]) => SECRET_SETTING.test(name!) && !name!.endsWith(FROM_FILE))) return true;
   return [XML_ATTRIBUTE, SETTING_LINE, MISWRITTEN, JSON_MEMBER]
     .flatMap((pattern) => [...visible.matchAll(pattern)])
     .some(([, name = '', first, second]) => isSecretSetting(name, first ?? second!));

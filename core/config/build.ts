@@ -14,6 +14,7 @@ import { NameResolver } from './resolve.js';
 import { ringsOf } from './rings.js';
 import { satelliteNodeList, satelliteOf, satellitesOf } from './satellites.js';
 import { SectionReader } from './section-reader.js';
+import { serviceSettingsOf } from './service-settings.js';
 import { systemOf } from './system.js';
 import { countForToken, tuningOf } from './tuning.js';
 import { resolveIds } from './users.js';
@@ -89,6 +90,7 @@ export async function buildConfig(
     ringsSection && list && !satellite ? ringsOf(ringsSection, collected.rings, list, usedPorts) : undefined;
   const hasFencing = services.some(({ name }) => isFenceService(name));
   if (list !== undefined && !satellite) storeFencing(collected.fencing, list.nodes, hasFencing, store, report);
+  const serviceSettings = await serviceSettingsOf(collected.serviceSettings, store, report);
   report.throwIfFailed({ logging, system });
   if (list === undefined || link === undefined || quorum === undefined) {
     throw new Error('an unusable nodelist was not reported');
@@ -116,6 +118,7 @@ export async function buildConfig(
     uidgid,
     ...(access.length > 0 && { access }),
     services,
+    ...(collected.serviceSettings.length > 0 && { serviceSettings }),
     ...(satellites && { satellites }),
     ...(satellite && { satellite }),
     ...(rings && { rings }),

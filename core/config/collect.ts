@@ -2,7 +2,7 @@ import { isAccessSection } from './access.js';
 import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSection } from './directives/index.js';
 import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
-import { isSecretParameter } from '../base/passwords.js';
+import { SERVICE_SETTINGS, isSecretParameter } from '../base/passwords.js';
 import { nodeDirective } from './node-settings.js';
 import { ConfigStore } from './store.js';
 import { bareValue } from './text/decorations.js';
@@ -92,6 +92,7 @@ class Collector {
   /** The origins of the sections whose mere presence matters, by name. */
   readonly sections = new Map<string, Origin>();
   readonly access: Section[] = [];
+  readonly serviceSettings: Section[] = [];
   /** They are read when the nodes are known. */
   readonly fencing: Section[] = [];
   /** Where each `ring` section of `rings` starts, by position. */
@@ -125,6 +126,8 @@ class Collector {
         return void this.access.push(section);
       case 'service':
         return this.serviceSection(section);
+      case SERVICE_SETTINGS:
+        return void this.serviceSettings.push(section);
       case 'fencing':
         return this.fencingSection(section);
       case 'rings.ring':
@@ -149,6 +152,11 @@ class Collector {
 
   private inner(section: Section, path: string, storage: string): void {
     const meant = this.inUnknown || isSection(path) ? undefined : nearestSection(path);
+    if (meant === SERVICE_SETTINGS) {
+      // Its keys would otherwise be shown in cmap.
+      const text = `is ignored; write it as "${SERVICE_SETTINGS} {", outside of all other sections`;
+      return this.report.warn({ origin: section.origin, key: path }, text);
+    }
     const { text: name, decorations } = bareValue(section.name, false);
     if (meant !== undefined && decorations.length > 0 && meant === path.slice(0, -section.name.length) + name) {
       // The correction is unambiguous, because the name as written is not a valid cmap key.

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
-import { MASK, maskedSetting, withoutPasswords } from '../base/passwords.js';
+import { MASK, SERVICE_SETTINGS, maskedSetting, withoutPasswords } from '../base/passwords.js';
 import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
 import type { DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
@@ -78,6 +78,9 @@ export function effectiveSettings(config: ClusterConfig): EffectiveSettings {
   const { uids, gids, unknown } = config.uidgid;
   add('uidgid', { uid: listOf(uids, unknown?.uid), gid: listOf(gids, unknown?.gid) });
   for (const { name, version } of config.services) add(`service.${name}`, { ver: version });
+  for (const [name, values] of Object.entries(config.serviceSettings ?? {}))
+    for (const [key, value] of Object.entries(values))
+      add(`${SERVICE_SETTINGS}.${name}`, { [key]: fingerprint(value) });
   for (const entry of config.entries) {
     if (entry.path === CLUSTER_DOCUMENT_KEY) add('cluster', documentSettings(`${entry.value}`));
     else if (entry.path === FENCING_DOCUMENT_KEY) add('fencing', documentSettings(`${entry.value}`));

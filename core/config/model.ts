@@ -31,6 +31,8 @@ export interface ClusterConfig {
   readonly access?: readonly AccessConfig[];
   /** Third-party service engines to load, in file order. */
   readonly services: readonly ServiceConfig[];
+  /** Missing without the section. It has secrets. */
+  readonly serviceSettings?: ServiceSettings;
   /** Present if this ring node accepts satellites. */
   readonly satellites?: SatellitesConfig;
   /** Present if this node is a satellite; `nodes` then contains only this node. */
@@ -249,3 +251,6 @@ export type CmapType = 'u8' | 'u16' | 'u32' | 'u64' | 'i32' | 'str';
 
 /** One key of the cmap service. */
 export type CmapEntry = ConfigurationEntry;
+
+/** By the name of a defined service. */
+export type ServiceSettings = Readonly<Record<string, Readonly<Record<string, string>>>>;

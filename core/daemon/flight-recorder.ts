@@ -95,7 +95,7 @@ export function withoutKey(config: ClusterConfig): ClusterConfig {
     );
     return settings.length === 0 ? service : { ...service, settings: Object.fromEntries(settings) };
   });
-  return withoutInlineKey({ ...config, entries, services });
+  return withoutInlineKey({ ...config, entries, services, ...(config.serviceSettings && { serviceSettings: {} }) });
 }
 
 function withoutInlineKey(config: ClusterConfig): ClusterConfig {

@@ -119,6 +119,7 @@ export function createInstance(
       cluster: clusterOf(node, user),
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
+      serviceEnvironment: capabilities['serviceEnvironment']?.(user),
       synchronizeAgain,
       localWork,
       capability: <T>(wanted: string): T => {

@@ -65,6 +65,8 @@ export interface PluginContext {
   readonly replaced?: readonly object[] | undefined;
   /** @internal The node's cmap, for an engine that also runs on a node without the capability `configuration`. */
   readonly configuration?: ConfigurationView | undefined;
+  /** @internal The capability of that name, for a defined service, which also runs on a node without it. */
+  readonly serviceEnvironment?: unknown;
   /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */
   synchronizeAgain?(): void;
   /** @internal The `localWork` of this node's engines. */

@@ -26,6 +26,7 @@ export interface EmbeddedSettings {
   readonly isTemporary?: boolean;
   readonly totem: Readonly<Record<string, string>>;
   readonly services: readonly string[];
+  readonly serviceSettings?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly requireQuorum?: boolean;
   readonly instance?: string;
   /** For `chorale dev`: the node serves other programs like a daemon with this control socket. */

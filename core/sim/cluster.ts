@@ -18,6 +18,8 @@ import { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { Scheduler } from './scheduler.js';
 import { ServiceChecks } from './service-checks.js';
+import { SimulatedEnvironment } from './service-environment.js';
+import type { ServiceEnvironmentOptions } from './service-environment.js';
 import { withHandlerFaults } from './service-threads.js';
 import type { HandlerFaults } from './service-threads.js';
 import type { SimDisk } from './sim-disk.js';
@@ -28,7 +30,7 @@ import { VirtualHosts } from './virtual-hosts.js';
 import { VirtualStreams } from './virtual-streams.js';
 import { VirtualTransport } from './virtual-transport.js';
 
-export interface SimulatedClusterOptions {
+export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   /** Ids of the nodes. */
   readonly nodes: readonly number[];
   /** The plugins of a node; called at each start of the node. */
@@ -111,6 +113,7 @@ export class SimulatedCluster {
     const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
     const checks = new ServiceChecks((problem) => this.observer.problem('services', problem));
+    const environment = new SimulatedEnvironment(options, (problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
       const given = (options.plugins?.(nodeId) ?? []).map((plugin) => withHandlerFaults(plugin, options.handlerFaults));
       const own = options.checkServices === false ? given : given.map((plugin) => checks.watched(plugin));
@@ -137,7 +140,7 @@ export class SimulatedCluster {
         recorder: this.observer,
         random: random.split(`node ${nodeId}`),
         plugins: () => pluginsOf(nodeId).map((plugin) => ({ plugin })),
-        capabilities: () => options.capabilities?.(nodeId) ?? {},
+        capabilities: () => ({ ...environment.capabilitiesOf(nodeId), ...options.capabilities?.(nodeId) }),
         ran: () => void (this.ran = true),
         log: (node, severity, subsystem, text) => this.log(node, severity, subsystem, text),
       });

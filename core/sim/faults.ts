@@ -4,8 +4,9 @@ import { connect } from '../coordination/client/connect.js';
 import type { Plugin } from '../host/plugin.js';
 import { SimulatedCluster } from './cluster.js';
 import { Random } from './random.js';
+import type { ServiceEnvironmentOptions } from './service-environment.js';
 
-export interface FaultRunOptions<T> {
+export interface FaultRunOptions<T> extends ServiceEnvironmentOptions {
   readonly services?: readonly Plugin[];
   /** The ids of the nodes. Default: 1, 2 and 3. */
   readonly nodes?: readonly number[];
@@ -24,17 +25,19 @@ const LIMIT_MS = 600_000;
 
 /** Runs a workload on simulated clusters under crashes, partitions, pauses and packet loss. Rejects with the seed and its faults. */
 export async function runWithFaults<T>(options: FaultRunOptions<T>): Promise<void> {
-  const { services = [], nodes = [1, 2, 3], seeds = 10, workload, check, log, ...unknown } = options;
+  const { services = [], nodes = [1, 2, 3], seeds = 10, workload, check, log, effects, settings, ...unknown } = options;
   const all = typeof seeds === 'number' ? Array.from({ length: seeds }, (_, at) => at + 1) : seeds;
   if (typeof workload !== 'function' || Object.keys(unknown).length > 0 || all.length === 0)
     throw new TypeError(
-      'runWithFaults takes { workload, check, services, nodes, seeds, log }, and needs a workload and a seed',
+      'runWithFaults takes { workload, check, services, nodes, seeds, log, effects, settings }, and needs a workload and a seed',
     );
   for (const seed of all) {
     const simulated = new SimulatedCluster({
       nodes,
       seed,
       plugins: () => services,
+      effects,
+      settings,
       coreServices: true,
       ...(log && { log }),
     });

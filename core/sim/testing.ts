@@ -5,6 +5,7 @@
  */
 export { SimulatedCluster } from './cluster.js';
 export type { SimulatedClusterOptions } from './cluster.js';
+export type { ServiceEnvironmentOptions, SimulatedEffect, SimulatedEffectContext } from './service-environment.js';
 export { SimulatedProgram } from './program.js';
 export { SimulatedProcess, SimulatedProcesses } from './processes.js';
 export { SimulatedConnection, SimulatedSockets } from './sockets.js';

@@ -22,6 +22,7 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['uidgid { }', /^uidgid\./],
   ['access { }', /^access\./],
   ['service { }', /^service\./],
+  ['service_settings { }', /^service_settings\./],
   ...['ais', 'ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
   ['resources { }', /^resources\./],
   ['pload { }', /^pload\./],

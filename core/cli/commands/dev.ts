@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-import { failed } from '../../command/context.js';
+import { failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { between } from '../../command/options.js';
 import { runsOwnDaemon } from '../../client/default-daemon.js';
@@ -28,6 +28,7 @@ const GREETING_MS = 5000;
 interface DevOptions {
   readonly stateDir?: string;
   readonly http?: number;
+  readonly set?: Record<string, string>;
 }
 
 export const devFamily: CommandFamily = (program, { io, daemon }) => {
@@ -44,12 +45,13 @@ export const devFamily: CommandFamily = (program, { io, daemon }) => {
     )
     .option('--state-dir <directory>', 'keep the state there, instead of in a temporary directory')
     .option('--http <port>', 'serve the JSON routes and the status page on this port of 127.0.0.1', between(1, 65_535))
+    .option('--set <key=value>', 'give the services this setting; may be repeated', addSetting)
     .action((files: string[], options: DevOptions) => develop(files, options, daemon(), io));
 };
 
 async function develop(
   files: string[],
-  { http: port, ...options }: DevOptions,
+  { http: port, set = {}, ...options }: DevOptions,
   choice: DaemonChoice,
   io: CommandIo,
 ): Promise<void> {
@@ -61,10 +63,11 @@ async function develop(
   const interrupted = io.untilInterrupted();
   const log = (line: string): void => void (ROUTINE_LINE.test(line) || io.err(line));
   const names = services.map(({ name }) => name);
+  const settings = Object.fromEntries(names.map((name) => [name, set]));
   const http =
     port === undefined ? undefined : { port, tokenFile: tokenFileBeside(path), services: ['coordination', ...names] };
   const node = await EmbeddedNode.start(
-    { ...options, services: services.map(({ code }) => code.place), log, logLevel: 'info' },
+    { ...options, settings, services: services.map(({ code }) => code.place), log, logLevel: 'info' },
     path,
     http,
   );
@@ -88,6 +91,12 @@ async function develop(
   await node.stop();
   const cause = await node.ended;
   if (cause !== undefined) throw cause;
+}
+
+function addSetting(text: string, earlier: Record<string, string> = {}): Record<string, string> {
+  const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+  if (key === undefined) throw usage('give --set as KEY=VALUE');
+  return { ...earlier, [key]: value! };
 }
 
 /** The token stays the same from one start to the next. */

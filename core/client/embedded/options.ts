@@ -27,6 +27,8 @@ export interface StartNodeOptions {
   readonly totem?: Readonly<Record<string, string | number>>;
   /** Plugins to load, as named in `service` sections. */
   readonly services?: readonly string[];
+  /** By the name of a defined service: its `settings`, as in the section `service_settings`. */
+  readonly settings?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** `ais.require_quorum`: whether CKPT, EVT, LCK and MSG wait without quorum. Default: only after a start. */
   readonly requireQuorum?: boolean;
   /** Also serves other programs on this host under this name, such as `chorale status -i NAME`. */
@@ -52,6 +54,7 @@ const OPTION_NAMES = [
   'log',
   'logLevel',
   'requireQuorum',
+  'settings',
 ];
 const DEFAULT_PORT = 5405;
 const MAX_LINKS = 8;
@@ -99,6 +102,7 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
     ...(requireQuorum !== undefined && { requireQuorum }),
     ...{ self, nodes, port, services: services.map(String), logLevel, totem, hasAddress: options.nodes !== undefined },
     ...(key !== undefined && { key }),
+    ...(options.settings !== undefined && { serviceSettings: checkedSettings(options.settings) }),
     ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),
     ...(instance !== undefined && { instance }),
   };
@@ -171,6 +175,15 @@ function totemOf(totem: unknown): Record<string, string> {
     return [name, String(value)];
   });
   return Object.fromEntries(entries) as Record<string, string>;
+}
+
+function checkedSettings<Settings>(settings: Settings): Settings {
+  if (!isRecord(settings) || !Object.values(settings).every(isRecord))
+    refuse(`"settings" must have an object for each service, such as { orders: { url: 'https://example.com' } }`);
+  for (const [service, values] of Object.entries(settings))
+    for (const [key, value] of Object.entries(values as object))
+      if (typeof value !== 'string') refuse(`settings.${service}.${key} must be a string, and not ${typeof value}`);
+  return settings;
 }
 
 /** Without this check a key could go unused, or the host's key file be read. */

@@ -170,6 +170,13 @@ export const OTHER_DIRECTIVES = tableOf([
       own: true,
     },
   }),
+  ...directivesOf('service_settings.*', {
+    '*': {
+      meaning:
+        'A [setting](../programming/service-settings.md) of the defined service with that name. It is not stored in cmap.',
+      own: true,
+    },
+  }),
   ...directivesOf('resources', {
     watchdog_device: {
       meaning: 'Watchdog device that resets the machine when the daemon hangs or a resource fails; `off` for none.',

@@ -1,4 +1,4 @@
-import { isSecretParameter, secretsIn } from '../../base/passwords.js';
+import { SERVICE_SETTINGS, isSecretParameter, secretsIn } from '../../base/passwords.js';
 import { joinPath, MAX_PATH_BYTES } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
 import type * as directives from '../directives/index.js';
@@ -93,6 +93,11 @@ class Parser {
     const brace = this.options.bracesInValues && /^[^{]*:/.test(content) ? -1 : content.indexOf('{');
     const colon = content.indexOf(':');
     if (this.isMalformedPassword(content, brace, colon)) {
+      if (this.isOfSettings(content)) {
+        const text =
+          'write "NAME {", "KEY: VALUE" and "}" on lines of their own; for a value with "{", use KEY_from_file';
+        return this.report.problem('parse', at(origin, this.innermost.path), text);
+      }
       const remedy =
         this.open[1]?.path === 'fencing'
           ? 'for one that contains "{", use password_script'
@@ -138,6 +143,10 @@ class Parser {
     return !this.options.anyLength && bytesOf(path) + bytesOf(name) + 1 > MAX_PATH_BYTES;
   }
 
+  private isOfSettings(content: string): boolean {
+    return this.open[1]?.path === SERVICE_SETTINGS || content.startsWith(SERVICE_SETTINGS);
+  }
+
   /** The usual errors would quote the line. */
   private isMalformedPassword(content: string, brace: number, colon: number): boolean {
     const isName = (end: number): boolean =>
@@ -145,6 +154,7 @@ class Parser {
     if (brace < 0 && (content === '}' || (colon > 0 && isName(colon)))) return false;
     const isFencing = this.open[1]?.path === 'fencing' || /^fencing\b/.test(content);
     if (!isFencing && content.slice(brace + 1).trim() === '' && isName(brace)) return false;
+    if (this.isOfSettings(content)) return true;
     if (this.innermost.path === 'totem' && brace > 0 && /^key\b/.test(content)) return true;
     // Elsewhere, `token` is a timeout.
     const rest = isFencing ? content : content.replace(/token/gi, '');

@@ -5,9 +5,10 @@ import type { CommandContext } from '../../command/command-io.js';
 import { positive, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { contentsOf } from '../client/service-contents.js';
-import { decodeOptional, timerState } from '../protocol/defined.js';
+import { timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { ContentsEntry } from '../protocol/defined.proto.js';
+import { callOf } from '../protocol/timer-call.js';
 import { decodeValue } from '../protocol/values.js';
 import { valueText, word } from './map.js';
 import { withDefinedService } from './with-service.js';
@@ -64,13 +65,21 @@ function formatKey({ key, value: encoded }: ContentsEntry, json: boolean): strin
 
 function formatTimer({ key, value, remainingMs }: ContentsEntry, json: boolean): string {
   const timer = Invocation.view(value);
-  const { name: handler, attempts = 0, error } = timer;
-  const args = timer.args
-    .map(decodeOptional)
-    .map((one) => (one instanceof Uint8Array ? { base64: valueText(one) } : one));
+  const { attempts = 0, error } = timer;
+  const { handler, args: given, effectId } = callOf(timer);
+  const args = given.map((one) => (one instanceof Uint8Array ? { base64: valueText(one) } : one));
   const state = timerState(timer);
   if (json)
-    return plainJson({ key, handler, args, state, ...(state !== 'failed' && { remainingMs }), attempts, error });
+    return plainJson({
+      key,
+      handler,
+      args,
+      effectId,
+      state,
+      ...(state !== 'failed' && { remainingMs }),
+      attempts,
+      error,
+    });
   const call = `${handler}(${args.map((one) => plainJson(one) ?? 'undefined').join(', ')})`;
   const time = state === 'failed' ? 'failed' : remainingMs === 0 ? 'due' : `in ${(remainingMs / 1000).toFixed(1)} s`;
   return printable(`${word(key)}  ${call}  ${time}${attempts > 0 ? `  attempt ${attempts}: ${error}` : ''}`);

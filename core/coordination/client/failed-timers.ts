@@ -1,6 +1,7 @@
 import type { SessionClient } from '../../client/session/session-client.js';
 import { DefinedOperations, decodeOptional } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
+import { callOf } from '../protocol/timer-call.js';
 import { invalid } from '../protocol/values.js';
 import { WAIT_OPTIONS, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
@@ -9,6 +10,8 @@ export interface FailedTimer {
   readonly key: string;
   readonly handler: string;
   readonly args: unknown[];
+  /** The `id` of an effect. */
+  readonly effectId?: string;
   readonly attempts: number;
   /** That of the last attempt. */
   readonly error: string;
@@ -34,8 +37,9 @@ export class FailedTimers {
       );
       if (timers.length === 0) return found;
       for (const { key, value } of timers) {
-        const { name: handler, args, attempts = 0, error = '' } = Invocation.view(value);
-        found.push({ key, handler, args: args.map(decodeOptional), attempts, error });
+        const timer = Invocation.view(value);
+        const { attempts = 0, error = '' } = timer;
+        found.push({ key, ...callOf(timer), attempts, error });
       }
     }
   }

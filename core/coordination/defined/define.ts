@@ -11,6 +11,7 @@ import type {
   ServiceDescription,
 } from '../protocol/definition.js';
 import type { Checked, UnlessId, WithInputs } from '../protocol/definition-checks.js';
+import { EFFECT_HANDLERS, EFFECT_LIMITS, withEffectHandlers } from './effects/definition.js';
 import { pluginOf } from './plugin.js';
 import { DEFAULT_LIMITS, checkLimit } from './thread.js';
 import { SYNCHRONOUS } from './transaction.js';
@@ -18,7 +19,10 @@ import { SYNCHRONOUS } from './transaction.js';
 /** A plugin from which `cluster.service` derives the client. */
 export interface Service<Changes = unknown, Reads = unknown> extends Plugin, Defined<Changes, Reads> {}
 
-const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'validate', 'version', 'migrate', 'limits'];
+/** @internal `Timer` is any string for a service without `timers`. */
+type Startable<Timer, Effect> = [Effect] extends [never] ? Timer : string extends Timer ? Effect : Timer | Effect;
+
+const FIELDS = ['name', 'id', 'changes', 'reads', 'timers', 'effects', 'validate', 'version', 'migrate', 'limits'];
 
 /**
  * Creates a durable, replicated service from its handlers. Export it as the default of its module. Throws a PluginError.
@@ -35,18 +39,25 @@ export function defineService<
   Migrate = unknown,
   Validators = unknown,
   Id = unknown,
+  EffectName extends string = never,
 >(
   definition: ServiceDescription<
     Changes,
     Reads,
     Timer,
-    FullContext<ServiceContext<NoInfer<UnlessId<Id, Timer, string>>>>
-  > &
-    Checked<KnownChanges, KnownReads, Timers, Migrate, Validators, Id>,
+    FullContext<ServiceContext<NoInfer<UnlessId<Id, Startable<Timer, EffectName>, string>>>>
+  > & { readonly effects?: Readonly<Record<EffectName, unknown>> } & Checked<
+      KnownChanges,
+      KnownReads,
+      Timers,
+      Migrate,
+      Validators,
+      Id
+    >,
 ): NoInfer<Service<WithInputs<Changes, KnownChanges, Validators>, WithInputs<Reads, KnownReads, Validators>>> {
   const code = definition as Omit<ServiceDefinition, 'id'>;
   check(code);
-  return pluginOf({ ...code, id: definition.id ?? SHARED_SERVICE_ID, version: code.version ?? 1 });
+  return pluginOf({ ...withEffectHandlers(code), id: definition.id ?? SHARED_SERVICE_ID, version: code.version ?? 1 });
 }
 
 function check(definition: ServiceDescription): void {
@@ -73,10 +84,29 @@ function check(definition: ServiceDescription): void {
       if (kind === 'reads' && own(changes, operation)) refuse(`"${operation}" is a change and a read: rename one`);
     }
   }
+  for (const [effect, given] of entriesOf('effects', definition.effects)) {
+    if (own(definition.timers, effect))
+      refuse(`"${effect}" is a timer and an effect: rename one, or give the effect a "done"`);
+    checkEffect(`effects.${effect}`, typeof given === 'function' ? { run: given } : given);
+  }
   for (const [operation, schemas] of entriesOf('validate', definition.validate)) {
     if (!own({ ...changes, ...reads }, operation)) refuse(`validate.${operation} belongs to no change or read`);
     if ([schemas].flat().some((schema) => typeof Object(schema)['~standard']?.validate !== 'function'))
       bad(`validate.${operation}`, schemas, 'an array with a Standard Schema validator for each argument');
+  }
+}
+
+function checkEffect(field: string, effect: unknown): void {
+  if (!isRecord(effect) || typeof effect['run'] !== 'function')
+    bad(field, effect, 'an async function, or an object that has one as "run"');
+  if (effect['run'].constructor.name.includes('Generator')) refuse(`${field} is a generator: give an async function`);
+  const fields: readonly string[] = ['run', ...EFFECT_HANDLERS, ...EFFECT_LIMITS];
+  const unknown = Object.keys(effect).find((name) => !fields.includes(name));
+  if (unknown !== undefined) refuse(`${field} has no field "${unknown}"; the fields are ${fields.join(', ')}`);
+  for (const kind of EFFECT_HANDLERS) if (effect[kind] !== undefined) checkHandler(`${field}.${kind}`, effect[kind]);
+  for (const limit of EFFECT_LIMITS) {
+    const wanted = effect[limit] === undefined ? undefined : checkLimit(limit, effect[limit]);
+    if (wanted !== undefined) bad(`${field}.${limit}`, effect[limit], wanted);
   }
 }
 

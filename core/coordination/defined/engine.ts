@@ -22,6 +22,8 @@ import { Effects, Invocation, NodeCode, Piece, RetryRequest, Submission } from '
 import type { Write } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { contentsPage } from './contents.js';
+import { effectNames } from './effects/definition.js';
+import { EffectScheduler } from './effects/scheduler.js';
 import { Executor } from './executor.js';
 import { HandlerLog } from './handler-log.js';
 import type { HandlerLine } from './handler-log.js';
@@ -70,6 +72,7 @@ export class DefinedEngine extends SessionEngine {
   /** For the simulator's checks. */
   observer: { run(handle: () => Transaction): Transaction; applied(revision: number): void } | undefined;
   readonly incidents: Incidents;
+  readonly effectRuns: EffectScheduler = new EffectScheduler(this);
   readonly usage = new UsageTable();
   readonly attempts: MigrationAttempts;
   private readonly host = this.part(StatePart).host;
@@ -194,6 +197,7 @@ export class DefinedEngine extends SessionEngine {
       entropy: this.context.entropy,
       now: () => this.clock.now(),
       warn: (text) => this.log.log('warning', text),
+      received: (_job, settings) => void (this.inlineLog.settings = settings),
       logOf: (handler) => this.inlineLog.of(handler),
       enter: (_task, _input, run) => this.observer?.run(run) ?? run(),
     };
@@ -227,6 +231,7 @@ export class DefinedEngine extends SessionEngine {
   }
 
   proceed(): void {
+    this.effectRuns.closeOldThreads();
     this.executor.wake();
     this.submissions.expectProgress();
     this[SESSIONS].sendForwarded();
@@ -235,7 +240,7 @@ export class DefinedEngine extends SessionEngine {
   protected override announcement(): Uint8Array {
     const { version, changes, reads } = this.installed;
     const previous = (this.earlierCode(this.current.header.version) ?? this.earlier[0])?.version ?? 0;
-    const operations = Object.keys({ ...changes, ...reads });
+    const operations = [...Object.keys({ ...changes, ...reads }), ...effectNames(this.installed)];
     const code = { node: this.nodeId, version, previous, operations, ...(this.isDeployed && { isDeployed: true }) };
     return concat([NodeCode.encode(code), RetryRequest.encode({ fingerprint: this.attempts.request(this.current) })]);
   }
@@ -263,6 +268,7 @@ export class DefinedEngine extends SessionEngine {
     this.staged = undefined;
     this.attempts.ended();
     this.executor.reset();
+    this.effectRuns.reset();
     super.stateReplaced();
     this.reads.reset();
     this.restart();
@@ -270,7 +276,10 @@ export class DefinedEngine extends SessionEngine {
 
   protected override availabilityChanged(): void {
     super.availabilityChanged();
-    if (this.availability.state === 'unavailable') this.executor.dropSubmissions();
+    if (this.availability.state === 'unavailable') {
+      this.executor.dropSubmissions();
+      this.effectRuns.suspend();
+    }
     if (this.availability.state === 'serving') {
       this.attempts.asks = false;
       this.prepareCode();
@@ -311,7 +320,7 @@ export class DefinedEngine extends SessionEngine {
     const before = this.obstacle;
     this.candidates = fitting.map(({ node }) => node);
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
-    this.submissions.restart(header.pieces.length > 0);
+    this.submissions.restart(header.pieces.length > 0 || this.current.dueEffects.size > 0);
     if (this.obstacle !== before) super.availabilityChanged();
     this.proceed();
   }
@@ -327,6 +336,7 @@ export class DefinedEngine extends SessionEngine {
       if (piece.last) isApplied = this.applyEffects(piece, ordering);
     }
     if (isApplied) header.head = piece.id;
+    if (isApplied && ordering.node !== this.nodeId) this.effectRuns.suspend();
     this.executor.settled(piece.id, isApplied);
     this.submissions.settled(piece, ordering.node, isApplied);
     this.observer?.applied(ordering.revision);
@@ -401,6 +411,7 @@ export class DefinedEngine extends SessionEngine {
 
   private migrated(version: number, failure: string): void {
     Object.assign(this.current.header, { version, failure });
+    if (failure === '') this.effectRuns.reset();
     this.attempts.ended();
     this.reads.reset();
     this.restart();

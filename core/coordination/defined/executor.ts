@@ -83,11 +83,13 @@ export class Executor {
   timerWritten(key: string): void {
     this.draft?.timers.delete(key);
     this.timerVerdicts.delete(key);
+    this.host.effectRuns.drop(key);
   }
 
   /** A piece of any node has been applied, or was void. */
   settled(id: number, isApplied: boolean): void {
     const isOwn = this.draft?.proposed.has(id) === true;
+    if (isOwn && isApplied) this.host.effectRuns.isAuthor = true;
     if (isOwn && isApplied) this.draft!.applied(id);
     else if (isOwn || isApplied) this.dropDraft();
   }
@@ -123,6 +125,7 @@ export class Executor {
     if (!runner.hasCopy || !host.isMigrating) draft.isOpen = false;
     draft.time = host.timeAfter(draft.time);
     if (host.isMigrating) return this.migrate(draft);
+    this.runEffects();
     this.failTimers(draft);
     if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
     if (this.job === undefined) this.runChanges(draft);
@@ -131,6 +134,18 @@ export class Executor {
   private start(draft: Draft, groups: Group[], finish: (end: JobEnd) => void): void {
     this.job = { finish };
     this.runner.run(groups, draft.time);
+    if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);
+  }
+
+  private get hasDueEffects(): boolean {
+    const { host } = this;
+    return host.current.dueEffects.size > 0 && host.isInCharge && !host.isMigrating;
+  }
+
+  /** The first heartbeat makes this node the author of the last piece, if it is not. */
+  private runEffects(): void {
+    if (!this.hasDueEffects) return;
+    this.host.effectRuns.startDue();
     if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);
   }
 
@@ -170,7 +185,7 @@ export class Executor {
     const { due, keys } = host.current;
     const timers = [];
     let cost = 0;
-    for (const key of due) {
+    for (const key of chain(host.effectRuns.ends.keys(), due.queues(keys).ready)) {
       if (cost >= JOB_COST / 2) break;
       if (draft.timers.has(key)) continue;
       timers.push(keys.get(key)!);
@@ -188,7 +203,10 @@ export class Executor {
     const timers = this.nextTimers(draft);
     if (timers.length === 0) return;
     const given = new Map(
-      timers.map((timer) => [{ operation: 0, request: timer.value, key: timer.key } as Task, timer]),
+      timers.map((timer) => [
+        { operation: 0, request: timer.value, key: timer.key, effectEnd: host.effectRuns.ends.get(timer.key) } as Task,
+        timer,
+      ]),
     );
     const group = { kind: GroupKind.TIMERS, serial: 0, tasks: [...given.keys()] };
     const isUnchanged = (task: Task): boolean => host.current.keys.get(task.key!) === given.get(task);
@@ -267,7 +285,7 @@ export class Executor {
     }
   }
 
-  /** Tells the nodes that wait for a busy thread that this executor has not stalled, because they would repeat its work. */
+  /** Tells the nodes that wait for a busy thread or for effects that this executor has not stalled, because they would repeat its work. */
   private beat(): void {
     const { host, inbox } = this;
     const owners = new Set(this.seen.filter((one) => inbox.has(one)).map(({ owner }) => owner));
@@ -275,7 +293,7 @@ export class Executor {
     const isQuiet = head === this.seenHead;
     this.seen = [...inbox];
     this.seenHead = head;
-    if (this.job === undefined) return;
+    if (this.job === undefined && !this.hasDueEffects) return;
     this.heartbeat.start(HEARTBEAT_MS);
     if (!host.mayExecute || this.draft?.proposed.has(this.lastHeartbeat)) return;
     if (this.draft === undefined && !host.isInCharge) return this.refuseAll();
@@ -295,4 +313,8 @@ export class Executor {
     this.inbox.delete(submission);
     this.host.propose({ ...submission, base: 0, id: 0, first: true, last: true, bytes: NO_BYTES });
   }
+}
+
+function* chain<T>(...parts: Iterable<T>[]): Iterable<T> {
+  for (const part of parts) yield* part;
 }

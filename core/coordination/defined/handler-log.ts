@@ -3,7 +3,9 @@ import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../../base/log-limits.js';
 import type { Severity } from '../../base/logger.js';
 import { plainJson } from '../../base/plain-json.js';
 import { printable } from '../../base/printable.js';
+import type { PluginSettings } from '../../host/plugin.js';
 import type { ServiceLog } from '../protocol/definition.js';
+import { hideSecrets } from './settings.js';
 
 /** For each severity in a period, so that a flood of debug lines does not hide an error. */
 const MAX_LINES = 200;
@@ -19,6 +21,8 @@ export interface HandlerLine {
 
 /** The log of a service's code. It limits the lines where they arise, so that they cannot flood the node's thread. */
 export class HandlerLog {
+  /** Their secrets are masked. */
+  settings: PluginSettings = {};
   private readonly byHandler = new Map<string, ServiceLog>();
   private readonly limit = new RateLimit<Severity>(MAX_LINES, (severity, count) =>
     this.send(severity, '', `${count} ${severity} lines were dropped`),
@@ -44,7 +48,7 @@ export class HandlerLog {
   /** `format` is called only for a text that is not dropped. */
   write(severity: Severity, handler: string, format: () => string): void {
     if (!this.admits(severity)) return;
-    const text = format();
+    const text = hideSecrets(format(), this.settings);
     const lines = (text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text).split('\n');
     lines.forEach((line, at) => (at === 0 || this.admits(severity)) && this.send(severity, handler, printable(line)));
   }

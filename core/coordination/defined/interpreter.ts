@@ -4,12 +4,15 @@ import { DISKS_NEARLY_FULL } from '../../replication/sessions/disks-full.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
 import { Entry } from '../engine/map/entry.js';
 import { once } from '../idempotency/results.js';
-import { DefinedOperations, NO_BYTES, THROWN, hashOf, own } from '../protocol/defined.js';
+import { DefinedOperations, NO_BYTES, THROWN, hashOf, invocationOf, own } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
 import { KeyedOperations, RESULT_PREFIX } from '../protocol/idempotency.js';
+import { effectOf } from '../protocol/timer-call.js';
 import { encodeValue } from '../protocol/values.js';
+import { completeEffect } from './effects/completion.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
-import type { Caller, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
+import type { Caller, EffectEnd, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
+import { parseSettings } from './settings.js';
 import { Layer } from './state.js';
 import type { Definition } from './thread.js';
 import { TIMER_PREFIX, afterFailure } from './timers.js';
@@ -27,6 +30,8 @@ const MAX_DEPENDENCIES = 1000;
 
 export interface InterpreterHost extends TransactionHost {
   now(): number;
+  /** Called before a job runs. */
+  received?(job: Job, settings: Input['settings']): void;
   /** Calls `run`, which runs the author's code for this task of the job. */
   enter(task: number, input: Input, run: () => Transaction): Transaction;
 }
@@ -58,6 +63,7 @@ export class Interpreter {
   run(encoded: Uint8Array): Uint8Array {
     const job = (this.job = Job.view(encoded));
     this.update(job);
+    this.host.received?.(job, this.settings);
     this.task = this.cost = 0;
     this.endsAt = this.host.now() + JOB_MS;
     const groups: GroupResult[] = [];
@@ -78,7 +84,7 @@ export class Interpreter {
     for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
     if (pending.length === 0) this.draft = new Layer(this.committed);
     if (voters.length > 0) this.voters = voters.map((voter) => NodeCode.decode(voter));
-    if (settings !== undefined) this.settings = Object.freeze(JSON.parse(settings) as Input['settings']);
+    if (settings !== undefined) this.settings = parseSettings(settings);
   }
 
   private runGroup({ kind, serial, caller, tasks }: Group): GroupResult {
@@ -101,9 +107,9 @@ export class Interpreter {
     return { results, writes: encodeWrites(writes), hasMore: false };
   }
 
-  private runTask(kind: GroupKind, { operation, request, key }: Task, caller: Caller): TaskResult {
+  private runTask(kind: GroupKind, { operation, request, key, effectEnd }: Task, caller: Caller): TaskResult {
     try {
-      if (kind === GroupKind.TIMERS) return this.runTimer(key!);
+      if (kind === GroupKind.TIMERS) return this.runTimer(key!, effectEnd);
       if (kind === GroupKind.WATCHES) return this.watch(Invocation.view(request), caller);
       if (kind === GroupKind.READS) return resultOf(this.transact('reads', Invocation.view(request), caller));
       if (operation === DefinedOperations.change.id) return this.change(Invocation.view(request), caller);
@@ -143,16 +149,28 @@ export class Interpreter {
   }
 
   /** The quota does not apply, because a timer may be what frees the space. */
-  private runTimer(key: string): TaskResult {
+  private runTimer(key: string, effectEnd: EffectEnd | undefined): TaskResult {
     // The timer has run, or was moved or stopped.
     if (this.draft.entries.has(key)) return DONE;
     const timer = this.draft.get(key)!;
     this.write(new Entry(key, NO_BYTES, 0));
     if (key.startsWith(RESULT_PREFIX)) return DONE;
-    const { result, writes } = this.transact('timers', Invocation.view(timer.value));
-    if (result instanceof ClusterError) this.write(afterFailure(timer, errorText(result), this.code));
-    for (const entry of writes.entries.values()) this.write(entry);
+    const invocation = Invocation.view(timer.value);
+    if (effectOf(invocation) === undefined) {
+      const error = this.runTimerHandler(invocation);
+      if (error !== undefined) this.write(afterFailure(timer, error, this.code));
+    } else {
+      const kept = completeEffect(this.code, timer, effectEnd, (handler) => this.runTimerHandler(handler));
+      if (kept !== undefined) this.write(kept);
+    }
     return DONE;
+  }
+
+  /** Returns its error. */
+  private runTimerHandler(invocation: Invocation): string | undefined {
+    const { result, writes } = this.transact('timers', invocation);
+    for (const entry of writes.entries.values()) this.write(entry);
+    return result instanceof ClusterError ? errorText(result) : undefined;
   }
 
   private repair({ key, drops }: TimerRepair): TaskResult {
@@ -161,7 +179,11 @@ export class Interpreter {
     // An operator need not wait for the remaining attempts.
     const isFailed = timer?.attempts !== undefined;
     if (isFailed) {
-      const again = { name: timer.name, args: timer.args, validated: [], delayMs: 0, known: 0 };
+      const again = {
+        ...invocationOf(timer.name, []),
+        args: timer.args,
+        ...(timer.result && { result: timer.result }),
+      };
       this.write(new Entry(TIMER_PREFIX + key, drops ? NO_BYTES : Invocation.encode(again), 0));
     }
     return { error: '', body: encodeValue(isFailed) };
@@ -191,7 +213,16 @@ export class Interpreter {
 
   private transact(kind: Input['kind'], invocation: Invocation, caller?: Caller): Transaction {
     const { code, host, settings } = this;
-    const input = { kind, invocation, keys: this.draft, now: this.job.now, caller, settings, drawn: [] };
+    const input = {
+      kind,
+      invocation,
+      keys: this.draft,
+      now: this.job.now,
+      caller,
+      settings,
+      voters: this.voters,
+      drawn: [],
+    };
     const began = host.now();
     const transaction = host.enter(this.task, input, () => new Transaction(code, input, host));
     const micros = Math.round(1000 * (host.now() - began));

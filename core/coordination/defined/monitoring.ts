@@ -1,11 +1,13 @@
 import { withWarnings } from '../../base/conditions.js';
 import type { Condition } from '../../base/conditions.js';
 import { printable } from '../../base/printable.js';
+import { sum } from '../../base/sum.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
 import { own, timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { DEFINED } from './conditions.js';
+import { effectNames } from './effects/definition.js';
 import type { DefinedEngine } from './engine.js';
 import { MIGRATION_KEY, TIMER_PREFIX } from './timers.js';
 import { USAGE_METRICS } from './usage.js';
@@ -34,7 +36,10 @@ export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
 
 /** Says so if the installed code cannot run some of the timers. */
 export function missingHandlers({ name, current, installed }: DefinedEngine): string | undefined {
-  const missing = [...current.timers.handlers].filter(([handler]) => own(installed.timers, handler) === undefined);
+  const effects = effectNames(installed);
+  const missing = [...current.timers.handlers].filter(
+    ([handler]) => own(installed.timers, handler) === undefined && !effects.includes(handler),
+  );
   if (missing.length === 0) return undefined;
   const handlers = missing.map(([handler, count]) => `${name}.${handler} of ${counted(count)}`).join(', ');
   return `version ${installed.version} lacks the handler ${handlers}. Such timers are kept as failed: restore the handler, or move them in "migrate"`;
@@ -62,6 +67,9 @@ function statusOf(engine: DefinedEngine): StatusSection {
       version,
       keys: current.keys.size - Number(current.keys.entries.has(MIGRATION_KEY)),
       ...(!('open' in engine.code) && { handlers: "on the node's own thread, without limits" }),
+      ...(engine.code.effects && {
+        effects: `${dueEffects(engine)} due, ${engine.effectRuns.runningCount} running on this node`,
+      }),
       ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
     },
     ...withWarnings(conditions.map((one) => ({ ...one, text: printable(one.text) }))),
@@ -84,6 +92,10 @@ function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Ite
       example: example(timers.failed.from('')),
       name,
     });
+}
+
+function dueEffects({ current }: DefinedEngine): number {
+  return sum(Array.from(current.dueEffects.values(), ({ size }) => size));
 }
 
 function counted(timers: number): string {

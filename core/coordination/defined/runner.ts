@@ -6,6 +6,7 @@ import type { DefinedEngine } from './engine.js';
 import { JOB_COST, costOf } from './interpreter.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Group, Task } from './jobs.proto.js';
+import { settingsText } from './settings.js';
 import { NO_TASK, SLOW_MS } from './thread.js';
 import type { Code, Thread, ThreadEvent } from './thread.js';
 
@@ -34,6 +35,7 @@ export class Runner {
   /** The rest of a new copy. */
   private uncopied: Iterator<Entry, undefined> | undefined;
   private voters: readonly NodeCode[] | undefined;
+  private settings = '';
   private code: Code | undefined;
   private thread: Thread | undefined;
   private groups: readonly Group[] | undefined;
@@ -75,7 +77,8 @@ export class Runner {
     for (const group of groups) group.serial = ++this.lastSerial;
     const job: Job = { clears, committed, dropsDraft, updates, now, voters: [], groups: isCurrent ? groups : [] };
     if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));
-    if (clears) job.settings = JSON.stringify(context.settings);
+    const settings = settingsText(context);
+    if (clears || settings !== this.settings) job.settings = this.settings = settings;
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
     this.hasCopy = true;

@@ -4,6 +4,7 @@ import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Header, Write } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { valueSize } from '../protocol/map.js';
+import { DueSet } from './due-set.js';
 import { TIMER_PREFIX, TimerIndex } from './timers.js';
 
 export const PAGE_BYTES = 128 * 1024;
@@ -79,7 +80,7 @@ export class DefinedState {
   keys = new Layer();
   timers = new TimerIndex();
   header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
-  due = new Set<string>();
+  readonly due = new DueSet();
   private hasHeader = false;
 
   /** The version whose handlers serve: that of the state, until all listed nodes have a higher one that migrates it. */
@@ -92,6 +93,11 @@ export class DefinedState {
     return nodes.length === 0 || failure !== ''
       ? version
       : Math.max(version, Math.min(...nodes.map((code) => code.version)));
+  }
+
+  /** The keys of the due timers whose effects have to run, by the name of the effect. */
+  get dueEffects(): ReadonlyMap<string, ReadonlySet<string>> {
+    return this.due.queues(this.keys).effects;
   }
 
   put(entry: Entry): void {
@@ -138,7 +144,7 @@ export class DefinedState {
     }
     const { due, ...header } = Header.decode(record);
     this.header = header;
-    this.due = new Set(due);
+    for (const key of due) this.due.add(key);
     this.hasHeader = true;
   }
 }

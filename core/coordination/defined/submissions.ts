@@ -48,6 +48,8 @@ export class Submissions {
   /** Returns the tag. */
   add(end: ClientEnd, bytes: number): number {
     if (this.open.size === 0) {
+      // A takeover would abort the executor's effects.
+      if (this.host.current.dueEffects.size > 0) this.ownBatches = 0;
       if (this.ownBatches >= TAKEOVER_BATCHES && this.host.candidates.includes(this.nodeId))
         this.preferred = this.nodeId;
       this.timer.start(this.timeoutMs);

@@ -3,6 +3,7 @@ import type { DEFINITION } from '../../protocol/sessions.js';
 import type { Defined, ServiceLimits } from '../protocol/definition.js';
 import type { HandlerLine } from './handler-log.js';
 import type { Interpreter } from './interpreter.js';
+import type { EffectEnd } from './jobs.proto.js';
 
 export type Definition = Defined[typeof DEFINITION];
 type Names = Readonly<Record<string, unknown>>;
@@ -12,6 +13,8 @@ export interface Outline extends Pick<Definition, 'name' | 'id' | 'version' | 'l
   readonly changes?: Names;
   readonly reads?: Names;
   readonly timers?: Names;
+  /** Each has its `EffectLimits`. */
+  readonly effects?: Readonly<Record<string, object>>;
 }
 
 /** A definition that worker threads import. */
@@ -26,7 +29,7 @@ export type Code = (Definition | ThreadedCode) & { readonly isDeployed?: true };
 
 /** The capability through which an engine opens a thread, so that its events are recorded, and it ends with the engine. */
 export const SERVICE_THREADS = 'serviceThreads';
-export type OpenThread = (code: ThreadedCode, listener: ThreadListener) => Thread;
+export type OpenThread = (code: Pick<ThreadedCode, 'open'>, listener: ThreadListener) => Thread;
 
 /** Runs one encoded `Job` at a time. No event comes from within a method. */
 export interface Thread {
@@ -41,6 +44,7 @@ export type ThreadEvent =
   | { readonly kind: 'died'; readonly task: number; readonly cause: string }
   | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }
   | { readonly kind: 'warning'; readonly text: string }
+  | ({ readonly kind: 'effect-ended'; readonly run: number } & EffectEnd)
   | HandlerLine;
 
 export type ThreadListener = (event: ThreadEvent) => void;

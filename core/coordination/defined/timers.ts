@@ -3,6 +3,8 @@ import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { FAILED_MS, hasFailed } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
+import { effectOf } from '../protocol/timer-call.js';
+import { effectLimitsOf } from './effects/definition.js';
 import { limitsOf } from './thread.js';
 import type { Outline } from './thread.js';
 
@@ -17,10 +19,16 @@ const MAX_ERROR_LENGTH = 300;
 export function afterFailure({ key, value }: Entry, text: string, code: Outline): Entry {
   const { timerAttempts, timerBackoffMs } = limitsOf(code);
   const timer = Invocation.view(value);
+  const effect = effectOf(timer);
+  const limits = effect ? effectLimitsOf(code, effect.name) : { attempts: timerAttempts, backoffMs: timerBackoffMs };
   const attempts = (timer.attempts ?? 0) + 1;
-  const delayMs = attempts < timerAttempts ? Math.min(timerBackoffMs * 2 ** (attempts - 1), MAX_BACKOFF_MS) : FAILED_MS;
-  const error = text.slice(0, MAX_ERROR_LENGTH).replace(/\p{Surrogate}/gu, '\ufffd');
-  return new Entry(key, Invocation.encode({ ...timer, attempts, delayMs, error }), 0);
+  const delayMs =
+    attempts < limits.attempts ? Math.min(limits.backoffMs * 2 ** (attempts - 1), MAX_BACKOFF_MS) : FAILED_MS;
+  return new Entry(key, Invocation.encode({ ...timer, attempts, delayMs, error: storableError(text) }), 0);
+}
+
+export function storableError(text: string): string {
+  return text.slice(0, MAX_ERROR_LENGTH).replace(/\p{Surrogate}/gu, '\ufffd');
 }
 
 /** A summary of the timers, for the status. It is derived from the keys. */

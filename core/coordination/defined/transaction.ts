@@ -16,6 +16,7 @@ import {
 } from '../protocol/defined.js';
 import type { Thrown } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
+import type { NodeCode } from '../protocol/defined.proto.js';
 import type {
   ServiceCaller,
   ServiceContext,
@@ -25,14 +26,19 @@ import type {
   ServiceTimer,
 } from '../protocol/definition.js';
 import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
+import { EFFECT_PREFIX, callOf, effectOf } from '../protocol/timer-call.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
+import { newEffectId } from './effects/definition.js';
+import { hideSecrets } from './settings.js';
 import { Layer } from './state.js';
 import { TIMER_PREFIX } from './timers.js';
+import { checkAgreed } from './versions.js';
 
 export const SYNCHRONOUS =
-  'a handler must be synchronous, because it is one transaction: do the waiting in the caller, and pass the result as an argument';
+  'a handler must be synchronous, because it is one transaction: do the waiting in the caller, or in one of the service\'s "effects"';
 /** The work of touching a key, as bytes of a value. */
 export const KEY_COST = 256;
+const UNREADABLE = 'the handler has thrown a value that cannot be read';
 const MAX_MESSAGE_LENGTH = 4096;
 /** Of an error's other properties together. */
 const MAX_FIELD_BYTES = 16 * 1024;
@@ -45,6 +51,7 @@ export interface Input {
   readonly now: number;
   readonly caller: ServiceCaller | undefined;
   readonly settings: ServiceContext['settings'];
+  readonly voters: readonly NodeCode[];
   /** The results of `random` so far. A second run gets the same ones. */
   readonly drawn: number[];
 }
@@ -80,7 +87,7 @@ export class Transaction {
       this.result = this.run();
     } catch (thrown) {
       this.writes = new Layer(input.keys);
-      this.result = attempt(() => errorOf(thrown)) ?? errorOf('the handler has thrown a value that cannot be read');
+      this.result = attempt(() => errorOf(thrown, input.settings)) ?? errorOf(UNREADABLE);
     }
     this.isOver = true;
   }
@@ -121,7 +128,7 @@ export class Transaction {
   }
 
   private context(): ServiceContext {
-    const { kind, invocation, now, caller, settings, drawn } = this.input;
+    const { kind, invocation, now, caller, settings } = this.input;
     const log = this.node.logOf(invocation.name);
     const state: ServiceStore = {
       get: (key) => {
@@ -145,20 +152,24 @@ export class Transaction {
         enumerable: true,
       });
     }
-    const { entropy } = this.node;
     return {
       state,
       now,
       log,
       settings,
       caller: caller as ServiceContext['caller'],
-      random: () => (drawn[this.draws++] ??= (entropy.below(2 ** 26) * 2 ** 27 + entropy.below(2 ** 27)) / 2 ** 53),
+      random: () => this.random(),
       timers: {
         start: (key, delayMs, handler, ...args) => this.startTimer(checkedKey(key), delayMs, handler, args),
         stop: (key) => this.delete(TIMER_PREFIX + checkedKey(key)),
         list: (prefix, range) => this.keys(prefix, range, TIMER_PREFIX).map((key) => this.timer(key)),
       },
     };
+  }
+
+  private random(): number {
+    const { entropy } = this.node;
+    return (this.input.drawn[this.draws++] ??= (entropy.below(2 ** 26) * 2 ** 27 + entropy.below(2 ** 27)) / 2 ** 53);
   }
 
   private read(key: string): unknown {
@@ -181,9 +192,9 @@ export class Transaction {
 
   private timer(key: string): ServiceTimer {
     const timer = Invocation.view(this.writes.get(key)!.value);
-    const { name: handler, args, attempts = 0 } = timer;
+    const { attempts = 0 } = timer;
     const delayMs = attempts > 0 ? 0 : timer.delayMs;
-    return { key: key.slice(1), handler, args: args.map(decodeOptional), delayMs, attempts, failed: hasFailed(timer) };
+    return { key: key.slice(1), ...callOf(timer), delayMs, attempts, failed: hasFailed(timer) };
   }
 
   private delete(key: string): boolean {
@@ -196,12 +207,21 @@ export class Transaction {
     const bad = (text: string): ClusterError => invalid(`timers.start(key, delayMs, handler, ...args): ${text}`);
     if (typeof delayMs !== 'number' || !(delayMs <= Number.MAX_SAFE_INTEGER))
       throw bad(`delayMs is ${describe(delayMs)}; give a number of milliseconds`);
-    if (typeof handler !== 'string' || own(this.code.timers, handler) === undefined)
-      throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers"`);
-    this.write(
-      TIMER_PREFIX + key,
-      Invocation.encode({ ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) }),
-    );
+    const { timers, effects } = this.code;
+    if (typeof handler !== 'string' || (own(timers, handler) ?? own(effects, handler)) === undefined)
+      throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers" or "effects"`);
+    const timer = { ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) };
+    this.write(TIMER_PREFIX + key, Invocation.encode(own(effects, handler) ? this.asEffect(key, timer) : timer));
+  }
+
+  private asEffect(key: string, timer: Invocation): Invocation {
+    const { kind, keys, voters } = this.input;
+    const name = EFFECT_PREFIX + timer.name;
+    if (kind !== 'migrate') checkAgreed(this.code.name, name, voters, this.code.version ?? 1);
+    // A migration converts work that the other system may have seen already.
+    const converted = kind === 'migrate' ? keys.get(TIMER_PREFIX + key) : undefined;
+    const id = (converted && effectOf(Invocation.view(converted.value))?.id) ?? newEffectId(() => this.random());
+    return { ...timer, name, args: [encodeValue(id), ...timer.args] };
   }
 
   private write(key: string, value: Uint8Array): void {
@@ -233,18 +253,20 @@ function isAbandoned(value: unknown): value is PromiseLike<unknown> {
   return isThenable(value);
 }
 
-function errorOf(thrown: unknown): ClusterError {
+function errorOf(thrown: unknown, settings: Input['settings'] = {}): ClusterError {
   const { name, message, code, stack } = Object(thrown) as Record<string, unknown>;
   const text = typeof message === 'string' ? message : typeof thrown === 'string' ? thrown : describe(thrown);
   const place = typeof stack === 'string' && /\n +at .*\/([^/?\n]+)(?:\?\S*)?(:\d+:\d+)/.exec(stack);
   const described: Thrown = {
     name: typeof name === 'string' ? name : 'Error',
-    message: text.slice(0, MAX_MESSAGE_LENGTH),
+    message: hideSecrets(text, settings).slice(0, MAX_MESSAGE_LENGTH),
     code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
     at: place && name !== 'ClusterError' ? place[1]! + place[2]! : undefined,
     ...(typeof message === 'string' && { fields: fieldsOf(thrown as object) }),
   };
-  return new ClusterError(THROWN, JSON.stringify(described));
+  const hide = (_key: string, value: unknown): unknown =>
+    typeof value === 'string' ? hideSecrets(value, settings) : value;
+  return new ClusterError(THROWN, JSON.stringify(described, hide));
 }
 
 /** Leaves out a property that is no JSON value, or does not fit. */

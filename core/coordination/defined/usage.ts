@@ -4,7 +4,7 @@ import type { DefinedEngine } from './engine.js';
 import type { Usage } from './jobs.proto.js';
 import type { Outline } from './thread.js';
 
-const KINDS = { changes: 'change', reads: 'read', timers: 'timer', migrate: 'migration' } as const;
+const KINDS = { changes: 'change', reads: 'read', timers: 'timer', effects: 'effect', migrate: 'migration' } as const;
 /** The handlers of one service that have metrics. */
 const MAX_MEASURED = 200;
 

@@ -3,6 +3,7 @@ import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
+import { EFFECT_PREFIX } from '../protocol/timer-call.js';
 import type { DefinedState } from './state.js';
 
 export function nodesText(voters: readonly NodeCode[]): string {
@@ -17,7 +18,7 @@ export function checkAgreed(service: string, operation: string, voters: readonly
   const lacks = (voter: NodeCode): boolean => voter.version <= version && !voter.operations.includes(operation);
   if (!voters.some(lacks)) return;
   if (voters.every((voter) => voter.version === version && lacks(voter))) {
-    const known = `its operations are ${voters[0]!.operations.join(', ') || 'none'}`;
+    const known = `its operations are ${voters[0]!.operations.filter((name) => !name.startsWith(EFFECT_PREFIX)).join(', ') || 'none'}`;
     const remedy = 'Correct the name, or upgrade the service';
     throw new ClusterError('NOT_SUPPORTED', `service ${service} has no operation "${operation}"; ${known}. ${remedy}`);
   }

@@ -1,6 +1,7 @@
 /* eslint-disable @typescript-eslint/no-explicit-any -- a service without type annotations must compile, and so must its callers */
 import type { DEFINITION } from '../../protocol/sessions.js';
 import type { OptionalInFakes } from './definition-checks.js';
+import type { Effect } from './effect.js';
 
 export interface ReadonlyServiceStore extends OptionalInFakes<KeyQueries> {
   /** A copy of the value, or undefined. A modification has no effect until it is `set`. */
@@ -57,7 +58,7 @@ export interface ServiceReadContext extends OptionalInFakes<NodeContext> {
 interface NodeContext {
   /** Its lines remain if the handler throws, and appear again if the handler runs again. */
   readonly log: ServiceLog;
-  /** The keys of the `service` section, besides `name` and `ver`, on the node that runs the handler. */
+  /** The service's keys in `service_settings` and in its `service` section, on the node that runs the handler. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
@@ -69,7 +70,7 @@ export interface ServiceContext<Timer extends string = string> extends ServiceRe
   /** Like `Math.random`, from the node's entropy, which a simulation seeds. */
   readonly random: () => number;
   readonly timers: {
-    /** Sets or moves the timer `key`, which calls a handler of the service's `timers` once. A negative delay means now. */
+    /** Sets or moves the timer `key`, which calls one of the service's `timers` or `effects`. A negative delay means now. */
     start<Name extends string>(key: string, delayMs: number, handler: TimerName<Name, Timer>, ...args: unknown[]): void;
     /** Returns whether the timer existed. */
     stop(key: string): boolean;
@@ -94,6 +95,8 @@ export interface ServiceTimer {
   readonly key: string;
   readonly handler: string;
   readonly args: any[];
+  /** The `id` of an effect. */
+  readonly effectId?: string;
   /** The whole delay with which it was started; 0 once an attempt has failed. */
   readonly delayMs: number;
   /** The attempts that have failed. */
@@ -148,6 +151,8 @@ export interface ServiceDescription<
   readonly reads?: Reads & Handlers<ReadContext>;
   /** Changes that only timers call. */
   readonly timers?: Handlers<Omit<Context, 'caller'>, Timer>;
+  /** Work outside the cluster, which `timers.start` can name: an `async` function, or an object that has one. */
+  readonly effects?: Readonly<Record<string, Effect | Effect['run']>>;
   /** By operation: a validator for each argument, or one for the array of them. The handler gets their output. */
   readonly validate?: Readonly<Record<string, StandardSchema | readonly StandardSchema[]>>;
   /** The handlers of a higher version take over when all listed nodes have it. Default: 1. */

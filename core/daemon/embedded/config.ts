@@ -26,6 +26,7 @@ function sectionsOf({
   stateDir,
   totem,
   services,
+  serviceSettings,
   requireQuorum,
   instance,
   logLevel,
@@ -54,6 +55,7 @@ function sectionsOf({
     }),
     ...(http ? [of('access', { token_file: http.tokenFile, services: http.services.join(' '), write: '*' })] : []),
     ...services.map((name) => of('service', { name })),
+    ...Object.entries(serviceSettings ?? {}).map(([name, values]) => of('service_settings', {}, [of(name, values)])),
   ]);
 }
 

@@ -1,6 +1,8 @@
-import { hasPasswords } from '../../base/passwords.js';
+import { nodeList } from '../../base/node-list.js';
+import { SERVICE_SETTINGS, hasPasswords } from '../../base/passwords.js';
 import { ConfigText } from '../../config/config-text.js';
 import { MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js';
+import { RECORDED_SECRET, hasInlineSecret } from '../../config/service-settings.js';
 import { sectionsAt } from '../../config/syntax/tree.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import { parseInteger } from '../../config/values.js';
@@ -17,6 +19,8 @@ export async function push(
   { kind, text: sent, name, allowDown, force = false, previous = kind === 'rollback' }: PushRequest,
   config: NodeConfig,
   request: (request: Request) => Promise<Outcome>,
+  /** The members that do not know `service_settings`. */
+  outdated: readonly number[] = [],
 ): Promise<PushReply> {
   if (!['push', 'rollback', 'check'].includes(kind))
     throw new Refusal('request-unknown', `this daemon does not know "${kind}": upgrade it`);
@@ -27,6 +31,8 @@ export async function push(
     throw new Error(`this node has no earlier file (${file}.previous): try another node, or push a file`);
   const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
   const written = checkedVersion(bytes, name ?? file);
+  if (outdated.length > 0 && new ConfigText(bytes, name ?? file).hasSection(SERVICE_SETTINGS))
+    throw new Error(`releases up to 0.5.0 would show ${SERVICE_SETTINGS} in cmap: upgrade ${nodeList(outdated)} first`);
   // Another copy with the same content is more likely out of date than meant to undo a change.
   const isRollback = old?.equals(bytes) === true;
   const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;
@@ -64,7 +70,10 @@ export function checkedVersion(bytes: Buffer, shown: string): number {
   // The nodes would refuse the file too, but only after they have recorded it.
   const start = sectionsAt(text.root, 'fencing')[0]?.origin.line ?? Infinity;
   const fencing = decodeConfig(bytes).split('\n').slice(start).join('\n');
-  if ((text.get('system.flight_recorder') ?? 'no') !== 'no' && hasPasswords(fencing))
+  const isRecorded = (text.get('system.flight_recorder') ?? 'no') !== 'no';
+  if (isRecorded && sectionsAt(text.root, SERVICE_SETTINGS).some(hasInlineSecret))
+    throw new Error(`${shown} has a secret in ${SERVICE_SETTINGS}, ${RECORDED_SECRET}`);
+  if (isRecorded && hasPasswords(fencing))
     throw new Error(
       `${shown} has passwords, which all nodes would record: use password_script, or remove system.flight_recorder`,
     );

@@ -74,6 +74,7 @@ export interface Mutation {
     | 'defined'
     | 'deployment'
     | 'handlers'
+    | 'effects'
     | 'locks'
     | 'stream locks'
     | 'programs'

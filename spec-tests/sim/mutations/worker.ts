@@ -74,6 +74,7 @@ const SCENARIOS: Record<
   deployment: async (seed) => (await import('./deployment-run.js')).runDeployment(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
+  effects: async (seed) => (await import('./effects-run.js')).runEffects(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),
   flapping: async (seed) => (await import('./flapping-run.js')).runFlapping(seed),
   diagnosis: async (seed) => (await import('./diagnosis-run.js')).runDiagnosis(seed),

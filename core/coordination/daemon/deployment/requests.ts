@@ -2,9 +2,11 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CORE_SERVICE_NAMES } from '../../../base/core-services.js';
 import { messageOf } from '../../../base/errors.js';
+import { nodeList } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
+import { membersLacking } from '../../../node/members-lacking.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
 import { CHUNK_BYTES, DEPLOYMENTS, MAX_BUNDLE_BYTES, describeRelease } from '../../../protocol/deployment.js';
 import type { Change, ChangeResult, DeploymentReply, DeploymentRequest } from '../../../protocol/deployment.js';
@@ -144,6 +146,9 @@ export class Requests {
     });
     if (RESERVED_NAMES.includes(outline.name))
       throw new Error(`Chorale has a service "${outline.name}": choose another name`);
+    const outdated = outline.effects ? membersLacking(deployments.daemon.node, 'effects') : [];
+    if (outdated.length > 0)
+      throw new Error(`releases up to 0.5.0 cannot run effects: upgrade ${nodeList(outdated)} first`);
     if (JSON.stringify(outline).length > MAX_OUTLINE_LENGTH)
       throw new Error(`the names of the handlers exceed ${MAX_OUTLINE_LENGTH} characters: use fewer`);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);

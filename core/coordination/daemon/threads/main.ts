@@ -7,11 +7,15 @@ import { defaultExport } from '../../../host/import-plugin.js';
 import { loadNative } from '../../../platform/native.js';
 import { NodeEntropy } from '../../../platform/node-entropy.js';
 import { DEFINITION } from '../../../protocol/sessions.js';
+import { effectsOutline } from '../../defined/effects/definition.js';
+import { EffectHost } from '../../defined/effects/host.js';
 import { HandlerLog } from '../../defined/handler-log.js';
 import { Interpreter } from '../../defined/interpreter.js';
 import { ONLY_DEFINITION } from '../../defined/plugin.js';
+import { hideSecrets } from '../../defined/settings.js';
 import { NO_TASK } from '../../defined/thread.js';
 import type { Definition, Outline } from '../../defined/thread.js';
+import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
 import { CONSOLE_TO_LOG, Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
 import type { FromThread, ImportResult, ThreadData } from './messages.js';
 import { importPinned } from './pinned-import.js';
@@ -46,11 +50,27 @@ function report(message: FromThread): void {
 
 function onStrayError(error: unknown): void {
   const stack = attempt(() => String(Object(error).stack ?? messageOf(error))) ?? 'a value that cannot be read';
-  report({ kind: 'stray', origin: origin.getStore() ?? '', stack: stack.slice(0, MAX_STACK_LENGTH) });
+  report({
+    kind: 'stray',
+    origin: origin.getStore() ?? '',
+    stack: hideSecrets(stack, log.settings).slice(0, MAX_STACK_LENGTH),
+  });
 }
 
 function serve(code: Definition): void {
+  const effects = new EffectHost(
+    code,
+    log,
+    (event) => port.postMessage(event),
+    (name, run) =>
+      (...args) =>
+        origin.run(EFFECT_PREFIX + name, run, ...args),
+  );
   const interpreter = new Interpreter(code, {
+    received(job, settings) {
+      log.settings = settings;
+      effects.take(job);
+    },
     entropy: new NodeEntropy(),
     now: () => performance.now(),
     warn: (text) => report({ kind: 'warning', text }),
@@ -75,7 +95,8 @@ function serve(code: Definition): void {
   step(Phase.SERVING);
 }
 
-function outlineOf({ name, id, version, limits = {}, changes, reads, timers }: Definition): Outline {
+function outlineOf(code: Definition): Outline {
+  const { name, id, version, limits = {}, changes, reads, timers } = code;
   const names = (handlers = {}) => Object.fromEntries(Object.keys(handlers).map((handler) => [handler, true]));
   return {
     name,
@@ -85,6 +106,7 @@ function outlineOf({ name, id, version, limits = {}, changes, reads, timers }: D
     changes: names(changes),
     reads: names(reads),
     timers: names(timers),
+    ...effectsOutline(code),
   };
 }
 

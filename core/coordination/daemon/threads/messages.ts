@@ -51,7 +51,7 @@ export type ImportResult =
 export type FromThread =
   | ArrayBuffer
   | ImportResult
-  | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' }>;
+  | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' | 'effect-ended' }>;
 
 /** Posts only these bytes, and not the pool of which they may be a part. */
 export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {

@@ -2,6 +2,8 @@ import { portsPart } from '../../../daemon/parts/machine.js';
 import { definePart } from '../../../daemon/parts/part.js';
 import type { Composition, Part } from '../../../daemon/parts/part.js';
 import type { CapabilityUser } from '../../../host/capabilities.js';
+import { SERVICE_ENVIRONMENT } from '../../defined/environment.js';
+import type { ServiceEnvironment } from '../../defined/environment.js';
 import { SERVICE_THREADS } from '../../defined/thread.js';
 import type { OpenThread } from '../../defined/thread.js';
 
@@ -26,5 +28,9 @@ function partOf(daemon: Composition, open: OpenThread): Part {
       user.onEnd(close);
       return { send: (job) => thread.send(job), close };
     };
-  return { capabilities: { [SERVICE_THREADS]: capability } };
+  const environment = (user: CapabilityUser): ServiceEnvironment => ({
+    settings: () => daemon.config.serviceSettings?.[user.service],
+    record: (open, listener) => capability(user)({ open }, listener),
+  });
+  return { capabilities: { [SERVICE_THREADS]: capability, [SERVICE_ENVIRONMENT]: environment } };
 }

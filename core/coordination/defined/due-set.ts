@@ -1,0 +1,42 @@
+import { Invocation } from '../protocol/defined.proto.js';
+import { effectOf } from '../protocol/timer-call.js';
+
+interface Queues {
+  /** The timers that a handler can take at once. */
+  readonly ready: Set<string>;
+  /** Those whose effect has to run first, by its name. No set is empty. */
+  readonly effects: Map<string, Set<string>>;
+}
+
+/** The keys of the timers that have expired, in that order. Its queues spare the executor a scan of all effects that wait. */
+export class DueSet extends Set<string> {
+  /** They are sorted on demand, because a snapshot has them before their timers. */
+  readonly #unsorted = new Set<string>();
+  readonly #queues: Queues = { ready: new Set(), effects: new Map() };
+
+  override add(key: string): this {
+    this.#unsorted.add(key);
+    return super.add(key);
+  }
+
+  override delete(key: string): boolean {
+    if (!super.delete(key)) return false;
+    const { ready, effects } = this.#queues;
+    this.#unsorted.delete(key);
+    ready.delete(key);
+    for (const [name, keys] of effects) if (keys.delete(key) && keys.size === 0) effects.delete(name);
+    return true;
+  }
+
+  queues(timers: { get(key: string): { readonly value: Uint8Array } | undefined }): Queues {
+    const { ready, effects } = this.#queues;
+    for (const key of this.#unsorted) {
+      const timer = Invocation.view(timers.get(key)!.value);
+      const name = timer.result === undefined ? effectOf(timer)?.name : undefined;
+      if (name === undefined) ready.add(key);
+      else effects.set(name, (effects.get(name) ?? new Set<string>()).add(key));
+    }
+    if (this.#unsorted.size > 0) this.#unsorted.clear();
+    return this.#queues;
+  }
+}

@@ -1,0 +1,46 @@
+import { own } from '../../protocol/defined.js';
+import type { ServiceDescription } from '../../protocol/definition.js';
+import type { EffectLimits } from '../../protocol/effect.js';
+import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
+import { limitsOf } from '../thread.js';
+import type { Outline } from '../thread.js';
+
+export const EFFECT_LIMITS = ['timeoutMs', 'concurrency', 'attempts', 'backoffMs'] as const;
+export const EFFECT_HANDLERS = ['done', 'failed'] as const;
+
+export function effectLimitsOf(code: Outline, name: string): Required<EffectLimits> {
+  const { timerAttempts, timerBackoffMs } = limitsOf(code);
+  const given: EffectLimits = own(code.effects, name) ?? {};
+  const { timeoutMs = 30_000, concurrency = 16, attempts = timerAttempts, backoffMs = timerBackoffMs } = given;
+  return { timeoutMs, concurrency, attempts, backoffMs };
+}
+
+/** The effects without their functions, for an engine on another thread. */
+export function effectsOutline(code: Outline): Pick<Outline, 'effects'> {
+  const limits = Object.keys(code.effects ?? {}).map((name) => [name, effectLimitsOf(code, name)] as const);
+  return limits.length === 0 ? {} : { effects: Object.fromEntries(limits) };
+}
+
+/** The names that the effects have in timers, and among the operations that a node announces. */
+export function effectNames({ effects = {} }: Outline): string[] {
+  return Object.keys(effects).map((name) => EFFECT_PREFIX + name);
+}
+
+/** Adds each `done` and `failed` to the timers' handlers, as `effects.NAME.done`, so that they share their limits and metrics. */
+export function withEffectHandlers<Description extends ServiceDescription>(definition: Description): Description {
+  if (definition.effects === undefined) return definition;
+  const handlers = Object.entries(definition.effects).flatMap(([name, effect]) =>
+    EFFECT_HANDLERS.flatMap((kind) =>
+      typeof effect === 'object' && effect[kind]
+        ? [[`${EFFECT_PREFIX}${name}.${kind}`, effect[kind].bind(effect)]]
+        : [],
+    ),
+  );
+  return { ...definition, timers: { ...definition.timers, ...Object.fromEntries(handlers) } };
+}
+
+/** A UUID of version 4. */
+export function newEffectId(random: () => number): string {
+  const hex = [0, 1, 2].map(() => (2 ** 40 + Math.floor(random() * 2 ** 40)).toString(16).slice(1)).join('');
+  return hex.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-4$3-a$4-');
+}

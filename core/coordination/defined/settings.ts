@@ -1,0 +1,31 @@
+import { secretsOfSettings, withoutSecrets } from '../../base/passwords.js';
+import type { PluginContext, PluginSettings } from '../../host/plugin.js';
+import { environmentOf } from './environment.js';
+
+/** A shorter value would also be masked where a text has it by chance. */
+const MIN_SECRET_LENGTH = 6;
+const secrets = new WeakMap<PluginSettings, string[]>();
+
+/** The service's present settings on this node, for a job. */
+export function settingsText(context: PluginContext): string {
+  return JSON.stringify({ ...context.settings, ...environmentOf(context)?.settings() });
+}
+
+export function parseSettings(text: string): PluginSettings {
+  return Object.freeze(JSON.parse(text) as PluginSettings);
+}
+
+/** For an error or a line of the log, before it leaves the code's thread: the node records, replicates and shows those. */
+export function hideSecrets(text: string, settings: PluginSettings): string {
+  if (!secrets.has(settings)) {
+    const long = secretsOfSettings(settings).filter(({ length }) => length >= MIN_SECRET_LENGTH);
+    secrets.set(settings, long.flatMap(spellingsOf));
+  }
+  return withoutSecrets(text, secrets.get(settings)!);
+}
+
+function spellingsOf(secret: string): string[] {
+  const inQuery = new URLSearchParams({ q: secret }).toString().slice(2);
+  const inUrl = encodeURIComponent(secret.replace(/\p{Surrogate}/gu, ''));
+  return [...new Set([secret, JSON.stringify(secret).slice(1, -1), inQuery, inUrl])];
+}

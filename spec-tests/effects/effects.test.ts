@@ -1,0 +1,159 @@
+import { expect } from 'chai';
+import { connect } from 'chorale';
+import type { Cluster } from 'chorale';
+import { defineService } from 'chorale/sdk';
+import type { Effect, EffectContext, Plugin, ServiceContext } from 'chorale/sdk';
+import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedClusterOptions } from 'chorale/testing';
+import { failure } from '../coordination/scenario.js';
+
+const changes = {
+  start: ({ timers }: ServiceContext, ...args: unknown[]) => timers.start('key', 0, 'work', ...args),
+  stop: ({ timers }: ServiceContext) => timers.stop('key'),
+  set: ({ state }: ServiceContext, key: string) => state.set(key, true),
+  outcome: ({ state }: ServiceContext) => state.get('outcome'),
+};
+const keep = ({ state }: Pick<ServiceContext, 'state'>, ...args: unknown[]): void => state.set('outcome', args);
+const never = (): Promise<never> => new Promise(() => undefined);
+
+describe('an effect', () => {
+  let cluster: SimulatedCluster | undefined;
+  let client: Cluster;
+  let runs: EffectContext[];
+  beforeEach(() => void (runs = []));
+  afterEach(() => cluster?.close());
+
+  function shop({ run, ...rest }: Effect, more = {}): Plugin {
+    const work: Effect = { ...rest, run: (context, ...args) => runs.push(context) && run(context, ...args) };
+    return defineService({ name: 'shop', changes, effects: { work }, ...more });
+  }
+
+  async function form(plugin: Plugin, options: Partial<SimulatedClusterOptions> = {}): Promise<SimulatedCluster> {
+    cluster = new SimulatedCluster({ nodes: [1], plugins: () => [plugin], ...options });
+    cluster.start();
+    await cluster.formed(...(options.nodes ?? [1]));
+    client = await cluster.settled(connect(cluster.program(1)));
+    return cluster;
+  }
+
+  /** Also gives an effect the time for its attempts. */
+  async function call(operation: keyof typeof changes, ...args: unknown[]): Promise<unknown> {
+    const result = await cluster!.settled(client.call('shop', operation, args));
+    await cluster!.run(1000);
+    return result;
+  }
+
+  const failed = () => cluster!.settled(client.failedTimers('shop').list());
+  const retry = () => cluster!.settled(client.failedTimers('shop').retry('all')).then(() => cluster!.run(1000));
+  const ids = (): string[] => [...new Set(runs.map(({ id }) => id))];
+
+  it('gives its result and its arguments to done, and reads the present settings', async () => {
+    const settings = { shop: { url: 'first' } };
+    await form(shop({ run: async ({ key, settings }, n) => [key, settings['url'], n + 1], done: keep }), { settings });
+    await call('start', 1);
+    expect(await call('outcome')).to.deep.equal([['key', 'first', 2], 1]);
+    settings.shop = { url: 'second' };
+    await call('start', 2);
+    expect(await call('outcome')).to.deep.equal([['key', 'second', 3], 2]);
+    expect(ids()[1]).to.match(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-a[\da-f]{3}-[\da-f]{12}$/);
+  });
+
+  it('may be a plain function, whose result need not be a value', async () => {
+    await form(defineService({ name: 'shop', changes, effects: { work: async (run) => BigInt(runs.push(run)) } }));
+    await call('start');
+    expect([runs.length, await call('stop')]).to.deep.equal([1, false]);
+  });
+
+  it('is kept after its last attempt, and has the same id when an operator retries it', async () => {
+    const run = () => Promise.reject(new TypeError('fetch failed', { cause: new Error('refused') }));
+    await form(shop({ run, attempts: 2, backoffMs: 10 }));
+    await call('start', 7);
+    const error = 'TypeError: fetch failed (refused)';
+    expect(await failed()).to.deep.equal([
+      { key: 'key', handler: 'work', args: [7], effectId: ids()[0], attempts: 2, error },
+    ]);
+    await retry();
+    expect([runs.map(({ attempt }) => attempt), ids().length]).to.deep.equal([[1, 2, 1, 2], 1]);
+  });
+
+  it('times out although it ignores its signal, and gives the last error to failed', async () => {
+    await form(shop({ run: never, failed: keep, timeoutMs: 100, attempts: 2, backoffMs: 10 }));
+    await call('start', 7);
+    expect(runs.map(({ signal }) => signal.reason.name)).to.deep.equal(['TimeoutError', 'TimeoutError']);
+    expect(String(await call('outcome'))).to.match(/^TimeoutError: .* 100,7$/);
+    expect(await failed()).to.deep.equal([]);
+  });
+
+  for (const result of ['receipt', undefined]) {
+    it(`does not run again because done has failed with the result ${result}`, async () => {
+      const done: Effect['done'] = (context, given) => {
+        if (!context.state.get('repaired')) throw new Error('broken');
+        keep(context, String(given));
+      };
+      await form(shop({ run: async () => result, done, attempts: 2, backoffMs: 10 }));
+      await call('start');
+      expect((await failed())[0]!.error).to.include('in "done", Error: broken');
+      await call('set', 'repaired');
+      await retry();
+      expect([await call('outcome'), runs.length]).to.deep.equal([[String(result)], 1]);
+    });
+  }
+
+  it('is aborted by timers.stop, and its result does not count', async () => {
+    await form(
+      shop({ run: ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(1))), done: keep }),
+    );
+    await call('start');
+    expect([await call('stop'), runs[0]!.signal.aborted, await call('outcome')]).to.deep.equal([true, true, undefined]);
+  });
+
+  it('goes on while other nodes fail and return, and moves when its own is cut off', async () => {
+    const cluster = await form(shop({ run: never, timeoutMs: 600_000 }), { nodes: [1, 2, 3] });
+    const aborted = () => cluster.run(3000).then(() => runs.map(({ signal }) => signal.aborted));
+    await call('start');
+    cluster.partition([1], [2, 3]);
+    await cluster.formed(2, 3);
+    expect(await aborted()).to.deep.equal([true, false]);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    expect(await aborted()).to.deep.equal([true, false]);
+    cluster.crash(1);
+    cluster.start(1);
+    await cluster.formed(1, 2, 3);
+    expect([await aborted(), ids().length]).to.deep.equal([[true, false], 1]);
+  });
+
+  it('keeps its id when a migration converts its arguments', async () => {
+    const cluster = await form(shop({ run: never }));
+    await call('start', 7);
+    const migrate = ({ timers }: ServiceContext): void => {
+      for (const { key, handler, args } of timers.list!()) timers.start(key, 0, handler, { cents: args[0] });
+    };
+    cluster.node(1).host.restart('shop', shop({ run: async () => 'paid', done: keep }, { version: 2, migrate }));
+    await cluster.run(2000);
+    expect([await call('outcome'), runs.length, ids().length]).to.deep.equal([['paid', { cents: 7 }], 2, 1]);
+  });
+
+  it('is refused while a node has code without it', async () => {
+    const [withEffect, without] = [shop({ run: never }), defineService({ name: 'shop', changes })];
+    const plugins = (node: number) => [node === 1 ? withEffect : without];
+    await form(withEffect, { nodes: [1, 2], plugins, checkServices: false });
+    expect(await failure(call('start'))).to.match(/^NOT_SUPPORTED.*"effects.work" on node 2: upgrade it/);
+  });
+
+  it('does not run in a test that has misspelt its replacement', async () => {
+    await form(shop({ run: never }), { effects: { shop: { wrok: never } } });
+    expect([await failure(call('start')), runs.length].join()).to.match(/lacks \{ shop: \{ work \} \}.*,0$/s);
+  });
+
+  it('is checked when it is defined', () => {
+    for (const [work, text] of [
+      [{ done: keep }, 'an object that has one as "run"'],
+      [{ run: never, then: keep }, 'has no field "then"'],
+      [{ run: never, done: async () => 1 }, 'effects.work.done is async'],
+      [{ run: never, concurrency: 0 }, 'effects.work.concurrency is'],
+    ] as const)
+      expect(() => defineService({ name: 'shop', effects: { work: work as never } })).to.throw(text);
+    expect(() => shop({ run: never }, { timers: { work: keep } })).to.throw('is a timer and an effect');
+  });
+});
