@@ -72,7 +72,7 @@ export const managed: Scenario = {
       await client!.call('large', 'ping');
       for (const kind of ['rollback', 'remove'] as const) await follow(await rig.control(), { kind, service: 'large' });
     }),
-    row('50 services are deployed, and the ring forms after each', async (rig) => {
+    row('50 services are deployed', async (rig) => {
       for (const index of range(50)) await deploy(rig, `small${index}`);
     }),
     row('satellites.LIST, satellites.FOLLOW, satellites.MOVE; 300 clients, without a satellite', async (rig) => {

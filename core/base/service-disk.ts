@@ -51,6 +51,12 @@ export interface ServiceDisk {
 /** A disk whose requests never complete, for an engine that is only created to be checked. */
 export const IDLE_DISK: ServiceDisk = { submit: () => undefined };
 
+/** @internal The capability `storedStates`: the durable states on this node's disk, whether their services are loaded or not. */
+export interface StoredStates {
+  /** Undefined if the state directory cannot be read. */
+  list(): readonly { readonly service: string; readonly path: string }[] | undefined;
+}
+
 /** The name of a service's directory in the state directory, which several nodes may share. */
 export function diskDirectoryOf(service: string, nodeId: number): string {
   return `${service}.node${nodeId}.durable`;

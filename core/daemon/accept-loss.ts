@@ -1,6 +1,7 @@
 import type { Durability } from '../host/durability.js';
 import type { HostedService } from '../host/hosted-service.js';
 import type { PluginHost } from '../host/plugin-host.js';
+import { DEPLOYMENTS } from '../protocol/deployment.js';
 
 type DurableService = HostedService & { readonly durability: Durability };
 
@@ -14,7 +15,19 @@ export function durableService(host: PluginHost, name: string): DurableService {
 }
 
 /** Lets a durable service go on without the nodes that it waits for. Resolves when it serves again. */
-export function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
+export async function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
+  const status = host.service(DEPLOYMENTS)?.durability?.status;
+  // An operator who has deployed nothing does not know of this service, which would hold up backups and removals.
+  const isIncluded =
+    name === 'coordination' && status?.isUsed === false && status.code === host.service(name)?.durability?.status.code;
+  const [text] = await Promise.all([
+    acceptIn(host, name, keep),
+    isIncluded && acceptIn(host, DEPLOYMENTS, keep).catch(() => undefined),
+  ]);
+  return text;
+}
+
+function acceptIn(host: PluginHost, name: string, keep: boolean): Promise<string> {
   return new Promise((resolve, reject) => {
     const service = durableService(host, name);
     const { durability } = service;

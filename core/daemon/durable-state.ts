@@ -1,6 +1,7 @@
 import type { HostedService } from '../host/hosted-service.js';
 import type { PluginHost } from '../host/plugin-host.js';
 import type { DurableState } from '../protocol/control.js';
+import { DEPLOYMENTS } from '../protocol/deployment.js';
 
 export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>>;
 
@@ -10,7 +11,7 @@ export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>
  * @param waitMs a service that cannot do so in this time is reported as missing. With 0 there is no limit, and such a service rejects
  */
 export async function currentIndices(host: PluginHost, waitMs = 0): Promise<CurrentIndices> {
-  const durable = host.services.filter(({ durability }) => durability !== undefined);
+  const durable = host.services.filter((service) => service.durability !== undefined && !isUnfounded(service));
   const results = await Promise.all(durable.map((service) => currentIndex(service, waitMs)));
   const services = results.filter((result) => 'index' in result);
   const missing = results.filter((result) => 'reason' in result);
@@ -19,6 +20,12 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   throw new Error(
     `the state of ${service} may be out of date on this node: ${reason}. Use another node, or --state-dir`,
   );
+}
+
+/** The deployment service has no state until enough members run it, which some releases never do. */
+function isUnfounded({ name, durability }: HostedService): boolean {
+  const { state, epoch, isUsed } = durability!.status;
+  return name === DEPLOYMENTS && state === 'unavailable' && epoch === 0 && !isUsed;
 }
 
 function currentIndex(hosted: HostedService, waitMs: number): Promise<CurrentIndices[keyof CurrentIndices][number]> {

@@ -267,7 +267,7 @@ export class NodePlugins {
   }
 
   private isDeployed(service: string): boolean {
-    return this.daemon.node.host.deploymentOf(service) !== undefined;
+    return this.daemon.node.host.isDeployed(service);
   }
 
   private refuseIfDeployed(service: string): void {

@@ -48,7 +48,7 @@ export function watched<T>(watch: CallWatch, service: string, hook: string, call
 
 /** Numbers the services and the hooks, and names them in the log. */
 class Sites {
-  private readonly plugins = new Map<number, Plugin>();
+  private readonly plugins = new Map<number, Pick<Plugin, 'name' | 'version' | 'service'>>();
   /** By name, because services may share an id. */
   private readonly serviceBits = new Map<string, number>();
   private readonly hooks = new Map<string, number>();
@@ -59,7 +59,8 @@ class Sites {
     const { name } = plugin.service;
     const bits = this.serviceBits.get(name) ?? (this.serviceBits.size + 1) << HOOK_BITS;
     this.serviceBits.set(name, bits);
-    this.plugins.set(bits, plugin);
+    // The manifest would keep the code of an unloaded service.
+    this.plugins.set(bits, { name: plugin.name, version: plugin.version, service: plugin.service });
     this.node.sampler?.setText(
       bits,
       `service ${name} has been blocking the event loop of node ${this.node.ring.nodeId} for {ms} ms, in {hook}. If that does not ` +

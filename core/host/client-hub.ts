@@ -4,7 +4,7 @@ import { CsError } from '../base/errors.js';
 import { serviceDenial } from '../base/grant.js';
 import { MessageView } from '../base/message-view.js';
 import type { Ring } from '../base/ring.js';
-import { remedyForMissing } from '../base/service-table.js';
+import { SERVICE_IDS, remedyForMissing } from '../base/service-table.js';
 import { BatchWriter } from '../protocol/batches.js';
 import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES } from '../protocol/client-message.js';
 import type { ClientService } from './client-service.js';
@@ -22,6 +22,13 @@ export const CLIENT_IDS = 2 ** 31;
 export interface ClientFollower {
   connected(session: ClientSession): void;
   disconnected(session: ClientSession): void;
+}
+
+/** @internal The services whose clients are told to try again. */
+export interface ExpectedServices {
+  readonly names: readonly string[];
+  /** Why that also holds for any unknown name. */
+  readonly doubt?: string | undefined;
 }
 
 type QueueOfRing = Pick<Ring, 'hasEnoughQueued' | 'extensions'>;
@@ -51,6 +58,8 @@ export class SendQueue {
 export class ClientHub implements ClientGate {
   /** The first synchronization is complete, so clients are accepted. */
   ready = false;
+  /** @internal */
+  expected: ExpectedServices = { names: [] };
   readonly queue: SendQueue;
   private readonly services = new Map<string, ClientService>();
   /** By name of a failed service: the error that its clients get. */
@@ -93,9 +102,9 @@ export class ClientHub implements ClientGate {
     for (const session of this.clients) if (session.service === service) session.end(reason);
   }
 
-  /** Includes failed services. */
+  /** Includes failed and expected services. */
   get serviceNames(): string[] {
-    return [...this.services.keys(), ...this.failed.keys()];
+    return [...new Set([...this.services.keys(), ...this.failed.keys(), ...this.expected.names])];
   }
 
   /** The oldest connection comes first. */
@@ -116,11 +125,20 @@ export class ClientHub implements ClientGate {
     return count;
   }
 
+  /** @internal */
+  checkExpected(name: string): void {
+    const { names, doubt } = this.expected;
+    if (names.includes(name)) throw new CsError('ERR_TRY_AGAIN', `service ${name} is starting: see "chorale status"`);
+    if (doubt !== undefined && !this.services.has(name) && !Object.hasOwn(SERVICE_IDS, name))
+      throw new CsError('ERR_TRY_AGAIN', doubt);
+  }
+
   open(name: string, credentials: Credentials, channel: ClientChannel): ClientSession {
     if (credentials.grant !== undefined && rulesOf(credentials.grant, name).length === 0)
       throw new CsError('ERR_ACCESS', serviceDenial(name));
     const failure = this.failed.get(name);
     if (failure !== undefined) throw failure;
+    this.checkExpected(name);
     const service = this.services.get(name);
     if (service === undefined) {
       // An application must not learn the services of others.

@@ -69,4 +69,6 @@ export interface ClientPort {
 export interface ClientGate {
   /** Throws a CsError with the reason if the client is refused, and then keeps no state. */
   open(service: string, credentials: Credentials, channel: ClientChannel): ClientPort;
+  /** @internal Throws ERR_TRY_AGAIN if the service may be about to start. */
+  checkExpected?(service: string): void;
 }

@@ -152,6 +152,8 @@ export interface Durability {
   repair?(options: RepairOptions, done: (error?: string) => void): void;
   /** @param version of the plugin */
   start(version?: string): void;
+  /** @internal See `HostedService.startOnRing`. */
+  startOnRing?(configuration: Configuration): void;
   configurationChanged(configuration: Configuration): void;
   ringLeft(survivors: readonly number[]): void;
 }

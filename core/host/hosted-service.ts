@@ -259,6 +259,13 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     });
   }
 
+  /** @internal Starts a waiting durable service without a new ring. All members have to do the same. */
+  startOnRing(configuration: Configuration): void {
+    this.configurationChanged(configuration);
+    this.guarded('start', () => this.durability!.startOnRing!(configuration));
+    this.fresh = false;
+  }
+
   ringLeft(survivors: readonly number[]): void {
     this.guarded('ringLeft', () => {
       this.durability?.ringLeft(survivors);

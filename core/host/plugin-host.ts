@@ -3,7 +3,8 @@ import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import type { Ballot } from '../base/leases.js';
 import type { Configuration } from '../base/ring.js';
-import type { ClientHub } from './client-hub.js';
+import type { StoredStates } from '../base/service-disk.js';
+import type { ClientHub, ExpectedServices } from './client-hub.js';
 import type { Departure, ServiceAnswer } from './departure.js';
 import { answersOf } from './departure-check.js';
 import { PluginError } from './errors.js';
@@ -12,7 +13,6 @@ import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
-import { LocalService } from './local-service.js';
 import { LocalWorkTable } from './local-work.js';
 import { PlannedStop } from './planned-stop.js';
 import type { StoppingNode } from './planned-stop.js';
@@ -39,7 +39,6 @@ export class PluginHost {
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasUnannouncedChange = false;
   private readonly sync: SharedPhase;
-  private readonly reserved = new Set<string>();
   private defersReform = false;
   private readonly changeListeners: (() => void)[] = [];
 
@@ -63,9 +62,16 @@ export class PluginHost {
     return this.loaded.get(name)?.service;
   }
 
-  /** @internal See `LoadRequest.deployment`. */
-  deploymentOf(name: string): number | undefined {
-    return this.loaded.get(name)?.request.deployment;
+  /** @internal */
+  isDeployed(name: string): boolean {
+    return this.loaded.get(name)?.request.isDeployed === true;
+  }
+
+  /** @internal Missing on a node without a state directory. */
+  get storedStates(): StoredStates | undefined {
+    const { capabilities, store } = this.node;
+    const user = { service: '', log: this.log, store, run: () => undefined, onEnd: () => undefined };
+    return capabilities?.['storedStates']?.(user) as StoredStates | undefined;
   }
 
   /** @internal See `ServiceRing.servicesOf`. */
@@ -78,17 +84,16 @@ export class PluginHost {
     return this.node.router.serviceLists().get(member)?.featureLevel;
   }
 
-  /** @internal Refuses the clients of a service that is not loaded with `reason`, until it is loaded or the reason is undefined. */
-  reserve(name: string, reason: CsError | undefined): void {
-    this.reserved[reason === undefined ? 'delete' : 'add'](name);
-    if (reason === undefined) this.hub.unregister(new LocalService(name), new CsError('ERR_LIBRARY', 'it is removed'));
-    else this.hub.fail(new LocalService(name), reason);
-    for (const listener of this.changeListeners) listener();
+  /** @internal */
+  expectServices(expected: ExpectedServices): void {
+    const hasOtherNames = String(expected.names) !== String(this.hub.expected.names);
+    this.hub.expected = expected;
+    if (hasOtherNames) for (const listener of this.changeListeners) listener();
   }
 
-  /** @internal See `reserve`. */
+  /** @internal See `ExpectedServices.names`. */
   isReserved(name: string): boolean {
-    return this.reserved.has(name);
+    return this.hub.expected.names.includes(name);
   }
 
   /** @internal For services that are loaded over several turns: the ring is re-formed once, after the last batch. */
@@ -376,7 +381,6 @@ export class PluginHost {
   private add(instance: PluginInstance): void {
     const { service } = instance;
     this.loaded.set(service.name, instance);
-    this.reserved.delete(service.name);
     if (this.started) service.state = 'waiting';
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);

@@ -37,8 +37,8 @@ export interface LoadRequest {
   readonly withAuxiliaries?: true;
   /** The plugin that this one replaced. */
   readonly before?: Plugin;
-  /** @internal The revision of the deployment from which the plugin comes. */
-  readonly deployment?: number;
+  /** @internal The deployment service manages the plugin. */
+  readonly isDeployed?: true;
   /** See `PluginContext.replaced`. */
   readonly replaced?: readonly Plugin[];
 }
@@ -234,15 +234,14 @@ function scopedStore(store: Store, name: string): Store {
 }
 
 function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, user: CapabilityUser): ClusterView {
-  const service = capability<{ onReport?(listener: () => void): void }>('quorum');
+  const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
   return {
     rules,
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {
-      let current: (() => void) | undefined = listener;
-      user.onEnd(() => (current = undefined));
-      if (node.isBound(service)) node.get(service).onReport?.(() => current && user.run('a change of quorum', current));
+      const end = node.isBound(service) && node.get(service).onReport?.(() => user.run('a change of quorum', listener));
+      if (typeof end === 'function') user.onEnd(end);
     },
   };
 }

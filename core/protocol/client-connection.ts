@@ -246,6 +246,8 @@ export class ClientConnection implements ServiceConnection {
     for (const waiter of this.writableWaiters.splice(0)) waiter.reject(error);
     this.settleGoingOut();
     this.wire?.close();
+    // A wire within the daemon leads to the service's engine, which may be unloaded.
+    this.wire = undefined;
     this.closeListener?.(reason);
   }
 

@@ -38,7 +38,7 @@ import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
 import { streamPart } from '../daemon/parts/stream.js';
-import { storedServicesPart } from '../daemon/parts/stored-services.js';
+import { storedServicesPart, storedStatesPart } from '../daemon/parts/stored-services.js';
 import { validationPart } from '../daemon/parts/validation.js';
 import type { Role } from '../daemon/parts/role.js';
 
@@ -89,6 +89,7 @@ export const ringNode: Role = {
       peerStatesPart,
       clusterLabelPart,
       storedServicesPart,
+      storedStatesPart,
     ],
     ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart, hostNamesPart, encryptionNoticePart],
     ...[httpApiPart, httpPart],

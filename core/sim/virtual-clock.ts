@@ -6,7 +6,9 @@ import type { Scheduler } from './scheduler.js';
  * (SIGSTOP). Timers that are overdue after a pause expire at `resume`, in the order of their deadlines.
  */
 export class VirtualClock implements Clock {
-  private readonly timers: VirtualTimer[] = [];
+  /** @internal The running ones. A stopped timer must not keep its owner in memory. */
+  readonly timers = new Map<number, VirtualTimer>();
+  private created = 0;
   private readonly overdue: VirtualTimer[] = [];
   private ahead = 0;
   private isPaused = false;
@@ -27,15 +29,13 @@ export class VirtualClock implements Clock {
   }
 
   timer(onExpiry: () => void): Timer {
-    const timer = new VirtualTimer(this, onExpiry);
-    this.timers.push(timer);
-    return timer;
+    return new VirtualTimer(this, onExpiry, ++this.created);
   }
 
   /** The clock is set forward: deadlines come nearer. */
   jump(milliseconds: number): void {
     this.ahead += milliseconds;
-    for (const timer of this.timers) if (timer.running) timer.arm();
+    for (const [, timer] of [...this.timers].sort(([a], [b]) => a - b)) timer.arm();
   }
 
   pause(): void {
@@ -56,7 +56,7 @@ export class VirtualClock implements Clock {
   /** No timer expires any more. */
   close(): void {
     this.isClosed = true;
-    this.timers.length = 0;
+    this.timers.clear();
     this.overdue.length = 0;
   }
 
@@ -74,31 +74,41 @@ export class VirtualClock implements Clock {
       if (!this.overdue.includes(timer)) this.overdue.push(timer);
       return;
     }
-    timer.running = false;
+    timer.stop();
     this.onExpiry(callback);
   }
+}
+
+/** The time and the number of a timer's last entry in the scheduler. Earlier ones do nothing. */
+interface Alarm {
+  at: number;
+  count: number;
+  /** Only while it runs. */
+  timer: VirtualTimer | undefined;
 }
 
 /** Moving a timer to a later time costs nothing: its alarm stays as it is and, when it comes early, is set again. */
 class VirtualTimer implements Timer {
   running = false;
   deadline = 0;
-  /** The time and the number of the timer's last entry in the scheduler. Earlier ones do nothing. */
-  private alarmAt = Infinity;
-  private alarms = 0;
+  private readonly alarm: Alarm = { at: Infinity, count: 0, timer: undefined };
 
   constructor(
     private readonly clock: VirtualClock,
     private readonly onExpiry: () => void,
+    private readonly id: number,
   ) {}
 
   start(delayMs: number): void {
     this.deadline = this.clock.now() + Math.max(0, delayMs);
+    if (!this.running) this.clock.timers.set(this.id, (this.alarm.timer = this));
     this.running = true;
     this.arm();
   }
 
   stop(): void {
+    if (this.running) this.clock.timers.delete(this.id);
+    this.alarm.timer = undefined;
     this.running = false;
   }
 
@@ -110,12 +120,13 @@ class VirtualTimer implements Timer {
 
   arm(): void {
     const time = this.clock.globalTime(this.deadline);
-    if (this.alarmAt <= time) return;
-    const alarm = ++this.alarms;
-    this.clock.scheduler.call((this.alarmAt = time), () => {
-      if (alarm !== this.alarms) return;
-      this.alarmAt = Infinity;
-      this.expireIfDue();
+    const { alarm } = this;
+    if (alarm.at <= time) return;
+    const count = ++alarm.count;
+    this.clock.scheduler.call((alarm.at = time), () => {
+      if (count !== alarm.count) return;
+      alarm.at = Infinity;
+      alarm.timer?.expireIfDue();
     });
   }
 }

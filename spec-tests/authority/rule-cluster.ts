@@ -41,8 +41,9 @@ export interface RuleClusterOptions {
   readonly parameters?: Partial<RingParameters>;
   readonly takeoverDelay?: number;
   /** Further ones for each node. */
-  readonly plugins?: () => readonly Plugin[];
+  readonly plugins?: (node: number) => readonly Plugin[];
   readonly capabilities?: Capabilities;
+  readonly capabilitiesOf?: (node: number) => Capabilities;
   /** Further keys of cmap, as plugins see it. */
   readonly keys?: Readonly<Record<string, string>>;
 }
@@ -89,10 +90,11 @@ export class RuleCluster {
     for (const node of nodes) this.addMachine(node, options.takeoverDelay ?? 0);
     this.simulated = new SimulatedCluster({
       ...{ nodes, seed, coreServices: false, parameters: { ...QUICK_RING, ...options.parameters } },
-      plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.() ?? [])],
+      plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.(node) ?? [])],
       capabilities: (node) => ({
         ...this.machines.get(node)!.capabilities,
         ...options.capabilities,
+        ...options.capabilitiesOf?.(node),
         sockets: cman.get(node)!.sockets.capability,
         configuration: () => cman.get(node)!.configuration,
       }),

@@ -38,7 +38,6 @@ describe('chorale service deploy on three daemons', () => {
       expect(await rig.refused(1, 'service', 'deploy', rig.write(source)))
         .to.include('nothing was changed')
         .and.include(cause);
-    expect(hasState(1, 'deployments')).to.equal(false);
     expect(await rig.list(1)).to.deep.equal([
       { service: 'moved', version: 1, source: 'file', members: [{ nodeId: 1, state: 'serving' }] },
     ]);
@@ -113,7 +112,7 @@ describe('chorale service deploy on three daemons', () => {
     expect((await rig.cluster.command(3, 'status')).stdout).to.match(/deployed service b does not run/);
     rmSync(marker);
     expect(await rig.add(3, 'a')).to.deep.equal([107, 'migrated']);
-    expect(await rig.add(2, 'b')).to.deep.equal([1, 'x']);
+    expect(await rig.add(3, 'b')).to.deep.equal([1, 'x']);
   });
 
   it('removes a state from every node, also from one that was down', async () => {
@@ -121,12 +120,26 @@ describe('chorale service deploy on three daemons', () => {
     await daemons[2]!.kill();
     expect(await rig.run(1, 'service', 'remove', 'a', '--yes')).to.include('Its state remains on node 3');
     expect(NODES.map((node) => hasState(node, 'a'))).to.deep.equal([false, false, true]);
-    const again = rig.write(counterSource('a', 'again'));
-    expect(await rig.refused(2, 'service', 'deploy', again)).to.include('node 3 may still have its state');
+    await rig.deploy(2, counterSource('a', 'again'));
     await startAgain(3);
     await daemons[2]!.log.find(/has deleted the state of the removed service a/);
-    await rig.run(2, 'service', 'deploy', again);
     expect(await rig.add(3, 'a')).to.deep.equal([1, 'again']);
+  });
+
+  it('lets the clients of a returning node wait for a service that it has missed', async () => {
+    await daemons[2]!.kill();
+    await rig.deploy(1, counterSource('missed', 'x'));
+    await daemons[1]!.kill();
+    daemons[0]!.child.kill('SIGSTOP');
+    await startAgain(3);
+    const client = await rig.connect(3);
+    const codeOf = (service: string, timeoutMs: number): Promise<unknown> =>
+      client.call(service, 'add', [], { timeoutMs }).catch(({ code }) => code);
+    const early = await codeOf('missed', 1500);
+    daemons[0]!.child.kill('SIGCONT');
+    expect(early).to.equal('UNAVAILABLE');
+    expect(await client.call('missed', 'add')).to.deep.equal([1, 'x']);
+    expect(await codeOf('unknown', 60_000)).to.equal('NOT_SUPPORTED');
   });
 
   it('is replayed from a recording, without the code', async () => {

@@ -24,19 +24,59 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
   });
 
-  it('unloads a stored bundle that does not load on a node, warns, and tries it again', async () => {
+  it('keeps the replica of a bundle that does not load on a node, warns, and tries it again', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));
     rig.sim.crash(3);
     rig.broken.add(3);
     rig.sim.start(3);
     await rig.sim.until(() => rig.engine(3).loader.conditions.length > 0, 'the warning');
-    expect(rig.sim.node(3).host.service('a')).to.equal(undefined);
-    expect(await settled(rig.add(1, 'a'))).to.include({ count: 1 });
+    expect(await settled(rig.add(3, 'a'))).to.include({ count: 1 });
     expect(rig.engine(1).views[0]!.members.map(({ state }) => state)).to.deep.equal(['serving', 'serving', 'failed']);
     rig.broken.clear();
     await rig.sim.until(() => rig.engine(3).loader.conditions.length === 0, 'the next attempt', 70_000);
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2 });
+  });
+
+  it('creates, changes and rolls back a service without a new ring, engine or epoch', async () => {
+    await start();
+    const { ringId } = rig.sim.node(1).status;
+    await settled(rig.deploy(1, FIRST));
+    const { engine, durability } = rig.sim.node(2).host.service('a')!;
+    const { epoch } = durability!.status;
+    await settled(rig.deploy(1, { ...FIRST, version: 2, mark: 'second' }));
+    await settled(rig.deploy(2, { ...FIRST, version: 2, mark: 'third' }));
+    await settled(rig.change(3, { kind: 'rollback', service: 'a' }));
+    expect(await settled(rig.add(2, 'a'))).to.include({ mark: 'second' });
+    expect(rig.sim.node(2).host.service('a')!.engine === engine).to.equal(true);
+    expect([rig.sim.node(1).status.ringId, durability!.status.epoch]).to.deep.equal([ringId, epoch]);
+    expect(rig.sim.node(2).host.status.find(({ service }) => service === 'a')).to.include({ version: '2' });
+  });
+
+  it('says "no such service" only from a current state', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    rig.sim.crash(3);
+    const { volume } = rig.sim.disk(3);
+    for (const path of [...volume.contents().keys()]) volume.put(path, undefined);
+    await settled(rig.deploy(1, { ...FIRST, name: 'b' }));
+    rig.sim.partition([1, 2], [3]);
+    rig.sim.start(3);
+    const calls = Promise.allSettled(['a', 'b', 'c'].map((name) => rig.add(3, name)));
+    await rig.sim.run(5000);
+    rig.sim.partition();
+    const outcomes = (await settled(calls)).map((one) => ('value' in one ? one.value.count : one.reason.code));
+    expect(outcomes).to.deep.equal([1, 1, 'NOT_SUPPORTED']);
+  });
+
+  it('serves on through a restart of the deployment service', async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    await settled(rig.add(1, 'a'));
+    rig.sim.node(1).host.restart(DEPLOYMENTS);
+    await rig.sim.run(2000);
+    await settled(rig.deploy(1, { ...FIRST, mark: 'second' }));
+    expect(await settled(rig.add(1, 'a'))).to.include({ count: 2, mark: 'second' });
   });
 
   it('counts a member as catching up until it has loaded the services', async () => {

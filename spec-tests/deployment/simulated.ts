@@ -6,7 +6,7 @@ import { DEPLOYMENT_EFFECTS } from '../../core/coordination/deployment/contract.
 import type { DeploymentEffects, DeploymentNode } from '../../core/coordination/deployment/contract.js';
 import { DeploymentEngine } from '../../core/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../core/coordination/deployment/plugin.js';
-import type { CapabilityUser } from '../../core/host/capabilities.js';
+import type { Capabilities, CapabilityUser } from '../../core/host/capabilities.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import type { Change, ChangeResult } from '../../core/protocol/deployment.js';
@@ -46,25 +46,29 @@ export function serviceOf({ name, version, mark, failsMigration }: Source, id?: 
   });
 }
 
-/** Simulated nodes with the deployment service. */
-export class DeployingCluster {
-  readonly sim: SimulatedCluster;
+/** Gives simulated nodes the deployment service, and acts as their operator. */
+export class Deployer {
   /** The nodes on which no bundle loads at present. */
   readonly broken = new Set<number>();
   private lastId = 0;
 
-  /** @param files the services that each node loads at its start */
-  constructor(nodes: readonly number[], seed = 1, files: readonly Plugin[] = []) {
-    const limits = seed % 2 === 0 ? { snapshotAfterBytes: 1000, retainedBytes: 0 } : {};
-    const pluginOf = (nodeId: number): Plugin => {
-      const node: DeploymentNode = { host: () => this.sim.node(nodeId).host, refusalOf: () => undefined };
-      return { ...deploymentPlugin(node), create: (context) => new DeploymentEngine(context, node, limits) };
-    };
-    this.sim = new SimulatedCluster({
-      ...{ nodes, seed, parameters: QUICK_RING, coreServices: true },
-      plugins: (nodeId) => [pluginOf(nodeId), ...files],
-      capabilities: (nodeId) => ({ [DEPLOYMENT_EFFECTS]: (user) => this.effectsOf(nodeId, user) }),
-    });
+  constructor(
+    private readonly cluster: () => SimulatedCluster,
+    private readonly seed: number,
+  ) {}
+
+  get sim(): SimulatedCluster {
+    return this.cluster();
+  }
+
+  pluginOf(nodeId: number): Plugin {
+    const limits = this.seed % 2 === 0 ? { snapshotAfterBytes: 1000, retainedBytes: 0 } : {};
+    const node: DeploymentNode = { host: () => this.sim.node(nodeId).host, refusalOf: () => undefined };
+    return { ...deploymentPlugin(node), create: (context) => new DeploymentEngine(context, node, limits) };
+  }
+
+  capabilitiesOf(nodeId: number): Capabilities {
+    return { [DEPLOYMENT_EFFECTS]: (user) => this.effectsOf(nodeId, user) };
   }
 
   engine(nodeId: number): DeploymentEngine {
@@ -73,15 +77,21 @@ export class DeployingCluster {
 
   /** It never settles if the node dies first. */
   change(nodeId: number, change: Change): Promise<ChangeResult | Error> {
-    return new Promise((end) => this.engine(nodeId).coordinator.submit(++this.lastId, change, { waiting: '', end }));
+    return new Promise((end) =>
+      this.engine(nodeId).coordinator.submit(1000 * ++this.lastId, change, { waiting: '', end }),
+    );
   }
 
   deploy(nodeId: number, source: Source): Promise<ChangeResult | Error> {
+    return this.change(nodeId, this.changeTo(source));
+  }
+
+  changeTo(source: Source): Change {
     const text = JSON.stringify(source);
     const chunks = text.match(new RegExp(`.{1,${CHUNK_LENGTH}}`, 'g'))!.map((part) => new TextEncoder().encode(part));
     const outline = { name: source.name, version: source.version };
     const release = { id: ++this.lastId, hash: source.mark, bytes: text.length, timeMs: 0, outline };
-    return this.change(nodeId, { kind: 'deploy', release, chunks });
+    return { kind: 'deploy', release, chunks };
   }
 
   connect(nodeId: number): Promise<Cluster> {
@@ -115,5 +125,18 @@ export class DeployingCluster {
         });
       },
     };
+  }
+}
+
+/** Simulated nodes with plain votes and the deployment service. */
+export class DeployingCluster extends Deployer {
+  /** @param files the services that each node loads at its start */
+  constructor(nodes: readonly number[], seed = 1, files: readonly Plugin[] = []) {
+    super(() => sim, seed);
+    const sim: SimulatedCluster = new SimulatedCluster({
+      ...{ nodes, seed, parameters: QUICK_RING, coreServices: true },
+      plugins: (nodeId) => [this.pluginOf(nodeId), ...files],
+      capabilities: (nodeId) => this.capabilitiesOf(nodeId),
+    });
   }
 }

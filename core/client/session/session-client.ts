@@ -86,6 +86,8 @@ export class SessionClient {
   #pin: ClusterPin;
   /** The time since which the node has refused every connection of this user. */
   #deniedSince: number | undefined;
+  /** See `NodeState.expectsServices`. */
+  #expectsServices: string | undefined;
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
@@ -110,7 +112,7 @@ export class SessionClient {
       },
       writable: () => this.flushSoon(),
       lost: (reason) => {
-        this.lost(causeOf(reason));
+        this.lost((this.#parent && !this.isConnected && this.#parent.#expectsServices) || causeOf(reason));
         this.#followDenial(connectError(reason));
       },
     });
@@ -173,8 +175,11 @@ export class SessionClient {
     client.#parent = this;
     client.#pin = this.#pin;
     this.#others.set(service, client);
-    const errorOf = (thrown: unknown): ClusterError =>
-      this.isConnected ? serviceError(service, thrown, hangsUp) : connectError(thrown);
+    const errorOf = (thrown: unknown): ClusterError => {
+      const error = this.isConnected ? serviceError(service, thrown, hangsUp) : connectError(thrown);
+      const doubt = this.isConnected ? this.#expectsServices : this.trouble;
+      return error.code === 'NOT_SUPPORTED' && doubt !== undefined ? new ClusterError('UNAVAILABLE', doubt) : error;
+    };
     const open = (): void =>
       void client.connector.open(Infinity, undefined, errorOf).catch(({ code, message }: ClusterError) => {
         for (const call of client.pending.calls) call.giveUp(code, message);
@@ -400,7 +405,8 @@ export class SessionClient {
     return objection === undefined;
   }
 
-  private onState({ available, reason, resend, nodeId, satellite, unsupported }: NodeState): void {
+  private onState({ available, reason, resend, nodeId, satellite, unsupported, expectsServices }: NodeState): void {
+    this.#expectsServices = expectsServices;
     const [wasConnected, wasAvailable] = [this.isConnected, this.isAvailable];
     this.nodeId = nodeId;
     this.isConnected = true;

@@ -44,7 +44,7 @@ export interface ClusterMapDependencies {
   readonly clusterName: string;
   /** Clients read and change the keys through cmap. */
   readonly cmap: { readonly map: Icmap; share(keys: SharedKeys): void };
-  readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
+  readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): () => void };
   /** The same keys in the durable map. Without it the node behaves like one of release 0.2. */
   readonly durable?: DurableKeys | undefined;
   /** The size of the nodelist if there is no quorum provider, otherwise 0. */
@@ -99,6 +99,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   /** By node: the number of the last ring on which this node agreed with it. */
   private readonly met = new Map<number, number>();
   private stopped = false;
+  private unfollowQuorum: (() => void) | undefined;
 
   constructor(private readonly dependencies: ClusterMapDependencies) {
     const { ring, logger, cmap, clock, store, clusterName, run, durable } = dependencies;
@@ -137,7 +138,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.bridge?.start();
     this.published.mark(false, () => this.bridge?.revision ?? this.map.version.revision);
     this.dependencies.cmap.share(this);
-    this.dependencies.quorum.onReport(() => this.quorumChanged());
+    this.unfollowQuorum = this.dependencies.quorum.onReport(() => this.quorumChanged());
   }
 
   stop(): void {
@@ -147,6 +148,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   /** This node applies no more changes. Its keys stay readable, and are marked as not current. */
   isolated(): void {
+    this.unfollowQuorum?.();
     this.stopped = true;
     this.published.mark(false);
     this.changes.close();

@@ -1,15 +1,16 @@
-import { concat } from '../../base/bytes.js';
+import { concat, sameBytes } from '../../base/bytes.js';
 import type { Steps } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
-import { DEFINITION, Notices } from '../../protocol/sessions.js';
+import { DEFINITION, Notices, Raw } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { LATER } from '../../replication/replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
+import { latestGeneration, rulesOf } from '../../replication/rules.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import { FOOTPRINT } from '../../replication/sessions/footprint.js';
 import type { Part, PartHost } from '../../replication/sessions/part.js';
@@ -18,11 +19,18 @@ import { lastNumber } from '../../replication/sessions/table.js';
 import type { SessionEntry } from '../../replication/sessions/table.js';
 import { Entry } from '../engine/map/entry.js';
 import { DefinedOperations, NO_BYTES, hasFailed } from '../protocol/defined.js';
-import { Effects, Invocation, NodeCode, Piece, RetryRequest, Submission } from '../protocol/defined.proto.js';
+import {
+  CodeOffer,
+  Effects,
+  Invocation,
+  NodeCode,
+  Offer,
+  Piece,
+  RetryRequest,
+  Submission,
+} from '../protocol/defined.proto.js';
 import type { Write } from '../protocol/defined.proto.js';
-import type { Defined } from '../protocol/definition.js';
 import { contentsPage } from './contents.js';
-import { effectNames } from './effects/definition.js';
 import { EffectScheduler } from './effects/scheduler.js';
 import { Executor } from './executor.js';
 import { HandlerLog } from './handler-log.js';
@@ -30,10 +38,13 @@ import type { HandlerLine } from './handler-log.js';
 import { Incidents } from './incidents.js';
 import { Interpreter } from './interpreter.js';
 import type { InterpreterHost } from './interpreter.js';
+import { LocalCode, nodeCodeOf } from './local-code.js';
 import { MigrationAttempts } from './migration-attempts.js';
 import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
+import { adoptOffer, setOffers } from './releases.js';
 import { definedRights } from './rights.js';
+import { SINCE } from './rules.js';
 import { StagedEffects } from './staged-effects.js';
 import { DefinedState } from './state.js';
 import { Submissions, uidOf } from './submissions.js';
@@ -42,14 +53,21 @@ import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
 import { TIMER_PREFIX } from './timers.js';
 import type { Transaction } from './transaction.js';
 import { UsageTable } from './usage.js';
-import { canRun, checkRemainingCode, failureOf, obstacleOf } from './versions.js';
+import { candidatesOf, checkRemainingCode, failureOf, obstacleOf } from './versions.js';
 
 const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
+/** A member's announcement, when its deployed code changes within an epoch. */
+const OFFER = ordered(40, Raw, Nothing);
 /** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
 const MAX_SKEW_MS = 60_000;
 /** The failures of timers get at most one line in the log in this time. */
 const TIMER_LOG_MS = 500;
+
+function includes<M>({ encode }: { encode(message: M): Uint8Array }, messages: readonly M[], wanted: M): boolean {
+  const bytes = encode(wanted);
+  return messages.some((one) => sameBytes(encode(one), bytes));
+}
 
 class StatePart implements Part<DefinedState> {
   readonly id = 1;
@@ -74,7 +92,9 @@ export class DefinedEngine extends SessionEngine {
   readonly incidents: Incidents;
   readonly effectRuns: EffectScheduler = new EffectScheduler(this);
   readonly usage = new UsageTable();
-  readonly attempts: MigrationAttempts;
+  readonly rules = rulesOf(SINCE, () => this.generation);
+  attempts: MigrationAttempts;
+  local: LocalCode;
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
   private readonly reads: Reads = new Reads(this.host, this);
@@ -84,28 +104,28 @@ export class DefinedEngine extends SessionEngine {
     (line) => this.writeLine(line),
   );
   private readonly executor: Executor;
-  private readonly earlier: readonly Code[];
+  private readonly ownVoters = new WeakMap<Code, readonly NodeCode[]>();
+  private isOffering = false;
   private staged: StagedEffects | undefined;
   private timerLoggedAt = -Infinity;
   private loggedWarning: string | undefined;
 
   constructor(
     readonly context: PluginContext,
-    readonly installed: Code,
+    installed: Code,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
-    super(context, { id: installed.id, name: installed.name, logLimits }, [(host) => new StatePart(host)]);
+    super(context, { id: installed.id, name: installed.name, generation: latestGeneration(SINCE), logLimits }, [
+      (host) => new StatePart(host),
+    ]);
     this.executor = new Executor(this);
-    this.attempts = new MigrationAttempts(installed, context.replaced !== undefined && !installed.isDeployed);
+    this.attempts = new MigrationAttempts(installed, context.replaced !== undefined);
     this.incidents = new Incidents(this.name, context, (incident) =>
       this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
     );
     this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
     this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range));
-    this.earlier = (context.replaced ?? [])
-      .flatMap((plugin: Partial<Defined>) => plugin[DEFINITION] ?? [])
-      // Only a plugin with threads of its own has the capability to open them.
-      .filter((code) => code.version < installed.version && ('open' in installed || !('open' in code)));
+    this.local = LocalCode.ofFile(installed, context);
     this[SESSIONS].delegate = this;
     this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {
@@ -114,16 +134,31 @@ export class DefinedEngine extends SessionEngine {
         this.executor.take(submission);
       return LATER;
     });
+    this.serve(OFFER, (announcement, { node }) => {
+      this[SESSIONS].ends.batched(() => this.onOffer(announcement, node));
+      return LATER;
+    });
     this.serve(PIECE, (piece, ordering) => {
       this[SESSIONS].ends.batched(() => this.onPiece(piece, ordering));
       return LATER;
     });
   }
 
-  /** After a reload the previous code serves until all listed nodes have the new one. */
+  /** The latest code on this node. */
+  get installed(): Code {
+    return this.local.latest.code;
+  }
+
+  /** The code that serves, if `runsHandlers`. */
   get code(): Code {
-    if (this.current.header.version === this.installed.version) return this.installed;
-    return this.earlierCode(this.current.agreedVersion) ?? this.installed;
+    return this.local.activeIn(this.current)?.code ?? this.installed;
+  }
+
+  /** Otherwise this node follows the log, and passes its clients' calls to another. */
+  get runsHandlers(): boolean {
+    const active = this.local.activeIn(this.current);
+    if (active === undefined || active.loads === false) return false;
+    return this.current.header.releases === undefined || this.candidates.includes(this.nodeId);
   }
 
   get current(): DefinedState {
@@ -182,6 +217,31 @@ export class DefinedEngine extends SessionEngine {
     return checkRemainingCode(name, current, departure, (node) => this.isMember(node) && this.hasCaughtUp(node));
   }
 
+  /** Offers a deployment's code to the members as soon as its threads are ready. Call it again until `local` has its revision. */
+  install(next: LocalCode): void {
+    const { code, loads } = next.latest;
+    const before = this.local.activeIn(this.current);
+    const runners = [this.executor.runner, this.reads.runner];
+    if (code !== this.installed) {
+      if (loads !== false && runners.filter((runner) => !runner.prepare(code)).length > 0) return;
+      this.attempts = new MigrationAttempts(code, false);
+      this[DURABLE]!.operations.own.version = String(code.version);
+    } else if (this.local.servesIn(this.current) === false) for (const runner of runners) runner.dropSuccessor();
+    // A bundle that is deployed again gets a new id, and the old one serves until the switch.
+    const isKept = this.current.header.releases && before?.id && !next.releases.some(({ id }) => id === before.id);
+    this.local = isKept ? new LocalCode([...next.releases, before], next.revision) : next;
+    if (before !== undefined && this.code !== before.code) this.codeChanged();
+    this.offer();
+  }
+
+  /** The nodes that must have an operation before it may run. Where the log names the code, only that counts. */
+  votersFor(code: Code): readonly NodeCode[] {
+    const { releases, voters } = this.current.header;
+    if (releases === undefined) return voters;
+    if (!this.ownVoters.has(code)) this.ownVoters.set(code, [nodeCodeOf(this.nodeId, code)]);
+    return this.ownVoters.get(code)!;
+  }
+
   sessionOf(owner: string): SessionEntry | undefined {
     return this.state.sessions.byOwner.get(owner);
   }
@@ -238,11 +298,12 @@ export class DefinedEngine extends SessionEngine {
   }
 
   protected override announcement(): Uint8Array {
-    const { version, changes, reads } = this.installed;
-    const previous = (this.earlierCode(this.current.header.version) ?? this.earlier[0])?.version ?? 0;
-    const operations = [...Object.keys({ ...changes, ...reads }), ...effectNames(this.installed)];
-    const code = { node: this.nodeId, version, previous, operations, ...(this.isDeployed && { isDeployed: true }) };
-    return concat([NodeCode.encode(code), RetryRequest.encode({ fingerprint: this.attempts.request(this.current) })]);
+    const { local, nodeId, current } = this;
+    return concat([
+      NodeCode.encode(local.nodeCode(nodeId, current.header.version)),
+      RetryRequest.encode({ fingerprint: this.attempts.request(current) }),
+      CodeOffer.encode(this.isDeployed ? { offer: local.offer(nodeId) } : {}),
+    ]);
   }
 
   protected override activated(activation: Activation): void {
@@ -255,17 +316,24 @@ export class DefinedEngine extends SessionEngine {
       this.attempts.requested(RetryRequest.decode(announcement).fingerprint);
     // An absent node gets the current deployment when it returns, so an upgrade need not wait for it.
     header.voters = present.some(({ isDeployed }) => isDeployed) ? present : [...present, ...absent];
-    header.failure = '';
+    const offers = [...participants.values()].flatMap(({ announcement }) => CodeOffer.decode(announcement).offer ?? []);
+    setOffers(this.current, this.rules.has('loggedReleases') ? offers : []);
+    // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
+    if (header.releases === undefined) header.failure = '';
     header.version ||= this.current.agreedVersion;
+    this.isOffering = false;
+    this.agreeOnCode();
     this.restart();
   }
 
   protected override nodeStopped(): void {
+    this.agreeOnCode();
     this.restart();
   }
 
   protected override stateReplaced(): void {
     this.staged = undefined;
+    this.isOffering = false;
     this.attempts.ended();
     this.executor.reset();
     this.effectRuns.reset();
@@ -309,18 +377,61 @@ export class DefinedEngine extends SessionEngine {
     return (this.participants.get(node)?.run ?? 0) !== 0;
   }
 
-  private earlierCode(version: number): Code | undefined {
-    return this.earlier.find((code) => code.version === version);
+  /** Brings this node's code into the log, unless it is there. */
+  private offer(): void {
+    if (!this.mayExecute || this.isOffering) return;
+    const { local, nodeId } = this;
+    const { releases, voters, version } = this.current.header;
+    const isLogged =
+      releases === undefined
+        ? includes(NodeCode, voters, local.nodeCode(nodeId, version))
+        : includes(Offer, releases.offers, local.offer(nodeId));
+    if (isLogged) return;
+    // Release 0.5.0 learns of a member's code only from the first entry of an epoch.
+    if (releases === undefined || this[DURABLE]!.operations.refusal('operations', OFFER.id) !== undefined)
+      return this.replica.requestRound();
+    this.isOffering = true;
+    this.command(OFFER, this.announcement());
   }
 
-  /** The members or the state have changed, so any submission may be lost. */
-  private restart(): void {
-    const { header, agreedVersion } = this.current;
-    const fitting = header.voters.filter((code) => canRun(code, agreedVersion) && this.isMember(code.node));
+  private onOffer(announcement: Uint8Array, node: number): void {
+    const { current, candidates } = this;
+    const { header } = current;
+    const { offer } = CodeOffer.decode(announcement);
+    if (node === this.nodeId) this.isOffering = false;
+    if (header.releases === undefined || offer === undefined) return;
+    header.voters = header.voters.map((one) => (one.node === node ? NodeCode.decode(announcement) : one));
+    setOffers(
+      current,
+      header.releases.offers.map((one) => (one.node === node ? offer : one)),
+    );
+    if (this.agreeOnCode() || String(candidates) !== String(this.fittingMembers)) this.restart(true);
+  }
+
+  /** Returns true if the members have adopted a new deployment. */
+  private agreeOnCode(): boolean {
+    if (!adoptOffer(this.current, (node) => this.isMember(node))) return false;
+    this.dropPieces();
+    this.executor.dropDraft();
+    if (!this.replica.isReplaying) this.codeChanged();
+    return true;
+  }
+
+  private codeChanged(): void {
+    this.reads.codeChanged();
+    this.prepareCode();
+  }
+
+  private get fittingMembers(): number[] {
+    return candidatesOf(this.current, (node) => this.isMember(node));
+  }
+
+  /** The members, the code or the state have changed, so any submission may be lost. */
+  private restart(keepsExecutor = this.current.header.pieces.length > 0 || this.current.dueEffects.size > 0): void {
     const before = this.obstacle;
-    this.candidates = fitting.map(({ node }) => node);
+    this.candidates = this.fittingMembers;
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
-    this.submissions.restart(header.pieces.length > 0 || this.current.dueEffects.size > 0);
+    this.submissions.restart(keepsExecutor);
     if (this.obstacle !== before) super.availabilityChanged();
     this.proceed();
   }
@@ -412,11 +523,12 @@ export class DefinedEngine extends SessionEngine {
   private migrated(version: number, failure: string): void {
     Object.assign(this.current.header, { version, failure });
     if (failure === '') this.effectRuns.reset();
+    this.agreeOnCode();
     this.attempts.ended();
     this.reads.reset();
     this.restart();
     if (this.replica.isReplaying) return;
-    this.prepareCode();
+    this.codeChanged();
     if (failure === '') this.log.log('notice', `Service ${this.name} has migrated to version ${version}`);
     else this.log.log('error', this.migrationFailure);
   }

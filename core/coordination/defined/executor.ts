@@ -28,7 +28,7 @@ const MIGRATION_WINDOW = 4;
 
 /** Has a thread run handlers ahead of the log, and proposes their effects. README.md explains why any node may do that at any time. */
 export class Executor {
-  private readonly runner: Runner;
+  runner: Runner;
   /** A submission stays here while the thread runs it. */
   private readonly inbox = new Set<Submission>();
   private draft: Draft | undefined;
@@ -71,13 +71,12 @@ export class Executor {
 
   /** Every member keeps a thread ready, so that it can take over at once. */
   prepare(): void {
-    if (this.job === undefined) this.runner.open();
+    if (this.job === undefined) (this.runner = this.runner.current()).open();
   }
 
   /** The writes of a piece of any node are in the state. */
   committed(id: number, writes: readonly { readonly key: string }[]): void {
-    const isInThread = this.runner.commit(this.draft?.proposed.get(id)?.serial ?? 0);
-    if (!isInThread) for (const { key } of writes) this.runner.written(key);
+    this.runner.commit(this.draft?.proposed.get(id)?.serial ?? 0, writes);
   }
 
   timerWritten(key: string): void {
@@ -105,18 +104,19 @@ export class Executor {
     this.inbox.clear();
   }
 
-  private dropDraft(): void {
+  dropDraft(): void {
     this.draft = undefined;
     this.runner.dropDraft();
   }
 
   private work(): void {
-    const { host, inbox, job, runner } = this;
-    if (!host.mayExecute || runner.isBusy) return;
+    const { host, inbox, job } = this;
+    if (!host.mayExecute || this.runner.isBusy) return;
     this.job = undefined;
     job?.finish(job.end!);
+    const runner = (this.runner = this.runner.current());
     if (inbox.size === 0 && !(host.hasDueWork && host.isInCharge)) return;
-    if (host.code.version !== host.current.agreedVersion) return this.refuseAll();
+    if (!host.runsHandlers || host.code.version !== host.current.agreedVersion) return this.refuseAll();
     runner.open();
     const draft = (this.draft ??= new Draft(host));
     // A new thread gets the writes of the last one when they are committed.

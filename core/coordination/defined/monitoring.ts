@@ -70,7 +70,7 @@ function statusOf(engine: DefinedEngine): StatusSection {
       ...(engine.code.effects && {
         effects: `${dueEffects(engine)} due, ${engine.effectRuns.runningCount} running on this node`,
       }),
-      ...(behind !== '' && { upgrade: `version ${newest} is missing on ${behind}` }),
+      ...(behind !== '' && !engine.isDeployed && { upgrade: `version ${newest} is missing on ${behind}` }),
     },
     ...withWarnings(conditions.map((one) => ({ ...one, text: printable(one.text) }))),
   };

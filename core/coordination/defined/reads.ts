@@ -36,11 +36,13 @@ interface Read extends Task {
 
 /** Answers the reads of this node's clients. They have a thread of their own, so that reads and changes do not wait for each other. */
 export class Reads {
-  private readonly runner: Runner;
+  runner: Runner;
   private readonly watches: Watches;
   /** In the order in which the clients get their turns. A read stays here while the thread has it. */
   private readonly queues = new Map<ClientEnd, Fifo<Read>>();
   private running: Read[] = [];
+  /** Since the last job began. */
+  private hasNewCode = false;
   private readonly timer: Timer;
 
   constructor(
@@ -65,6 +67,12 @@ export class Reads {
     this.watches.wakeAll();
   }
 
+  codeChanged(): void {
+    this.hasNewCode = true;
+    this.watches.wakeAll();
+    this.timer.start(0);
+  }
+
   private add(invocation: Invocation, call: OpenCall<object>, isWatch: boolean): typeof LATER {
     const end = call.connection as ClientEnd;
     const request = Invocation.encode(invocation);
@@ -78,8 +86,9 @@ export class Reads {
   }
 
   private work(): void {
-    const { host, queues, runner } = this;
-    if (runner.isBusy) return;
+    const { host, queues } = this;
+    if (this.runner.isBusy) return;
+    const runner = (this.runner = this.runner.current());
     this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
     if (this.running.length === 0) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
     const groups = this.running.map((read): Group => {
@@ -87,6 +96,7 @@ export class Reads {
       const caller = { nodeId: end.satellite || host.context.nodeId, pid: end.pid, ...uidOf(end) };
       return { kind: read.isWatch ? GroupKind.WATCHES : GroupKind.READS, serial: 0, caller, tasks: [read] };
     });
+    this.hasNewCode = false;
     runner.run(groups, host.timeAfter(host.current.header.time));
   }
 
@@ -111,9 +121,10 @@ export class Reads {
 
   /** Deals with a read for which this node lacks the code. */
   private needsThread(read: Read): boolean {
-    const { code, current } = this.host;
+    const { code, current, runsHandlers } = this.host;
     if (read.isOver) return false;
-    if (code.version === current.header.version && own(code.reads, read.name) !== undefined) return true;
+    if (runsHandlers && code.version === current.header.version && own(code.reads, read.name) !== undefined)
+      return true;
     read.isOver = true;
     if (read.isWatch) this.watches.add(read.call, ELSEWHERE);
     else read.call.fail(new ClusterError(NOT_HERE, ''));
@@ -152,7 +163,7 @@ export class Reads {
   /** The answer may be yes without need, which costs the client one more read. */
   private wasWrittenMeanwhile({ keys, prefixes }: Dependencies): boolean {
     const { hasCopy, stale } = this.runner;
-    if (!hasCopy || stale.size * prefixes.length > MAX_COMPARISONS) return true;
+    if (!hasCopy || this.hasNewCode || stale.size * prefixes.length > MAX_COMPARISONS) return true;
     for (const prefix of prefixes) for (const key of stale) if (key.startsWith(prefix)) return true;
     return keys.some((key) => stale.has(key));
   }

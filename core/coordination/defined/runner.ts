@@ -32,6 +32,8 @@ export class Runner {
   private lastSerial = 0;
   private committed = 0;
   private dropsDraft = false;
+  /** The last job has brought the copy up to date. */
+  private wasCurrent = false;
   /** The rest of a new copy. */
   private uncopied: Iterator<Entry, undefined> | undefined;
   private voters: readonly NodeCode[] | undefined;
@@ -43,19 +45,53 @@ export class Runner {
   private previous: Task | undefined;
   private deaths = 0;
   private sentAt = 0;
+  /** The runner with the next code. */
+  private successor: Runner | undefined;
+  /** While this one is a successor: its code, and whether it has yet to get all keys. */
+  private standby: { readonly code: Code; isLoading: boolean } | undefined;
 
   constructor(
     private readonly host: DefinedEngine,
-    private readonly ended: (end: JobEnd) => void,
+    private ended: (end: JobEnd) => void,
   ) {}
 
   get isBusy(): boolean {
     return this.groups !== undefined;
   }
 
+  /**
+   * Has a second thread import this code and get the keys while the first one serves, so that calls do not wait for that. Returns
+   * true when it has, or if no call has needed the first.
+   */
+  prepare(code: Code): boolean {
+    if (this.successor?.standby!.code === code) return !this.successor.standby!.isLoading;
+    this.dropSuccessor();
+    if (this.lastSerial === 0 || code === this.code) return true;
+    const next: Runner = new Runner(this.host, () => {
+      next.standby!.isLoading = next.hasCopy && !next.wasCurrent;
+      if (next.standby!.isLoading) next.run([], 0);
+    });
+    next.standby = { code, isLoading: true };
+    (this.successor = next).run([], 0);
+    return false;
+  }
+
+  dropSuccessor(): void {
+    this.successor?.thread!.close();
+    this.successor = undefined;
+  }
+
+  /** The runner for the code that serves now. Call it between jobs. */
+  current(): Runner {
+    const { successor: next, ended, lastSerial } = this;
+    if (next?.standby!.code !== this.host.code || next.isBusy) return this;
+    this.thread!.close();
+    return Object.assign(next, { standby: undefined, ended, lastSerial, firstSerial: lastSerial + 1 });
+  }
+
   /** Opens a thread with the code that serves now. */
   open(): void {
-    const { code } = this.host;
+    const { code } = this.standby ?? this.host;
     if (code === this.code || this.isBusy) return;
     this.thread?.close();
     this.dropCopy();
@@ -73,7 +109,7 @@ export class Runner {
     if (clears) this.uncopied = current.keys.entries.values();
     const updates = this.takeUpdates();
     const isCurrent = this.uncopied === undefined && this.stale.size === 0;
-    const { voters } = current.header;
+    const voters = this.host.votersFor(this.code!);
     for (const group of groups) group.serial = ++this.lastSerial;
     const job: Job = { clears, committed, dropsDraft, updates, now, voters: [], groups: isCurrent ? groups : [] };
     if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));
@@ -81,6 +117,7 @@ export class Runner {
     if (clears || settings !== this.settings) job.settings = this.settings = settings;
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
+    this.wasCurrent = isCurrent;
     this.hasCopy = true;
     this.dropsDraft = false;
     this.groups = groups;
@@ -88,11 +125,12 @@ export class Runner {
     this.thread!.send(Job.encode(job));
   }
 
-  /** A group's writes are committed. Returns whether the thread has them. */
-  commit(serial: number): boolean {
-    if (serial < this.firstSerial) return false;
-    this.committed = serial;
-    return true;
+  /** A group's writes are committed. */
+  commit(serial: number, writes: readonly { readonly key: string }[]): void {
+    const isInThread = serial >= this.firstSerial;
+    if (isInThread) this.committed = serial;
+    const lacking = isInThread ? this.successor : this;
+    if (lacking !== undefined) for (const { key } of writes) lacking.written(key);
   }
 
   /** The writes of all other groups so far are void. */
@@ -101,11 +139,13 @@ export class Runner {
   }
 
   written(key: string): void {
+    this.successor?.written(key);
     if (!this.hasCopy) return;
     if (this.stale.add(key).size > this.host.current.keys.size / 2 + MAX_SURPLUS_UPDATES) this.dropCopy();
   }
 
   dropCopy(): void {
+    this.successor?.dropCopy();
     this.hasCopy = false;
     this.uncopied = undefined;
     this.stale.clear();

@@ -89,7 +89,8 @@ export class DefinedState {
   }
 
   versionAmong(nodes: Header['voters']): number {
-    const { version, failure } = this.header;
+    const { version, failure, releases } = this.header;
+    if (releases !== undefined && failure === '') return Math.max(version, releases.version);
     return nodes.length === 0 || failure !== ''
       ? version
       : Math.max(version, Math.min(...nodes.map((code) => code.version)));

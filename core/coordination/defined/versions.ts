@@ -4,6 +4,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
 import { EFFECT_PREFIX } from '../protocol/timer-call.js';
+import { activeRelease, nodesWith } from './releases.js';
 import type { DefinedState } from './state.js';
 
 export function nodesText(voters: readonly NodeCode[]): string {
@@ -32,7 +33,20 @@ function upgradeCommand(service: string, voters: readonly NodeCode[]): string {
     : `"chorale plugin restart ${service} --fresh"`;
 }
 
-export function canRun(code: NodeCode, version: number): boolean {
+/** Those of these nodes whose code fits the state. */
+export function candidatesOf(state: DefinedState, has: (node: number) => boolean): number[] {
+  const { header, agreedVersion } = state;
+  const active = activeRelease(state);
+  if (active !== 0)
+    return nodesWith(
+      active,
+      header.releases!.offers.filter(({ node }) => has(node)),
+    );
+  if (agreedVersion === 0) return [];
+  return header.voters.filter((code) => canRun(code, agreedVersion) && has(code.node)).map(({ node }) => node);
+}
+
+function canRun(code: NodeCode, version: number): boolean {
   return code.version === version || code.previous === version;
 }
 
@@ -43,6 +57,12 @@ export function checkRemainingCode(
   departure: Departure,
   isReady: (node: number) => boolean,
 ): DepartureAnswer {
+  if (state.header.voters.some(({ isDeployed }) => isDeployed)) {
+    const remains = (node: number): boolean => isReady(node) && stays(departure, node);
+    const isLost = candidatesOf(state, isReady).length > 0 && candidatesOf(state, remains).length === 0;
+    if (!isLost || !state.header.voters.some(({ node }) => remains(node))) return {};
+    return { obstacle: 'no remaining node has loaded its bundle: see "chorale service list"' };
+  }
   const listed = state.header.voters.filter(
     ({ node }) => departure.kind !== 'removal' || !departure.nodes.includes(node),
   );
@@ -80,6 +100,8 @@ export function failureOf(
 export function obstacleOf(service: string, state: DefinedState): string {
   const { header, agreedVersion } = state;
   if (header.failure !== '') return failureOf(service, state, false);
+  if (header.voters.some(({ isDeployed }) => isDeployed))
+    return `no member has loaded the code of service ${service}: see "chorale service list"`;
   const absent = header.voters.filter((voter) => voter.version === agreedVersion);
   const remedy =
     absent.length > 0

@@ -36,4 +36,8 @@ export interface ServiceReport extends Omit<MemberView, 'nodeId'> {
   readonly revision: number;
   /** The deployment has replaced a service from a file. */
   readonly hasReplacedFile?: true;
+  /** The sequence number of the ring on which its replica has started without synchronization. */
+  readonly startedOn?: number;
+  /** While the service is being founded: the history of the charter under which its replica serves. */
+  readonly founded?: number;
 }

@@ -76,18 +76,17 @@ export class Coordinator {
 
   proceed(): void {
     const { standing, isCurrent } = this.engine;
-    let isTurn = true;
+    const isOrdering = ({ step }: Job): boolean => step !== 'queued' && step !== 'switching';
     for (const job of this.jobs.values()) {
-      // The other members load this service only when they see it on this node.
+      // Members of release 0.5.0 load this service only when they see it on this node.
       if (standing.reason === 'too-few-members') job.progress.waiting = 'the other members to load service deployments';
       else if (standing.state === 'unavailable') this.fail(job, standing.text);
       else if (!isCurrent) job.progress.waiting = `the stored deployments (${standing.text || 'the ring is forming'})`;
       else if (job.step === 'switching') this.followSwitch(job);
       else if (job.step === 'trying') this.followTrial(job);
       else if (job.step !== 'queued') job.progress.waiting = 'the disks of the members';
-      else if (isTurn) this.begin(job);
+      else if (![...this.jobs.values()].some(isOrdering)) this.begin(job);
       else job.progress.waiting = 'another change on this node';
-      if (job.step !== 'switching' && this.jobs.has(job.id)) isTurn = false;
     }
   }
 
@@ -107,15 +106,31 @@ export class Coordinator {
       job.notes.push('This code was deployed already.');
       return this.committed(id, before.revision, undefined);
     }
+    const serves = before === undefined || this.currentServes(job);
+    if (serves === undefined) return;
     // After a failed migration the previous code still serves, and is the one to return to.
-    const stateVersion = engine.loader.definedEngine(service)?.current.header.version;
-    const hasNeverServed =
-      stateVersion !== undefined &&
-      stateVersion === before?.previous?.outline.version &&
-      stateVersion < before.current.outline.version;
-    const keepsPrevious = change.kind === 'deploy' && (isSame || hasNeverServed);
+    const keepsPrevious = change.kind === 'deploy' && (isSame || !serves);
+    const { mayFound } = engine;
     job.step = 'proposing';
-    engine.order(Operations.propose, { id, release, base: before?.revision ?? 0, keepsPrevious });
+    engine.order(Operations.propose, { id, release, base: before?.revision ?? 0, keepsPrevious, mayFound });
+  }
+
+  /** Undefined while the service's log has not decided that. Until then the state may need either stored bundle. */
+  private currentServes(job: Job): boolean | undefined {
+    const { loader, context } = this.engine;
+    const deployed = loader.service(job.service);
+    if (deployed?.serves !== undefined) return deployed.serves;
+    const obstacle = loader.refusalOf(job.service) ?? deployed?.obstacle;
+    job.progress.waiting = `the last deployment to take effect: ${deployed?.report?.text ?? 'it is being loaded'}`;
+    if (this.hasLasted(job, obstacle !== undefined))
+      this.fail(job, `the state of service ${job.service} is unknown on node ${context.nodeId}: ${obstacle!}`);
+    return undefined;
+  }
+
+  private hasLasted(job: Job, isFailing: boolean): boolean {
+    const now = this.engine.context.clock.now();
+    job.failingSince = isFailing ? (job.failingSince ?? now) : undefined;
+    return now - (job.failingSince ?? now) >= FAILURE_MS;
   }
 
   private followTrial(job: Job): void {
@@ -138,7 +153,7 @@ export class Coordinator {
     }
     const trying = engine.members.filter((node) => trialOf(node) === undefined);
     if (trying.length > 0) return void (progress.waiting = `${nodeList(trying)} to try the bundle`);
-    // All members are about to restart the service, and its timers would lose the time since its last entry.
+    // Members that run a file or release 0.5.0 restart the service, and its timers would lose the time since its last entry.
     const hosted = engine.node.host().service(job.service);
     if (hosted?.ready) hosted.runCallback('a deployment', () => hosted.durability!.barrier(() => undefined));
     job.step = 'committing';
@@ -163,9 +178,7 @@ export class Coordinator {
       return this.end(job, { service, release: viewOf(deployment.current), nodes, notes });
     }
     job.progress.waiting = `the service to start: ${causes}`;
-    const now = engine.context.clock.now();
-    job.failingSince = states.includes('starting') ? undefined : (job.failingSince ?? now);
-    if (now - (job.failingSince ?? now) >= FAILURE_MS)
+    if (this.hasLasted(job, !states.includes('starting')))
       this.fail(job, `${describe(deployment.current)} does not serve ${causes}`);
   }
 
@@ -179,10 +192,7 @@ export class Coordinator {
     const problems = byText(present, problemOf);
     if (problems !== '') return this.fail(job, `the state remains ${problems}`);
     if (present.length > 0) return void (job.progress.waiting = `${nodeList(present)} to delete the state`);
-    if (awaited.length > 0)
-      notes.push(
-        `Its state remains on ${nodeList(awaited)} until Chorale runs there again, and so long the name cannot be deployed.`,
-      );
+    if (awaited.length > 0) notes.push(`Its state remains on ${nodeList(awaited)} until Chorale runs there again.`);
     this.end(job, { service, nodes: engine.followers, notes });
   }
 

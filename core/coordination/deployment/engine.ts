@@ -8,29 +8,40 @@ import type { DeploymentView, MemberView } from '../../protocol/deployment.js';
 import type { Operation } from '../../protocol/operations.js';
 import type { Availability } from '../../replication/durable/availability.js';
 import { DurableEngine } from '../../replication/durable/durable-engine.js';
+import { DURABLE } from '../../replication/durable/mode.js';
 import { DISKS_FAIL } from '../../replication/durable/requests.js';
 import { LATER } from '../../replication/replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
+import { latestGeneration, rulesOf } from '../../replication/rules.js';
 import { DEPLOYMENT_EFFECTS } from './contract.js';
 import type { DeploymentEffects, DeploymentNode, Report, ServiceReport } from './contract.js';
 import { Coordinator } from './coordinator.js';
+import { Deletions } from './deletions.js';
+import { ExpectedNames } from './expected-names.js';
 import { Imports } from './imports.js';
 import { Loader } from './loader.js';
 import { Operations } from './operations.js';
+import { SINCE } from './rules.js';
 import { DeploymentState, viewOf } from './state.js';
 
 /** The intervals at which a node looks at its services: while one starts or a change runs, and otherwise. */
 const BUSY_POLL_MS = 20;
 const IDLE_POLL_MS = 1000;
+/** The announcement of a node whose files come from a backup. */
+const RESTORED = 1;
 
 /** Stores the code of deployed services, and keeps this node's services in line with it. See README.md. */
 export class DeploymentEngine extends DurableEngine<DeploymentState> {
   readonly coordinator: Coordinator;
   readonly imports: Imports;
   readonly loader: Loader;
+  readonly deletions: Deletions;
   /** The latest of each member. */
   readonly reports = new Map<number, Report>();
-  members: readonly number[] = [];
+  configuration: Configuration | undefined;
+  private readonly rules = rulesOf(SINCE, () => this.generation);
+  readonly replica = this[DURABLE]!.replica;
+  private readonly expected: ExpectedNames = new ExpectedNames(this);
   private readonly timer: Timer;
   private sentReport = '';
 
@@ -39,11 +50,16 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     readonly node: DeploymentNode,
     logLimits: EngineIdentity['logLimits'] = {},
   ) {
-    super(context, { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS, logLimits }, new DeploymentState());
+    super(
+      context,
+      { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS, generation: latestGeneration(SINCE), logLimits },
+      new DeploymentState(),
+    );
     const effects = context.capability<DeploymentEffects>(DEPLOYMENT_EFFECTS);
     this.coordinator = new Coordinator(this);
     this.imports = new Imports(this, effects);
     this.loader = new Loader(this, effects);
+    this.deletions = new Deletions(this, effects);
     this.timer = this.clock.timer(() => this.proceed());
     const { coordinator } = this;
     this.apply(Operations.propose, (proposal, { node }) =>
@@ -59,11 +75,14 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     );
     this.apply(Operations.deleted, ({ service }, { node }) => {
       this.state.deleted(service, node);
-      if (node === this.nodeId) this.loader.deletionApplied(service);
+      if (node === this.nodeId) this.deletions.applied(service);
+    });
+    this.apply(Operations.founded, ({ service, history, isNew }) => {
+      if (this.state.services.has(service)) this.state.charters.founded(service, history, isNew);
     });
     this.serveVolatile(Operations.report, (report, _to, node) => {
       this.reports.set(node, report);
-      if (coordinator.isBusy) this.wake();
+      this.wake();
       return LATER;
     });
     // The engine has no clients. Operators reach it through the daemon, which checks their rights.
@@ -77,6 +96,26 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
   /** The state has every committed change, and the members' lists of services are known. */
   get isCurrent(): boolean {
     return this.availability.state === 'serving' && !this.ring.synchronizing;
+  }
+
+  /** Why this node may lack a deployed service without knowing it. */
+  get doubt(): string | undefined {
+    const { state, reason, text } = this.availability;
+    if (state === 'serving') return undefined;
+    // Nothing can have been deployed beside Corosync, for example.
+    const isImpossible = reason === 'too-few-members' && this.followers.length < this.members.length;
+    if (isImpossible && !this.replica.status.isUsed) return undefined;
+    return `the node does not know yet which services are deployed: ${text}`;
+  }
+
+  /** All listed nodes knew charters when they were last seen. */
+  get mayFound(): boolean {
+    const refusal = this[DURABLE]!.operations.refusal('operations', Operations.founded.id);
+    return this.rules.has('charters') && refusal === undefined;
+  }
+
+  get members(): readonly number[] {
+    return this.configuration?.members ?? [];
   }
 
   get standing(): Availability {
@@ -120,11 +159,16 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
   }
 
   start(): void {
+    this.expected.update();
     this.wake();
   }
 
-  configurationChanged({ kind, members }: Configuration): void {
-    this.members = members;
+  isolated(): void {
+    this.expected.update(`service ${DEPLOYMENTS} has failed on this node: see "chorale status"`);
+  }
+
+  configurationChanged(configuration: Configuration): void {
+    const { kind, members } = (this.configuration = configuration);
     for (const node of this.reports.keys()) if (!members.includes(node)) this.reports.delete(node);
     if (kind !== 'regular') return;
     this.sentReport = '';
@@ -140,8 +184,17 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     return { catchingUp, progress };
   }
 
+  protected override announcement(): Uint8Array {
+    return Uint8Array.from(this.replica.isRestored ? [RESTORED] : []);
+  }
+
   protected override activated({ participants, listed = [] }: Activation): void {
     this.state.beginEpoch(listed, (node) => participants.has(node));
+    const runs = Object.fromEntries(Array.from(participants, ([node, { run }]) => [node, run]));
+    const founders = this.rules.has('charters') ? { voters: this.replica.lastStart!.voters, runs } : undefined;
+    this.state.charters.beginEpoch(founders);
+    for (const [node, { announcement }] of participants)
+      if (founders && announcement[0] === RESTORED) this.state.restored(node);
     this.wake();
   }
 
@@ -151,7 +204,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
 
   protected override stateReplaced(): void {
     this.coordinator.interrupt('this node has fallen behind the others');
-    this.loader.stateReplaced();
+    this.deletions.stateReplaced();
     this.wake();
   }
 
@@ -183,14 +236,17 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
 
   private proceed(): void {
     const hasMore = this.loader.proceed();
+    this.expected.update();
     if (this.isCurrent) this.imports.proceed();
-    const report = { trials: this.imports.trials, ...this.loader.report() };
+    const report = { trials: this.imports.trials, services: this.loader.reports, undeleted: this.deletions.problems };
     const text = JSON.stringify(report);
     if (text !== this.sentReport) this.command(Operations.report, report);
     this.sentReport = text;
     this.coordinator.proceed();
     const isStarting = !this.isCurrent || report.services.some(({ state }) => state === 'starting');
     const isBusy = this.coordinator.isBusy || (isStarting && this.availability.state !== 'unavailable');
+    // Without services, only an entry or a new ring changes anything.
+    if (!isBusy && this.isCurrent && this.state.services.size + this.state.removals.size === 0 && !hasMore) return;
     this.timer.start(hasMore ? 0 : isBusy ? BUSY_POLL_MS : IDLE_POLL_MS);
   }
 }

@@ -1,6 +1,7 @@
 import type { Release } from '../../protocol/deployment.js';
 import type { DeploymentEffects, Report } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
+import { releasesOf } from './state.js';
 
 /** The interval at which a stored bundle that does not load is tried again. */
 const RETRY_MS = 60_000;
@@ -30,6 +31,11 @@ export class Imports {
     return this.releases.get(id)?.problem;
   }
 
+  /** Undefined until it is tried. */
+  loads(release: Release): boolean | undefined {
+    return this.releases.has(release.id) ? this.problemOf(release) === undefined : undefined;
+  }
+
   /** The release of a proposal has loaded. */
   passed(proposal: number, release: Release): void {
     this.proposals.set(proposal, undefined);
@@ -37,9 +43,9 @@ export class Imports {
   }
 
   proceed(): void {
-    const { current, context } = this.engine;
+    const { current, context, loader } = this.engine;
     const proposals = [...current.proposals.values()];
-    const stored = Array.from(current.services.values(), (deployment) => deployment.current);
+    const stored = [...current.services.values()].flatMap(releasesOf);
     for (const id of this.proposals.keys()) if (!proposals.some((one) => one.id === id)) this.proposals.delete(id);
     const used = new Set([...stored, ...proposals.map(({ release }) => release)].map(({ id }) => id));
     for (const id of this.releases.keys()) if (!used.has(id)) this.releases.delete(id);
@@ -54,7 +60,10 @@ export class Imports {
     }
     const isDue = (one: Release): boolean =>
       this.problemOf(one) !== undefined && context.clock.now() - this.releases.get(one.id)!.at >= RETRY_MS;
-    const release = stored.find(({ id }) => !this.releases.has(id)) ?? stored.find(isDue);
+    const needed = [...current.services].flatMap(([name, deployment]) =>
+      loader.service(name)?.serves === false ? releasesOf(deployment) : deployment.current,
+    );
+    const release = needed.find(({ id }) => !this.releases.has(id)) ?? needed.find(isDue);
     if (release !== undefined)
       this.attempt(release, (problem) => this.releases.set(release.id, { problem, at: context.clock.now() }));
   }

@@ -16,4 +16,10 @@ export const Operations = {
   /** The sender no longer has the state of a removed service. */
   deleted: ordered(5, jsonCodec<{ readonly service: string }>(), Nothing),
   report: ordered(6, jsonCodec<Report>(), Nothing),
+  /** The service has a committed epoch: see `Charters.founded`. */
+  founded: ordered(
+    7,
+    jsonCodec<{ readonly service: string; readonly history: number; readonly isNew: boolean }>(),
+    Nothing,
+  ),
 } as const;

@@ -16,7 +16,7 @@ export function deploymentPlugin(node: DeploymentNode): Plugin {
     create: (context) => new DeploymentEngine(context, node),
     monitoring: {
       status: ({ current, loader }: DeploymentEngine) => ({
-        fields: { services: current.services.size },
+        fields: current.services.size > 0 ? { services: current.services.size } : {},
         conditions: loader.conditions,
       }),
     },

@@ -5,6 +5,8 @@ import { tagOf } from '../../host/router.js';
 import type { Release, ReleaseView } from '../../protocol/deployment.js';
 import { jsonCodec } from '../../protocol/operations.js';
 import { encodeEach } from '../../replication/records.js';
+import { Charters } from './charters.js';
+import type { ChartersRecord } from './charters.js';
 
 export const MAX_SERVICES = 100;
 /** Of all bundles together. Every node keeps them in memory. */
@@ -25,10 +27,13 @@ export interface Proposal {
   readonly base: number;
   /** The current release is dropped instead of the previous one. */
   readonly keepsPrevious: boolean;
+  /** The absent nodes know charters too. */
+  readonly mayFound?: boolean;
 }
 
 type StateRecord =
-  | { readonly listed: readonly number[] }
+  /** Release 0.5.0 would not skip a record of another kind. */
+  | ({ readonly listed: readonly number[] } & ChartersRecord)
   | { readonly deployment: Deployment }
   | { readonly proposal: Proposal; readonly node: number }
   | { readonly removal: string; readonly nodes: readonly number[] }
@@ -48,8 +53,9 @@ export class DeploymentState {
   readonly services = new Map<string, Deployment>();
   /** By the node that has made it. */
   readonly proposals = new Map<number, Proposal>();
-  /** By removed service: the nodes that have yet to delete its state. Until they have, one of them could bring it back. */
+  /** By removed service: the nodes that have yet to delete its state. Until then they load no service of that name. */
   readonly removals = new Map<string, readonly number[]>();
+  charters = new Charters();
   /** By the id of their release. */
   private readonly bundles = new Map<number, Uint8Array[]>();
   private listed: readonly number[] = [];
@@ -63,13 +69,13 @@ export class DeploymentState {
     return this.chunksOf(release).reduce((bytes, { length }) => bytes + length, 0) === release.bytes;
   }
 
-  refusalOf({ release, base }: Proposal): string | undefined {
+  refusalOf({ release, base, mayFound }: Proposal): string | undefined {
     const { name } = release.outline;
     const waiting = this.removals.get(name);
-    if (waiting !== undefined) {
+    if (waiting !== undefined && !(mayFound && this.charters.areInForce)) {
       return (
         `service ${name} was removed, and ${nodeList(waiting)} may still have its state: start Chorale there, ` +
-        'or remove that node from the cluster, or choose another name'
+        'or remove that node from the cluster, or choose another name. This ends when all nodes are upgraded'
       );
     }
     if ((this.services.get(name)?.revision ?? 0) !== base)
@@ -106,10 +112,12 @@ export class DeploymentState {
     if (proposal?.id !== id) return `node ${node} was cut off from the others meanwhile: repeat the command`;
     const refusal = this.refusalOf(proposal);
     if (refusal === undefined) {
-      const { release: current, keepsPrevious } = proposal;
-      const before = this.services.get(current.outline.name);
-      const previous = keepsPrevious ? before?.previous : before?.current;
-      this.services.set(current.outline.name, { revision, current, previous });
+      const { release: current, keepsPrevious, mayFound } = proposal;
+      const { name } = current.outline;
+      const before = this.services.get(name);
+      this.services.set(name, { revision, current, previous: keepsPrevious ? before?.previous : before?.current });
+      if (before === undefined && mayFound && this.charters.areInForce)
+        this.charters.create(name, this.removals.has(name) ? revision : 0, id);
     }
     this.abort(node);
     return refusal;
@@ -123,12 +131,18 @@ export class DeploymentState {
   remove(name: string): string | undefined {
     if (!this.services.delete(name)) return notDeployed(name);
     this.removals.set(name, this.listed);
+    this.charters.delete(name);
     this.dropUnusedBundles();
     return undefined;
   }
 
   deleted(name: string, node: number): void {
     this.awaitOnly(name, (other) => other !== node);
+  }
+
+  /** The node has the files of a backup, which are those of the deployed services and not of removed ones with their names. */
+  restored(node: number): void {
+    for (const name of this.services.keys()) this.deleted(name, node);
   }
 
   /** Nobody completes the proposal of an absent node, and an unlisted one does not return with its files. */
@@ -141,7 +155,7 @@ export class DeploymentState {
   /** Later changes do not affect the result. */
   snapshot(): Iterable<Uint8Array> {
     const records: (StateRecord | Uint8Array)[] = [
-      { listed: this.listed },
+      { listed: this.listed, ...this.charters.record },
       ...Array.from(this.services.values(), (deployment) => ({ deployment })),
       ...Array.from(this.proposals, ([node, proposal]) => ({ node, proposal })),
       ...Array.from(this.removals, ([removal, nodes]) => ({ removal, nodes })),
@@ -155,7 +169,7 @@ export class DeploymentState {
   load(bytes: Uint8Array): void {
     if (bytes[0] === CHUNK_MARK[0]) return void this.loading.push(new Uint8Array(bytes.subarray(1)));
     const record = StateRecord.decode(bytes);
-    if ('listed' in record) this.listed = record.listed;
+    if ('listed' in record) [this.listed, this.charters] = [record.listed, new Charters(record)];
     else if ('deployment' in record) this.services.set(record.deployment.current.outline.name, record.deployment);
     else if ('proposal' in record) this.proposals.set(record.node, record.proposal);
     else if ('removal' in record) this.removals.set(record.removal, record.nodes);
@@ -179,6 +193,6 @@ export function notDeployed(name: string): string {
   return `no service "${name}" is deployed: see "chorale service list"`;
 }
 
-function releasesOf({ current, previous }: Deployment): Release[] {
+export function releasesOf({ current, previous }: Deployment): Release[] {
   return previous === undefined ? [current] : [current, previous];
 }

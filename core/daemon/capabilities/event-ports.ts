@@ -19,6 +19,7 @@ export interface EventPort<Event> {
  */
 export class EventPorts {
   private readonly listeners = new Map<number, (event: unknown) => void>();
+  private readonly byUser = new WeakMap<CapabilityUser, Set<number>>();
   private opened = 0;
 
   /** `enter` records the event, if a recorder is active, and dispatches it. */
@@ -26,12 +27,13 @@ export class EventPorts {
 
   open<Event>(user: CapabilityUser, what: string, listener: (event: Event) => void): EventPort<Event> {
     const port = ++this.opened;
+    const ports = this.portsOf(user).add(port);
     this.listeners.set(port, (event) => user.run(what, () => listener(event as Event)));
     return {
       emit: (event, recorded = event) => {
         if (this.listeners.has(port)) this.enter({ port, event: recorded }, () => this.dispatch({ port, event }));
       },
-      close: () => this.listeners.delete(port),
+      close: () => ports.delete(port) && this.listeners.delete(port),
     };
   }
 
@@ -46,5 +48,14 @@ export class EventPorts {
 
   dispatch({ port, event }: OutsideEvent): void {
     this.listeners.get(port)?.(event);
+  }
+
+  /** An engine's ports end with it, because each listener keeps it in memory. */
+  private portsOf(user: CapabilityUser): Set<number> {
+    if (this.byUser.has(user)) return this.byUser.get(user)!;
+    const ports = new Set<number>();
+    this.byUser.set(user, ports);
+    user.onEnd(() => ports.forEach((port) => this.listeners.delete(port)));
+    return ports;
   }
 }

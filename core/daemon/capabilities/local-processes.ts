@@ -15,6 +15,7 @@ export class LocalProcesses implements Processes {
   private exemption: { readonly marks: readonly string[]; readonly limitMs: number } | undefined;
   /** The request by which the current helper knows it. */
   private exemptionId: number | undefined;
+  private readonly watches = new Set<number>();
 
   constructor(
     private readonly user: CapabilityUser,
@@ -25,10 +26,13 @@ export class LocalProcesses implements Processes {
     loadNative();
     user.onEnd(() => {
       this.exemptFromLease([], 0);
+      for (const id of this.watches) this.helper.forget(id);
       if (!this.hasStarted) return;
       // Kill immediately: other nodes may take over their work.
       for (const pid of this.groups) signalGroup(pid, 'SIGKILL');
-      this.helper.ask({ kind: 'end', mark: this.engineMark }, () => undefined);
+      const id = this.helper.ask({ kind: 'end', mark: this.engineMark }, ({ kind }) => {
+        if (kind !== 'denied') this.helper.forget(id);
+      });
     });
   }
 
@@ -97,8 +101,10 @@ export class LocalProcesses implements Processes {
     const id = this.helper.ask({ kind: 'watch', pid, depth }, (event) => {
       if (event.kind === 'watched') port.emit(event.end);
     });
+    this.watches.add(id);
     return {
       stop: () => {
+        this.watches.delete(id);
         port.close();
         this.helper.forget(id);
       },

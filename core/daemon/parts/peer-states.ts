@@ -1,7 +1,11 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
+import { diskDirectoryOf } from '../../base/service-disk.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
+import { SERVICE_NAME } from '../../host/plugin.js';
 import { ANSWER_MS, queryState } from '../../net/failure-detector/state-query.js';
+import { readdir } from '../../platform/file-system.js';
 import { failureDetectorOptionsOf } from '../node-options.js';
 import { portsPart } from './machine.js';
 import { failureDetectorPart } from './network.js';
@@ -14,10 +18,10 @@ const LOADING_POLL_MS = 20;
 export const peerStatesPart = definePart(
   'peer states',
   (daemon): Part => {
-    // An entry outlives its engine, as the state does.
     const services = new Map<string, () => boolean | undefined>();
     daemon.get(failureDetectorPart).answers.state = async (service) => {
-      const hasState = services.get(service) ?? (() => false);
+      const hasState = services.get(service);
+      if (hasState === undefined) return (await isStored(daemon, service)) ? 'state' : 'empty';
       for (let waited = 0; hasState() === undefined && waited < ANSWER_MS; waited += LOADING_POLL_MS)
         await sleep(LOADING_POLL_MS, undefined, { ref: false });
       return hasState() === false ? 'empty' : 'state';
@@ -30,7 +34,10 @@ export const peerStatesPart = definePart(
           if (!isStopped) port.emit(state);
         });
       },
-      answerWith: (hasState) => void services.set(user.service, hasState),
+      answerWith: (hasState) => {
+        services.set(user.service, hasState);
+        user.onEnd(() => services.delete(user.service));
+      },
     });
     return { capabilities: { peerStates }, stop: () => void (isStopped = true) };
   },
@@ -43,6 +50,15 @@ export const peerStatesPart = definePart(
     },
   }),
 );
+
+/** For a service that is not loaded. A directory that cannot be read may have a state. */
+async function isStored({ config }: Composition, service: string): Promise<boolean> {
+  if (!SERVICE_NAME.test(service)) return false;
+  return readdir(join(config.system.stateDir, diskDirectoryOf(service, config.localNode.nodeId))).then(
+    (files) => files.length > 0,
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+  );
+}
 
 function answerPort(daemon: Composition, user: CapabilityUser, done: (state: PeerState | 'failed') => void) {
   return daemon.get(portsPart).ports.once(user, "another node's answer", done);

@@ -1,18 +1,37 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Condition } from '../../base/conditions.js';
 import { attempt } from '../../base/errors.js';
 import { diskDirectoryOf } from '../../base/service-disk.js';
+import type { StoredStates } from '../../base/service-disk.js';
 import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { leftStateWarning } from '../../host/name-warnings.js';
 import { readdir } from '../../platform/file-system.js';
 import { conditionFields, conditionsIn } from '../../protocol/condition-views.js';
+import { StoredFiles } from '../machine/machine-store.js';
 import { machinePart } from './machine.js';
-import { definePart } from './part.js';
+import { definePart, definePurePart } from './part.js';
 import type { Part } from './part.js';
 
 /** The interval at which a warning is checked against the directory. */
 const RECHECK_MS = 1000;
+
+/** The capability `storedStates`. It reads through the store, so that a recording has the list. */
+export const storedStatesPart = definePurePart('stored states', (daemon): Part => ({
+  capabilities: {
+    storedStates: ({ store }): StoredStates => ({
+      list: () => {
+        const stateDir = resolve(daemon.config.system.stateDir);
+        const suffix = diskDirectoryOf('', daemon.config.localNode.nodeId);
+        const names = new StoredFiles(store).list(stateDir);
+        // The directory of a running node is never empty, so that means an error.
+        if (names.length === 0) return undefined;
+        const states = names.filter((name) => name.endsWith(suffix));
+        return states.map((name) => ({ service: name.slice(0, -suffix.length), path: join(stateDir, name) }));
+      },
+    }),
+  },
+}));
 
 /**
  * Warns of a durable state that another service has left behind under the id of a loaded one. States are stored by name, so none

@@ -38,7 +38,7 @@ export interface ManagementDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly config: ManagedConfig;
-  readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): void };
+  readonly quorum: { readonly quorate: boolean; onReport(listener: () => void): () => void };
   readonly votequorum: Pick<VotequorumEngine, 'useVotes' | 'useNodelist' | 'leaveVoters' | 'forget' | 'hasDeviceVote'>;
   /** Undefined unless the service runs. */
   maintenance(): Maintenance | undefined;
@@ -92,6 +92,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   private settled: string[] = [];
   /** The report of an installation at which a leaving node of an earlier release would stop. */
   private heldReport: Partial<Message> | undefined;
+  private unfollowQuorum: (() => void) | undefined;
 
   constructor(private readonly dependencies: ManagementDependencies) {
     const { ring, clock, logger, config, maintenance } = dependencies;
@@ -122,7 +123,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
 
   start(): void {
     this.config.follow((event) => this.configEvent(event));
-    this.dependencies.quorum.onReport(() => this.timer.start(0));
+    this.unfollowQuorum = this.dependencies.quorum.onReport(() => this.timer.start(0));
   }
 
   stop(): void {
@@ -132,6 +133,7 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
   }
 
   isolated(): void {
+    this.unfollowQuorum?.();
     this.procedures.close();
     this.coordinator.close();
   }

@@ -2,6 +2,7 @@ import { nodeList } from '../../base/node-list.js';
 import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters } from './authority.js';
 import { AWAITING_DEVICE, NO_QUORUM, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
+import { charteredHistory } from './charter.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
 import { configuredVoters, nextVoters } from './next-voters.js';
@@ -37,7 +38,7 @@ export interface Plan {
  *
  * 1. The members continue a history if they are certain to have all its committed changes.
  * 2. The operator has accepted a loss, so the latest log on the ring begins a new history.
- * 3. A majority that has never had an epoch founds a cluster, empty or from a backup.
+ * 3. A majority that has never had an epoch founds a cluster, empty or from a backup. A charter names other founders.
  *
  * @param ringMembers includes the members that do not run the service
  */
@@ -107,8 +108,11 @@ function found(service: string, ring: ElectingRing, holder: Report): Plan | Avai
   const needed = reports.map((report) => configuredVoters(report, reports));
   const hasMajority = needed.every((voters) => isQuorum(voters, among(reports)));
   const mayHideState = holder.history === undefined && reports.some(({ damaged }) => damaged);
+  const chartered = holder.history === undefined && !mayHideState ? charteredHistory(reports) : undefined;
+  if (chartered === 'wait') return recovering('the members are creating the state');
+  if (chartered !== undefined) return planOf(ring, { occasion: 'new', holder, members: reports, chartered });
   if (hasMajority && !mayHideState) return planOf(ring, { occasion: 'new', holder, members: reports });
-  const delay = hasMajority ? foundingDelay(service, reports) : undefined;
+  const delay = hasMajority ? foundingDelay(service, reports, ring.nodes) : undefined;
   return delay ?? waitingFor(service, ring, needed, reports.filter(isDamaged));
 }
 
@@ -231,7 +235,7 @@ function planOf(ring: ElectingRing, succession: Succession): Plan {
     committed: holder.committed,
     loggedGeneration: holder.loggedGeneration,
     start: {
-      history: first ? newHistory(nonce, members) : holder.history!,
+      history: first ? (succession.chartered ?? newHistory(nonce, members)) : holder.history!,
       voters,
       members: members.map(({ member }) => member),
       generation: Math.min(...members.map(({ generation }) => generation)),

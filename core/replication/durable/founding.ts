@@ -1,5 +1,6 @@
 import { nodeList } from '../../base/node-list.js';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
+import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import type { LocalCopy } from './local-copy.js';
@@ -8,13 +9,15 @@ import type { Rounds } from './rounds.js';
 
 type Objection = Pick<Report, 'awaited' | 'asking'>;
 
-/** Keeps an empty node from founding a cluster while a listed node outside its ring may have a state. */
+/** Keeps an empty node from founding a cluster while a listed node that takes no part in the round may have a state. */
 export class Founding {
   private readonly known = new Map<number, PeerState>();
   private readonly asked = new Set<number>();
   /** This node has a state, so it never founds a cluster again. */
   private isOver = false;
   private reported = '';
+  /** The members that have reported on the ring with this sequence number. */
+  private reporters: { readonly seq: number; readonly nodes: readonly number[] } | undefined;
   /** The last round ended without an epoch, and no other has begun. */
   private isWaiting = false;
   /** Undefined: this node cannot ask, and takes absent nodes to be down. */
@@ -22,7 +25,10 @@ export class Founding {
 
   /** @param outdated this node's report no longer holds */
   constructor(
-    private readonly copy: Pick<LocalCopy<unknown>, 'context' | 'report' | 'isLoading' | 'sawHistory'>,
+    private readonly copy: Pick<
+      LocalCopy<unknown>,
+      'context' | 'service' | 'charter' | 'report' | 'isLoading' | 'sawHistory'
+    >,
     private readonly rounds: Rounds,
     private readonly outdated: () => void,
   ) {
@@ -36,7 +42,8 @@ export class Founding {
   /** Asks the absent nodes. Call it periodically. */
   poll(): void {
     for (const node of this.absent()) {
-      if (this.asked.has(node)) continue;
+      // The first round shows which members have to be asked.
+      if (this.asked.has(node) || (this.rounds.ringMembers.includes(node) && !this.knowsReporters)) continue;
       this.asked.add(node);
       this.peers!.ask(node, (state) => this.onAnswer(node, state));
     }
@@ -55,7 +62,8 @@ export class Founding {
   }
 
   decided(reports: readonly Report[], hasEpoch: boolean): void {
-    for (const node of this.rounds.ringMembers) {
+    this.reporters = { seq: this.rounds.current!.seq, nodes: reports.map(({ member }) => member!.node) };
+    for (const node of this.rounds.ringMembers.filter((one) => this.takesPart(one))) {
       const report = reports.find(({ member }) => member?.node === node);
       if (report?.history !== undefined) this.known.set(node, 'state');
       else if (report?.loading !== true) this.known.delete(node);
@@ -63,12 +71,13 @@ export class Founding {
     const used = reports.find((report) => report.used)?.history;
     if (used !== undefined) this.copy.sawHistory(used.id);
     this.isWaiting = !hasEpoch;
+    if (this.isWaiting && this.objection().asking) this.poll();
     this.review();
   }
 
   private onAnswer(node: number, state: PeerState | 'failed'): void {
     this.asked.delete(node);
-    if (state === 'failed' || this.rounds.ringMembers.includes(node)) return;
+    if (state === 'failed' || this.takesPart(node)) return;
     // A node keeps its state while it restarts with the new nodelist.
     if (state !== 'down' || !this.mayHaveState(node)) this.known.set(node, state);
     this.review();
@@ -95,14 +104,28 @@ export class Founding {
     return this.isOver ? [] : this.outside([...this.copy.context.cluster!.rules().votes.keys()]);
   }
 
-  /** The given nodes that are outside the ring, if this node is empty. */
+  private get knowsReporters(): boolean {
+    return this.reporters !== undefined && this.reporters.seq === this.rounds.current?.seq;
+  }
+
+  /** A member that has not loaded the service may still store its state. Corosync and releases before 0.5.0 cannot be asked. */
+  private takesPart(node: number): boolean {
+    if (!this.rounds.ringMembers.includes(node)) return false;
+    const { context, service } = this.copy;
+    const services = context.ring.servicesOf?.(node);
+    if (services?.has(SERVICE_IDS.maintenance) !== true) return true;
+    if (this.knowsReporters) return this.reporters!.nodes.includes(node);
+    return service.id !== SHARED_SERVICE_ID && services.has(service.id);
+  }
+
+  /** The given nodes that take no part in the round, if this node is empty and no charter decides. */
   private outside(nodes: readonly number[]): number[] {
-    if (this.isOver || this.peers === undefined || this.copy.isLoading) return [];
+    if (this.isOver || this.peers === undefined || this.copy.isLoading || this.copy.charter) return [];
     const stored = this.copy.report();
     this.isOver = stored.history !== undefined;
     if (hasState(stored)) return [];
     const { nodeId } = this.copy.context;
-    return nodes.filter((node) => node !== nodeId && !this.rounds.ringMembers.includes(node));
+    return nodes.filter((node) => node !== nodeId && !this.takesPart(node));
   }
 }
 
@@ -120,13 +143,19 @@ export function isDamaged(report: Report): boolean {
 }
 
 /** Why these empty members, which are a majority, found no cluster yet. */
-export function foundingDelay(service: string, reports: readonly Report[]): Availability | undefined {
+export function foundingDelay(
+  service: string,
+  reports: readonly Report[],
+  ringMembers: readonly number[],
+): Availability | undefined {
   if (reports.some(isDamaged) || !reports.some(objects)) return undefined;
   const awaited = [...new Set(reports.flatMap((report) => report.awaited))].sort((a, b) => a - b);
   if (awaited.length === 0) return recovering('the members are empty, and ask the absent nodes for a state');
+  const cause = awaited.every((node) => ringMembers.includes(node))
+    ? 'which may store a state of this service without running it; load the service there'
+    : "which ran outside this ring and may have the cluster's state; restart or reload Chorale there with the same nodes and key as here";
   return unavailable(
     'waiting',
-    `the members are empty, and are waiting for ${nodeList(awaited)}, which ran outside this ring and may have the cluster's state; ` +
-      `restart or reload Chorale there with the same nodes and key as here, or, to begin with an empty state, run on any member: chorale accept-loss ${service}`,
+    `the members are empty, and are waiting for ${nodeList(awaited)}, ${cause}, or, to begin with an empty state, run on any member: chorale accept-loss ${service}`,
   );
 }

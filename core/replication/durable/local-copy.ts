@@ -2,6 +2,8 @@ import { invariant } from '../../base/invariant.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { DurableLog } from '../storage/durable-log.js';
 import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
+import { isAbandoned } from './charter.js';
+import type { LocalCharter } from './charter.js';
 import { Metadata } from './messages.proto.js';
 import { promisedEpochOf } from './metadata.js';
 import { ReplayCheck } from './replay-check.js';
@@ -39,6 +41,7 @@ export class LocalCopy<S> {
   isRingForming = true;
   /** The log has caught up in memory only. As a voter, this node would hold up all commits until it is on disk. */
   isStoring = false;
+  charter: LocalCharter | undefined;
   /** See `Metadata.seenHistory`. It is known here even while the disk is being read. */
   private seenHistory: number | undefined;
   private loadedRecords = 0;
@@ -129,6 +132,12 @@ export class LocalCopy<S> {
     if (!this.isLoading && this.damage === undefined) this.store({});
   }
 
+  /** A node that has never had a part in the service has all that it has acknowledged. Call it before a report. */
+  noteNewcomer(): void {
+    const isUntouched = !this.isLoading && this.damage === undefined && this.log.lastIndex === 0;
+    if (this.charter?.isNewcomer && isUntouched && !this.metadata.intact) this.store({ intact: true });
+  }
+
   /** The log has become that of an epoch. */
   joined(): void {
     this.hasDiverged = false;
@@ -166,6 +175,12 @@ export class LocalCopy<S> {
     // A backup is a history of its own, which has no voters yet.
     if (metadata.restored)
       return { ...common, history: { id: metadata.backup, replaces: [] }, used: true, voters: [], loggedGeneration };
+    const { charter } = this;
+    if (charter !== undefined && (history === undefined || isAbandoned(charter, history.id))) {
+      const hasSeenState = this.seenHistory !== undefined && !isAbandoned(charter, this.seenHistory);
+      const damaged = common.damaged || hasSeenState || charter.voters === undefined;
+      return { ...common, damaged, used: false, voters: [], loggedGeneration };
+    }
     // Every release founds no cluster beside a damaged member. An unused history of its own must not go on either.
     if (!used && this.seenHistory !== undefined && this.seenHistory !== history?.id)
       return { ...common, damaged: true, used, voters: [], loggedGeneration };

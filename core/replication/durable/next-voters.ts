@@ -1,5 +1,5 @@
 import { TieRule, unanimousVoters } from './authority.js';
-import type { Voters } from './messages.proto.js';
+import type { History, Voters } from './messages.proto.js';
 import {
   among,
   equalVoters,
@@ -19,6 +19,8 @@ export interface Succession {
   /** The member whose log is adopted. */
   readonly holder: Report;
   readonly members: readonly Report[];
+  /** The new history, if a charter names it. */
+  readonly chartered?: History;
 }
 
 /** The ring on which an election takes place. */
@@ -44,7 +46,7 @@ export interface NextVoters {
  * @param before the last voters of the adopted log; undefined if the epoch begins a history
  */
 export function nextVoters(ring: ElectingRing, succession: Succession, before: Voters | undefined): NextVoters {
-  const { occasion, holder, members } = succession;
+  const { occasion, holder, members, chartered } = succession;
   const wanted = configuredVoters(holder, members, before);
   // Members disagree during a reload. Until they agree, the log's rule stays in force.
   const usesConfiguration = before === undefined || members.every((member) => hasSameRules(member, holder));
@@ -55,7 +57,7 @@ export function nextVoters(ring: ElectingRing, succession: Succession, before: V
 
   if (isUnanimous) {
     // Any majority of empty nodes may found a cluster, so a majority stores the founding before the voters can shrink.
-    if (ring.isUpgraded && occasion === 'new' && members.length > 1)
+    if (ring.isUpgraded && occasion === 'new' && !chartered && members.length > 1)
       return { voters: wanted, latecomers: members.map(nodeOf) };
     const closing = isShuttingDown(ring, holder) ? restartVoters(holder.configured, near, before) : undefined;
     // A resignation needs a successor.

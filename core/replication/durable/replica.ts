@@ -22,6 +22,8 @@ import { TieRule, blocksOthers, dependsOn, isUnsucceeded, needsDevice, trustsQuo
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
 import { CatchUpProgress } from './catch-up-progress.js';
+import { isAbandoned, withoutRemovedStates } from './charter.js';
+import type { LocalCharter } from './charter.js';
 import { Continuity } from './continuity.js';
 import { Departures } from './departures.js';
 import { Divergence } from './divergence.js';
@@ -55,7 +57,7 @@ import {
   doubleAt,
   pair,
 } from './wire.js';
-import type { Report as DecodedReport } from './wire.js';
+import type { EpochStart, Report as DecodedReport } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
@@ -208,6 +210,36 @@ export class Replica<S> implements Durability {
     return label && { ...label, histories: history ? [history.id, ...history.replaces] : [], origin: machine.origin };
   }
 
+  /** @internal The first entry of the last epoch that is applied. */
+  get lastStart(): EpochStart | undefined {
+    return this.copy.machine.start;
+  }
+
+  /** @internal It has resigned before a shutdown. */
+  get isStopping(): boolean {
+    return this.handover.isStopping;
+  }
+
+  /** @internal See `Metadata.restored`. */
+  get isRestored(): boolean {
+    return this.copy.metadata.restored;
+  }
+
+  /** @internal */
+  get charter(): LocalCharter | undefined {
+    return this.copy.charter;
+  }
+
+  /** @internal The epoch belongs to a founding that was given up. */
+  get isAbandoned(): boolean {
+    return isAbandoned(this.charter, this.epoch?.plan.start.history.id);
+  }
+
+  /** @internal See `startOnRing`. */
+  get awaitsFirstRound(): boolean {
+    return this.rounds.isUnsynchronized && this.reported === undefined;
+  }
+
   get logged(): number {
     return this.copy.log.lastIndex;
   }
@@ -315,7 +347,8 @@ export class Replica<S> implements Durability {
   /** With unanimous voters a node always resigns, since the others that it would rely on may be stopping too. */
   prepareStop(done: () => void): void {
     const voters = this.copy.machine.start?.voters;
-    const isUnanimous = voters !== undefined && (voters.unanimous || this.cluster.rules().disjoint);
+    // A chartered service is about to get its first voters.
+    const isUnanimous = (voters ?? this.charter) !== undefined && (voters?.unanimous || this.cluster.rules().disjoint);
     // With two_node, a second voter goes on by itself.
     const hasSuccessor = voters?.tieRule === TieRule.fencing && voters.nodes.length > 1;
     if (!isUnanimous || hasSuccessor || this.rounds.ringMembers.length <= 1) return done();
@@ -341,6 +374,24 @@ export class Replica<S> implements Durability {
     this.epochLease.keepOnly(survivors);
     if (isCutOff && this.requests.mayServe) this.verdict = NO_QUORUM;
     this.update();
+  }
+
+  /** @internal */
+  setCharter(charter: LocalCharter | undefined): void {
+    if (JSON.stringify(charter) === JSON.stringify(this.charter)) return;
+    this.copy.charter = charter;
+    if (this.reported !== undefined && (this.epoch === undefined || this.isAbandoned)) this.requestRound();
+  }
+
+  /** @internal Takes the place of synchronization. Call `beginFirstRound` when all members have done the same. */
+  startOnRing({ ringId, members }: Configuration): void {
+    this.rounds.beginWithAll(ringId, members);
+    this.copy.isRingForming = false;
+  }
+
+  /** @internal */
+  beginFirstRound(): void {
+    this.outbox.send(Fn.REPORT, this.report());
   }
 
   syncInit(members: readonly number[], ringId: RingId): void {
@@ -393,10 +444,13 @@ export class Replica<S> implements Durability {
     const { quorumVotes, restartQuorumVotes } = this.cluster.rules();
     this.epochLease.reporting(standing.resigns);
     this.reportedVote = this.epochLease.vote;
+    this.copy.noteNewcomer();
     return Report.encode({
       ...standing,
       ...this.copy.report(),
       ...this.founding.report(),
+      ...(this.charter && { charter: this.charter }),
+      knowsCharters: true,
       round: this.rounds.current!,
       member: {
         node: context.nodeId,
@@ -451,7 +505,8 @@ export class Replica<S> implements Durability {
     this.update();
   }
 
-  private requestRound(): void {
+  /** @internal */
+  requestRound(): void {
     if (this.wantsRound || this.rounds.current === undefined) return;
     this.wantsRound = true;
     this.outbox.send(Fn.RESTART, Round.encode(this.rounds.current));
@@ -477,7 +532,7 @@ export class Replica<S> implements Durability {
 
   private decide(): void {
     const { service, context } = this;
-    const reports = this.rounds.close();
+    const reports = withoutRemovedStates(this.rounds.close());
     for (const report of reports) {
       service.failures.onReport(report);
       service.failures.adopt(report.skipped.filter(({ index }) => index > this.applied));
@@ -489,7 +544,7 @@ export class Replica<S> implements Durability {
     this.settleResignation(plan, reports);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
-    else if (this.reported!.loading) this.verdict = LOADING;
+    else if (reports.some(({ member, loading }) => loading && member.node === context.nodeId)) this.verdict = LOADING;
     else if (!this.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;

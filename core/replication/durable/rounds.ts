@@ -2,6 +2,9 @@ import type { RingId } from '../../base/ring.js';
 import type { Round } from './messages.proto.js';
 import type { Report } from './wire.js';
 
+/** Above the numbers of the rounds that follow a synchronization, so that the members of those ignore it. */
+const UNSYNCHRONIZED_ROUND = 2 ** 30;
+
 /**
  * Collects the members' reports for an election. A ring's first round is part of synchronization, which shows who runs the service.
  * Later rounds wait for the same members.
@@ -18,6 +21,17 @@ export class Rounds {
     this.ringMembers = members;
     this.reports.clear();
     this.awaited = Infinity;
+  }
+
+  /** For a service that all members start on a ring that has synchronized without it. */
+  beginWithAll(ringId: RingId, members: readonly number[]): void {
+    this.beginRing(ringId, members);
+    this.current!.number = UNSYNCHRONIZED_ROUND;
+    this.awaited = members.length;
+  }
+
+  get isUnsynchronized(): boolean {
+    return this.current?.number === UNSYNCHRONIZED_ROUND;
   }
 
   endRing(): void {

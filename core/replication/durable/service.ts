@@ -11,7 +11,7 @@ import type { EntryKind, EpochStart } from './wire.js';
 /** An engine as its replica sees it. */
 export interface DurableService<S> extends Pick<
   EnginePort<S>,
-  'name' | 'run' | 'generation' | 'announcement' | 'participants' | 'stage' | 'load'
+  'id' | 'name' | 'run' | 'generation' | 'announcement' | 'participants' | 'stage' | 'load'
 > {
   readonly expiries: DurableExpiries;
   readonly timekeeper: Timekeeper;

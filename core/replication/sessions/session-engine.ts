@@ -88,6 +88,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   /** For the connections with a grant. */
   readonly #granted = new WeakMap<ClientEnd, GrantedSession>();
   readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
+  #expectsServices: string | undefined;
   /** @internal */
   readonly [SESSIONS] = {
     ends: this.ends,
@@ -95,6 +96,12 @@ export class SessionEngine extends DurableEngine<SessionState> {
     parts: this.parts,
     sendState: (end: ClientEnd, resend: boolean): void => this.sendState(end, resend),
     sendForwarded: (): void => this.sendForwarded(),
+    /** See `NodeState.expectsServices`. */
+    expectServices: (reason: string | undefined): void => {
+      if (reason === this.#expectsServices) return;
+      this.#expectsServices = reason;
+      this.ends.batched(() => this.ends.byOwner.forEach((end) => this.sendState(end)));
+    },
     delegate: undefined as Delegate | undefined,
   };
 
@@ -358,6 +365,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     const cluster = this[DURABLE]!.replica.identity;
     end.notify(Notices.state, {
       ...(cluster && { cluster }),
+      ...(this.#expectsServices !== undefined && { expectsServices: this.#expectsServices }),
       ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
       reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
       unsupported: reason === 'too-few-members' && this[SESSIONS].delegate?.isDeployed !== true,

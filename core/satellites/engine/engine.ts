@@ -109,6 +109,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   private survivors: readonly number[] = [];
   /** The last synchronization merged partitions. */
   private hasMerged = false;
+  private unfollowQuorum: (() => void) | undefined;
 
   constructor(
     private readonly context: PluginContext,
@@ -203,11 +204,12 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   start(): void {
     this.groups.start();
     this.news.start();
-    this.quorum.onReport(() => this.news.quorumChanged());
+    this.unfollowQuorum = this.quorum.onReport(() => this.news.quorumChanged());
     this.port = this.context.capability<SatelliteLinks>(SATELLITE_LINKS).open((report) => this.reported(report));
   }
 
   override stop(): void {
+    this.unfollowQuorum?.();
     this.news.stop();
     this.groups.stop();
     this.tunnels.stop();
@@ -217,6 +219,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   isolated(): void {
+    this.unfollowQuorum?.();
+    this.news.stop();
     this.groups.stop();
   }
 

@@ -138,6 +138,7 @@ export class TunnelEnds {
       () => ends.delete(stream),
     );
     try {
+      if (!allowed.has(service)) this.gate().checkExpected?.(service);
       if (!allowed.has(service) && !(DEFINITION in (this.engineOf?.(service) ?? {})))
         throw new CsError('ERR_NOT_SUPPORTED', `the parent has no service "${service}" that satellites can use`);
       end.port = this.gate().open(service, credentials, end);

@@ -18,6 +18,7 @@ import { DrainPhase, MemberState, Outcome, Query, Reply, Resume, StopPhase } fro
 import type { DrainRequest } from './messages.proto.js';
 import { Queries, RING_CHANGES, answersWithout } from './queries.js';
 import { Stopping } from './stopping.js';
+import { checkStoredStates } from './stored-states.js';
 import { Workloads } from './workloads.js';
 
 const Fn = { STATE: 0, OUTCOME: 1, RESUME: 2, QUERY: 3, REPLY: 4 } as const;
@@ -242,7 +243,8 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     const answers = answersWithout(this.members.gone, departure, (one) => this.host().checkDeparture(one)).map(
       (answer) => ({ ...answer, catchingUp: [...(answer.catchingUp ?? [])] }),
     );
-    this.outbox.send(Fn.REPLY, Reply.encode({ ring, asker, id, answers }));
+    const { unloaded, running } = checkStoredStates(this.host(), this.context.nodeId, departure);
+    this.outbox.send(Fn.REPLY, Reply.encode({ ring, asker, id, answers: [...answers, ...unloaded], running }));
   }
 
   private onOutcome({ node, isRemoval, refusal }: Outcome): void {

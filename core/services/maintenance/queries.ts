@@ -5,6 +5,7 @@ import type { Departure, ServiceAnswer } from '../../host/departure.js';
 import { MAINTENANCE } from './contract.js';
 import type { Members } from './members.js';
 import type { Query, Reply } from './messages.proto.js';
+import { answersIn } from './stored-states.js';
 
 const ANSWER_MS = 5000;
 
@@ -14,7 +15,7 @@ interface Pending {
   readonly departure: Departure;
   readonly done: (answers: readonly ServiceAnswer[]) => void;
   readonly timer: Timer;
-  readonly replies: Map<number, readonly ServiceAnswer[]>;
+  readonly replies: Map<number, Reply>;
 }
 
 /** This node's questions to all members. A new ring is asked again. */
@@ -40,11 +41,12 @@ export class Queries {
     for (const [id, pending] of this.pending) this.multicast(id, pending);
   }
 
-  onReply({ id, answers }: Reply, sender: number): void {
+  onReply(reply: Reply, sender: number): void {
+    const { id } = reply;
     const pending = this.pending.get(id);
     if (pending === undefined || !this.members.isStable) return;
-    pending.replies.set(sender, answers);
-    if (this.silent(pending).length === 0) this.finish(id, [...pending.replies.values()].flat());
+    pending.replies.set(sender, reply);
+    if (this.silent(pending).length === 0) this.finish(id, answersIn([...pending.replies.values()]));
   }
 
   failAll(obstacle: string): void {

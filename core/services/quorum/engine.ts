@@ -61,7 +61,7 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
   private readonly models = new Map<Client, 0 | 1>();
   /** Newest first. */
   private trackers: readonly Client[] = [];
-  private readonly listeners: ((report: QuorumReport) => void)[] = [];
+  private readonly listeners = new Set<(report: QuorumReport) => void>();
   /** The provider's last report. It has no members before the first. */
   report: QuorumReport;
   /** Whether the last synchronized ring was quorate when it ended: the last report that was not interim. */
@@ -106,8 +106,10 @@ export class QuorumEngine implements ServiceEngine, SyncParticipant, QuorumSeat 
     return this.dependencies.provided;
   }
 
-  onReport(listener: (report: QuorumReport) => void): void {
-    this.listeners.push(listener);
+  /** Returns the function that ends it. */
+  onReport(listener: (report: QuorumReport) => void): () => void {
+    this.listeners.add(listener);
+    return () => void this.listeners.delete(listener);
   }
 
   decide(report: QuorumReport): void {

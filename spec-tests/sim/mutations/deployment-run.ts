@@ -11,6 +11,8 @@ const ONCE = 'deployment: a call takes effect once';
 const SERVES = 'deployment: the deployed code serves';
 const UNCHANGED = 'deployment: a refused bundle changes nothing';
 const REMOVED = 'deployment: a removed state stays removed';
+const ONE_CODE = 'deployment: one entry switches the code';
+const NOT_EMPTY = 'deployment: a service never begins empty again';
 
 type Outcome = ChangeResult | Error;
 
@@ -64,8 +66,25 @@ class DeploymentRun extends ClusterRun {
     if (results.some(({ count }, at) => count !== at + 1)) this.violate(ONCE, results.map(({ count }) => count).join());
     if (results.some(({ version }, at) => version < (results[at - 1]?.version ?? 0)))
       this.violate(SERVES, 'an old version has served after a migration');
+    const marks = results.map(({ mark }) => mark).filter((mark, at, all) => mark !== all[at - 1]);
+    if (new Set(marks).size < marks.length) this.violate(ONE_CODE, marks.join());
     const served = results.find(({ mark }) => this.refused.has(mark));
     if (served !== undefined) this.violate(UNCHANGED, `${served.mark} has served`);
+    await this.lostEverywhere();
+  }
+
+  private async lostEverywhere(): Promise<void> {
+    const { cluster, rig, nodeIds } = this;
+    for (const node of nodeIds) {
+      cluster.crash(node);
+      for (const path of rig.filesOf(node, 'b')) cluster.disk(node).volume.put(path, undefined);
+    }
+    await this.heal();
+    await cluster.run(2000);
+    const durability = cluster.node(1).host.service('b')!.durability!;
+    if (!durability.status.text.includes('accept-loss b')) return this.violate(NOT_EMPTY, durability.status.state);
+    durability.acceptLoss(() => undefined);
+    await cluster.settled(rig.add(1, 'b'));
   }
 
   private get anyNode(): number {
@@ -125,13 +144,12 @@ class DeploymentRun extends ClusterRun {
     await this.deployed(node, good, nodeIds);
     if (other !== undefined) await refuse(this.source({ brokenOn: [other] }));
     await refuse(this.source({ version: this.version - 1 }));
-    // The code that serves outlasts two failed migrations and a restart.
-    for (let attempt = 0; attempt < 2; attempt++) {
-      const outcome = await cluster.settled(
-        this.deploy(node, this.source({ version: this.version + 1, failsMigration: true })),
-      );
-      if (!String(outcome).includes('the migration fails')) this.violate(SERVES, `a failed migration gives ${outcome}`);
-    }
+    // The code that serves outlasts two failed migrations that follow each other closely, and a restart.
+    const failing = [1, 2].map(() =>
+      this.deploy(node, this.source({ version: this.version + 1, failsMigration: true })),
+    );
+    const [, outcome] = await cluster.settled(Promise.all(failing));
+    if (!String(outcome).includes('the migration fails')) this.violate(SERVES, `a failed migration gives ${outcome}`);
     for (const victim of nodeIds) cluster.crash(victim);
     await this.heal();
     await this.expectMark(good, nodeIds);
@@ -150,10 +168,8 @@ class DeploymentRun extends ClusterRun {
     this.succeeded(await cluster.settled(rig.change(node, { kind: 'remove', service: 'b' })));
     const kept = rest.filter((one) => rig.filesOf(one, 'b').length > 0);
     if (kept.length > 0) this.violate(REMOVED, `its files remain on ${kept}`);
-    const early = await cluster.settled(this.deploy(node, source()));
+    this.succeeded(await cluster.settled(this.deploy(node, source())));
     await this.heal();
-    await cluster.run(3000);
-    if (early instanceof Error) this.succeeded(await cluster.settled(this.deploy(node, source())));
     for (const [at, one] of nodeIds.entries()) {
       const { count } = await cluster.settled(rig.add(one, 'b'));
       if (count !== at + 1) this.violate(REMOVED, `call ${at + 1} of the new service gives ${count}`);

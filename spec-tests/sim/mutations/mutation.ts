@@ -73,6 +73,7 @@ export interface Mutation {
     | 'idempotency'
     | 'defined'
     | 'deployment'
+    | 'replica'
     | 'handlers'
     | 'effects'
     | 'locks'

@@ -72,6 +72,7 @@ const SCENARIOS: Record<
   liveness: async (seed) => (await import('./authority-run.js')).runAuthority(seed, true),
   access: async (seed) => (await import('./access-run.js')).runAccess(seed),
   deployment: async (seed) => (await import('./deployment-run.js')).runDeployment(seed),
+  replica: async (seed) => (await import('./replica-run.js')).runReplica(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
   effects: async (seed) => (await import('./effects-run.js')).runEffects(seed),

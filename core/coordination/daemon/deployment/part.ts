@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { messageOf } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
 import { diskDirectoryOf } from '../../../base/service-disk.js';
-import { DEPLOYMENTS_SERVICE_ID } from '../../../base/service-table.js';
 import { definePart } from '../../../daemon/parts/part.js';
 import type { Composition, Part, PartDefinition } from '../../../daemon/parts/part.js';
 import type { CapabilityUser } from '../../../host/capabilities.js';
@@ -16,8 +15,8 @@ export interface DeploymentPart extends Part {
 }
 
 /**
- * `chorale service deploy`. A node loads the code and the service only once it has their files, or an operator or another member
- * needs them, so a cluster without deployments pays nothing.
+ * `chorale service deploy`. A node that accepts deployments runs their service from its start. If the first deployment loaded it,
+ * a node that was down then would look as if it had lost its disk, and could not tell that it lacks a service.
  */
 export const deploymentPart = partFor(false);
 /** A development node accepts deployments without `system.manage_config`. */
@@ -44,21 +43,15 @@ function partOf(daemon: Composition, mode: { isDevelopment: boolean; isReplay: b
         rethrowViolation(error);
         daemon.log.log('error', `Node ${daemon.node.nodeId} runs no deployed service: ${messageOf(error)}`);
       });
-  const follow = (): void => {
-    const { node, config } = daemon;
-    if (!config.system.manageConfig || node.host.service(DEPLOYMENTS) !== undefined) return;
-    if (node.members.some((member) => node.host.servicesOf(member)?.has(DEPLOYMENTS_SERVICE_ID))) void load();
-  };
   return {
     deployments,
     capabilities: { [DEPLOYMENT_EFFECTS]: (user: CapabilityUser) => loaded!.effectsFor(user) },
     control: { deploy: async (request, caller) => (await deployments()).requests.answer(request, caller) },
     start: async () => {
       const { node, config } = daemon;
-      node.onSynchronized(follow);
       const hasFiles = existsSync(join(config.system.stateDir, diskDirectoryOf(DEPLOYMENTS, node.nodeId)));
       // A plugin for an earlier release may have the name.
-      if (hasFiles && node.host.service(DEPLOYMENTS) === undefined) await load();
+      if ((hasFiles || config.system.manageConfig) && node.host.service(DEPLOYMENTS) === undefined) await load();
     },
   };
 }

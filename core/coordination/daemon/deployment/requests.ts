@@ -76,6 +76,7 @@ export class Requests {
     for (const end = performance.now() + LIST_MS; ; await sleep(POLL_MS)) {
       const { engine, hosted } = this.deployments;
       if (engine === undefined || engine.isCurrent) return { deployments: engine?.views ?? [] };
+      if (engine.doubt === undefined && engine.current.services.size === 0) return { deployments: [] };
       if (performance.now() < end && engine.standing.reason !== 'no-quorum') continue;
       throw new Error(`this node does not know the current deployments: ${hosted!.failure ?? engine.standing.text}`);
     }

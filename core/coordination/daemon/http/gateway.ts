@@ -82,8 +82,11 @@ export class Gateway {
       const remedy = 'add it to "services" in the access section';
       throw new ClusterError('ACCESS_DENIED', `the grant of this token lacks service "${service}": ${remedy}`);
     }
-    if (!isListed && !(DEFINITION in (this.host.node.host.service(service)?.plugin ?? {})))
-      throw notServedError(service);
+    const { host, hub } = this.host.node;
+    if (!isListed && !host.isReserved(service) && !(DEFINITION in (host.service(service)?.plugin ?? {}))) {
+      const { doubt } = hub.expected;
+      throw doubt === undefined ? notServedError(service) : new ClusterError('UNAVAILABLE', doubt);
+    }
     const { section, links } = caller;
     const connect = async () => this.connectTo(service, { ...section, services: [service] });
     if (!links.has(service)) links.set(service, new Link(service, { ...this.host, connect }));

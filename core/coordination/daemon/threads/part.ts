@@ -16,18 +16,22 @@ export const serviceThreadsPart = definePart(
 
 function partOf(daemon: Composition, open: OpenThread): Part {
   const { ports } = daemon.get(portsPart);
-  const capability =
-    (user: CapabilityUser): OpenThread =>
-    (code, listener) => {
+  const capability = (user: CapabilityUser): OpenThread => {
+    // An engine outlives many threads, each of which keeps its code in memory.
+    const closers = new Set<() => void>();
+    user.onEnd(() => closers.forEach((close) => close()));
+    return (code, listener) => {
       const port = ports.open(user, 'an event of its thread', listener);
       const thread = open(code, (event) => port.emit(event));
       const close = (): void => {
+        closers.delete(close);
         port.close();
         thread.close();
       };
-      user.onEnd(close);
+      closers.add(close);
       return { send: (job) => thread.send(job), close };
     };
+  };
   const environment = (user: CapabilityUser): ServiceEnvironment => ({
     settings: () => daemon.config.serviceSettings?.[user.service],
     record: (open, listener) => capability(user)({ open }, listener),

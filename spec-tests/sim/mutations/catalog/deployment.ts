@@ -2,6 +2,7 @@ import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('deployment', 'core', 'deployment', ['deployment: the deployed code serves']);
+const ofReplica = mutationsOf('replica', 'core', 'replica', ['replica: wherever the map']);
 const COORDINATOR = 'coordination/deployment/coordinator.ts';
 const STATE = 'coordination/deployment/state.ts';
 const LOADER = 'coordination/deployment/loader.ts';
@@ -20,29 +21,37 @@ export const deploymentMutations: readonly Mutation[] = [
     'const nodes: number[] = [];',
   ),
   mutation(
-    'ignores-the-coming-version',
-    'of two deployments at once, a lower version does not follow a higher one',
-    LOADER,
-    ', this.comingVersion(name))',
-    ')',
+    'ignores-the-last-outcome',
+    'a deployment waits for the outcome of the last one',
+    COORDINATOR,
+    'if (deployed?.serves !== undefined) return deployed.serves;',
+    'if (deployed !== undefined) return deployed.serves ?? true;',
   ),
   mutation(
     'drops-the-serving-code',
     'the old version outlasts failed migrations',
     COORDINATOR,
-    '(isSame || hasNeverServed)',
+    '(isSame || !serves)',
     'isSame',
   ),
   mutation(
-    'waits-for-absent-nodes',
-    'an upgrade waits for no node that is down',
-    'coordination/defined/engine.ts',
-    'present.some(({ isDeployed }) => isDeployed)',
-    'false',
+    'begins-empty-again',
+    'only its first commit founds a service',
+    'replication/durable/local-copy.ts',
+    ' || charter.voters === undefined;',
+    ';',
+    ['deployment: a service never begins'],
+  ),
+  mutation(
+    'keeps-the-old-code',
+    "an entry of the service's log switches the code",
+    'coordination/defined/releases.ts',
+    'releases.serving = releases.release;',
+    'releases.serving ||= releases.release;',
   ),
   mutation(
     'reuses-a-removed-name',
-    'a name is free only when all nodes have deleted its state',
+    'every node deletes a removed state',
     STATE,
     'this.removals.set(name, this.listed);',
     '',
@@ -54,5 +63,27 @@ export const deploymentMutations: readonly Mutation[] = [
     STATE,
     '[{ bundle }, ...chunks]',
     '[{ bundle }]',
+  ),
+  ofReplica(
+    'founds-by-majority',
+    'a service is founded wherever the map serves',
+    'replication/durable/election.ts',
+    'if (chartered !== undefined) return',
+    'if (chartered !== undefined && hasMajority) return',
+  ),
+  ofReplica(
+    'takes-newcomer-for-damaged',
+    'a node that has missed a founding has lost nothing',
+    'replication/durable/replica.ts',
+    'this.copy.noteNewcomer();',
+    '',
+  ),
+  ofReplica(
+    'keeps-quorum-listener',
+    'an unloaded engine is garbage collected',
+    'host/plugin-instance.ts',
+    "if (typeof end === 'function') user.onEnd(end);",
+    '',
+    ['replica: an unloaded engine'],
   ),
 ];

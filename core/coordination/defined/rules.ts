@@ -1,0 +1,5 @@
+/** The first generation of each replicated rule of a defined service. */
+export const SINCE = {
+  /** The state names the deployed release that serves: see releases.ts. */
+  loggedReleases: 1,
+} as const;

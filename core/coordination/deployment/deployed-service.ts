@@ -1,0 +1,216 @@
+import { SHARED_SERVICE_ID } from '../../base/service-table.js';
+import type { HostedService } from '../../host/hosted-service.js';
+import type { Plugin } from '../../host/plugin.js';
+import { describeRelease } from '../../protocol/deployment.js';
+import type { Release } from '../../protocol/deployment.js';
+import { DEFINITION } from '../../protocol/sessions.js';
+import type { LocalCharter } from '../../replication/durable/charter.js';
+import { DURABLE } from '../../replication/durable/mode.js';
+import { isQuorum } from '../../replication/durable/voters.js';
+import { DefinedEngine } from '../defined/engine.js';
+import { LocalCode } from '../defined/local-code.js';
+import type { LocalRelease } from '../defined/local-code.js';
+import { pluginOf } from '../defined/plugin.js';
+import type { DeploymentEffects, ServiceReport } from './contract.js';
+import type { DeploymentEngine } from './engine.js';
+import { Operations } from './operations.js';
+import { releasesOf, viewOf } from './state.js';
+import type { Deployment } from './state.js';
+
+/** If a member has not loaded a new service within this time, a new ring shows who runs it. */
+const FIRST_ROUND_MS = 5000;
+/** The interval at which the entry that ends a founding is proposed again. */
+const REPEAT_MS = 1000;
+
+/** One deployed service on this node. It passes the stored code and charter to the replica, which outlives both. */
+export class DeployedService {
+  /** The revision that has replaced a service from a file. */
+  private replacedFile: number | undefined;
+  /** The ring on which the replica has started without synchronization. */
+  private start: { readonly ring: number; readonly at: number } | undefined;
+  private code: LocalCode | undefined;
+  private loggedProblem: string | undefined;
+  private foundedAt = -Infinity;
+
+  constructor(
+    private readonly name: string,
+    private readonly deployments: DeploymentEngine,
+    private readonly effects: DeploymentEffects,
+  ) {}
+
+  /** Whether the current release serves. Undefined until the service's log has decided that. */
+  get serves(): boolean | undefined {
+    const { local, current } = this.engine;
+    return this.isServing && local.revision === this.deployment.revision ? local.servesIn(current) : undefined;
+  }
+
+  /** Why this node cannot run the handlers. */
+  get problem(): string | undefined {
+    const problem = this.deployments.imports.problemOf(this.deployment.current);
+    return problem && `its bundle does not load: ${problem}. Correct that, or deploy another bundle`;
+  }
+
+  /** Why the replica does not serve without help. */
+  get obstacle(): string | undefined {
+    const { failure, remedy = `run: chorale plugin restart ${this.name}` } = this.hosted;
+    if (failure !== undefined) return `it has failed in ${failure}; ${remedy}`;
+    const { state, reason, text } = this.replica.requests.availability;
+    const { members, followers } = this.deployments;
+    // Those members are about to load it.
+    if (reason === 'too-few-members' && followers.length === members.length) return undefined;
+    return state === 'unavailable' ? text : undefined;
+  }
+
+  get report(): ServiceReport | undefined {
+    const { name, deployment, start } = this;
+    if (this.hosted.state === 'waiting') return undefined;
+    const { charters } = this.deployments.current;
+    const hasFounded = charters.isFounding(name) && this.isServing && !this.replica.isAbandoned;
+    return {
+      ...{ name, revision: deployment.revision, ...this.state },
+      ...(this.replacedFile === deployment.revision && { hasReplacedFile: true }),
+      ...(start && { startedOn: start.ring }),
+      ...(hasFounded && { founded: charters.of(name)!.history!.id }),
+    };
+  }
+
+  /** Throws a PluginError. */
+  load(replacesFile: boolean): void {
+    const { name, deployments } = this;
+    const { log, nodeId, clock } = deployments.context;
+    const host = deployments.node.host();
+    const plugin = deployedPlugin(this.readCode(), this.charter);
+    host.exchange(replacesFile ? [name] : [], [{ plugin, isDeployed: true }], 'is being upgraded');
+    if (replacesFile) {
+      this.replacedFile = this.deployment.revision;
+      const remedy = 'remove its "service" section, if it has one';
+      log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: ${remedy}`);
+    } else if (deployments.current.charters.isFounding(name)) {
+      this.start = { ring: deployments.configuration!.ringId.seq, at: clock.now() };
+      this.hosted.startOnRing(deployments.configuration!);
+    }
+  }
+
+  /** Call it only while the stored deployments are current. */
+  proceed(): void {
+    const { name, problem } = this;
+    const { log, nodeId } = this.deployments.context;
+    this.hosted.runCallback('a deployment', () => {
+      this.replica.setCharter(this.charter);
+      this.engine.install(this.readCode());
+      if (this.replica.awaitsFirstRound) this.beginFirstRound();
+    });
+    this.endFounding();
+    if (problem !== undefined && problem !== this.loggedProblem)
+      log.log('error', `The deployed service ${name} does not run on node ${nodeId}, because ${problem}`);
+    this.loggedProblem = problem;
+  }
+
+  private get deployment(): Deployment {
+    return this.deployments.current.services.get(this.name)!;
+  }
+
+  private get hosted(): HostedService {
+    return this.deployments.node.host().service(this.name)!;
+  }
+
+  private get engine(): DefinedEngine {
+    return this.hosted.engine as DefinedEngine;
+  }
+
+  private get replica() {
+    return this.engine[DURABLE]!.replica;
+  }
+
+  private get isServing(): boolean {
+    return this.hosted.ready && this.replica.requests.availability.state === 'serving';
+  }
+
+  private get state(): Pick<ServiceReport, 'state' | 'text'> {
+    const { upgrade, current, runsHandlers } = this.engine;
+    const failure = this.problem ?? this.obstacle;
+    if (failure !== undefined) return { state: 'failed', text: failure };
+    if (!this.isServing) return { state: 'starting', text: this.replica.requests.availability.text };
+    if (this.deployments.current.charters.isFounding(this.name))
+      return { state: 'starting', text: 'its state is being created' };
+    if (this.serves === false)
+      return { state: 'failed', text: upgrade.problem ?? `the state has version ${current.header.version}` };
+    if (this.serves && runsHandlers) return { state: 'serving' };
+    const text = upgrade.isMigrating ? 'the state is being migrated' : 'a member is loading the code';
+    return { state: 'starting', text };
+  }
+
+  private get charter(): LocalCharter | undefined {
+    const { current, context } = this.deployments;
+    return current.charters.forNode(this.name, context.nodeId);
+  }
+
+  private readCode(): LocalCode {
+    const { name, deployment, code: before } = this;
+    const { current, imports, context } = this.deployments;
+    const localOf = (release: Release): LocalRelease => ({
+      id: release.id,
+      loads: imports.loads(release),
+      code: before?.releases.find(({ id }) => id === release.id)?.code ?? {
+        ...this.effects.codeOf(release, current.chunksOf(release)),
+        id: SHARED_SERVICE_ID,
+        isDeployed: true,
+      },
+    });
+    if (before?.revision !== deployment.revision) {
+      const release = describeRelease(viewOf(deployment.current));
+      context.log.log('notice', `Node ${context.nodeId} has loaded ${release} of the deployed service ${name}`);
+    }
+    return (this.code = new LocalCode(releasesOf(deployment).map(localOf), deployment.revision));
+  }
+
+  /** A member would miss the reports that are sent before it has loaded the service. */
+  private beginFirstRound(): void {
+    const { deployments, name, start } = this;
+    const { members, followers, context } = deployments;
+    const reports = members.map((node) => deployments.reportOf(node, name));
+    const isAlike = (report: ServiceReport | undefined): boolean => report?.startedOn === start?.ring;
+    if (start !== undefined && reports.every(isAlike)) return this.replica.beginFirstRound();
+    const isLate = start === undefined || context.clock.now() - start.at > FIRST_ROUND_MS;
+    if (isLate || followers.length < members.length || reports.some((report) => report && !isAlike(report)))
+      context.synchronizeAgain!();
+  }
+
+  /** A service that an earlier release has deployed gets its charter here, so that it does not begin empty again either. */
+  private endFounding(): void {
+    const { deployments, name } = this;
+    const now = deployments.context.clock.now();
+    if (!this.isServing || this.replica.isAbandoned || now - this.foundedAt < REPEAT_MS) return;
+    const charter = deployments.current.charters.of(name);
+    const history = charter?.history?.id ?? 0;
+    const hasFounded = (node: number): boolean => deployments.reportOf(node, name)?.founded === history;
+    const isDue = charter === undefined || (charter.voters !== undefined && isQuorum(charter.voters, hasFounded));
+    if (!isDue || !deployments.mayFound) return;
+    this.foundedAt = now;
+    const isNew = this.replica.lastStart!.history.id === history;
+    deployments.order(Operations.founded, { service: name, history, isNew });
+  }
+}
+
+/** The manifest follows the engine's code, and a restart hands that and the charter to the next engine. */
+function deployedPlugin(first: LocalCode | undefined, charter: LocalCharter | undefined): Plugin {
+  let last: DefinedEngine | undefined;
+  const local = (): LocalCode => last?.local ?? first!;
+  const plugin: Plugin & { readonly [DEFINITION]: unknown } = {
+    ...pluginOf(local().latest.code),
+    get version() {
+      return String(local().latest.code.version);
+    },
+    get [DEFINITION]() {
+      return local().latest.code;
+    },
+    create: (context) => {
+      const engine = new DefinedEngine(context, local().latest.code);
+      engine[DURABLE]!.replica.setCharter(last ? last[DURABLE]!.replica.charter : charter);
+      engine.install(local());
+      first = undefined;
+      return (last = engine);
+    },
+  };
+  return plugin;
+}

@@ -1,0 +1,40 @@
+import type { Charter, History } from './messages.proto.js';
+import { among, isQuorum } from './voters.js';
+import type { Report } from './wire.js';
+
+/* The election's rules for a service that another service's log has founded. All members must know them. */
+
+/** A charter as it applies to one node. */
+export interface LocalCharter extends Charter {
+  /** This node has had no part in the service before, so it has lost nothing if it has no files. */
+  readonly isNewcomer: boolean;
+}
+
+/** Whether the history belongs to a founding that was given up before it had a client. */
+export function isAbandoned(charter: Charter | undefined, history: number | undefined): boolean {
+  return history !== undefined && charter?.history?.replaces.includes(history) === true;
+}
+
+/** A member that has yet to delete a removed service of the same name counts as one that has not read its disk. */
+export function withoutRemovedStates(reports: Report[]): Report[] {
+  if (!knowCharters(reports)) return reports;
+  const incarnationOf = ({ charter }: Report): number => charter?.incarnation ?? 0;
+  const latest = Math.max(...reports.map(incarnationOf));
+  return reports.map((report) =>
+    incarnationOf(report) === latest ? report : { ...report, loading: true, used: false, skipped: [] },
+  );
+}
+
+/** The history that these empty members begin, `wait` while too few have its charter, or undefined if none has one. */
+export function charteredHistory(reports: readonly Report[]): History | 'wait' | undefined {
+  const charters = reports.flatMap(({ charter }) => (charter?.voters === undefined ? [] : charter));
+  if (charters.length === 0 || !knowCharters(reports)) return undefined;
+  const isBacked = ({ voters, history }: Charter): boolean =>
+    !charters.some((other) => isAbandoned(other, history?.id)) &&
+    isQuorum(voters!, among(reports.filter(({ charter }) => charter?.history?.id === history?.id)));
+  return charters.find(isBacked)?.history ?? 'wait';
+}
+
+function knowCharters(reports: readonly Report[]): boolean {
+  return reports.every(({ knowsCharters }) => knowsCharters);
+}

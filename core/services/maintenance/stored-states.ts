@@ -1,0 +1,48 @@
+import { stays } from '../../host/departure.js';
+import type { Departure, ServiceAnswer } from '../../host/departure.js';
+import type { PluginHost } from '../../host/plugin-host.js';
+import { MAINTENANCE } from './contract.js';
+import type { Answer, Reply } from './messages.proto.js';
+
+/**
+ * A service that is not loaded cannot answer for its state. So a node that is being removed objects for each one that it stores, and
+ * the nodes that remain name those that can answer there. A node that only stops keeps its files.
+ */
+export function checkStoredStates(
+  host: PluginHost,
+  nodeId: number,
+  departure: Departure,
+): { unloaded: Answer[]; running: string[] } {
+  if (departure.kind !== 'removal') return { unloaded: [], running: [] };
+  const used = host.services.filter(({ ready, durability }) => ready && durability?.status.isUsed);
+  return {
+    unloaded: departure.nodes.includes(nodeId) ? objectionsOf(host, nodeId) : [],
+    running: stays(departure, nodeId) ? used.map(({ name }) => name) : [],
+  };
+}
+
+/** The answers of all members together. */
+export function answersIn(replies: readonly Reply[]): ServiceAnswer[] {
+  const running = new Set(replies.flatMap((reply) => reply.running));
+  return replies
+    .flatMap(({ answers }) => answers)
+    .filter(({ service, isUnloaded }) => !(isUnloaded && running.has(service)));
+}
+
+function objectionsOf(host: PluginHost, nodeId: number): Answer[] {
+  const { storedStates } = host;
+  const states = storedStates === undefined ? [] : storedStates.list();
+  if (states === undefined) {
+    const obstacle = `node ${nodeId} cannot read its state directory: correct that, or stop the node to remove it with whatever it stores`;
+    return [{ service: MAINTENANCE, obstacle, catchingUp: [] }];
+  }
+  return states.flatMap(({ service, path }) => {
+    const hosted = host.service(service);
+    if (hosted?.ready || hosted?.durability?.status.isUsed === false) return [];
+    const obstacle =
+      `node ${nodeId} stores its state without running it, and no remaining node serves that state: ` +
+      `load the service on all nodes, or delete ${path} there if it is no longer used`;
+    const isPermanent = hosted === undefined && !host.isReserved(service);
+    return { service, obstacle, isPermanent, losesState: true, isUnloaded: true, catchingUp: [] };
+  });
+}
