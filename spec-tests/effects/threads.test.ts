@@ -12,7 +12,7 @@ describe('effects on an embedded node', () => {
       settings: { reckless: { greeting: 'hello', api_key: 'hunter2hunter2' } },
       log: (line) => lines.push(line),
     });
-    await cluster.call('reckless', 'start', ['polite', 'exit', 'stray']);
+    await cluster.call('reckless', 'start', ['healthy', 'exit', 'stray']);
     const outcomes = () => cluster.call('reckless', 'outcomes') as Promise<string[]>;
     await eventually('the outcomes', async () => (await outcomes()).length === 3, 60_000);
     expect((await outcomes()).join()).to.match(/^an effect of service reckless has called process.exit.*,hello,hello$/);

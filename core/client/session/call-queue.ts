@@ -7,7 +7,7 @@ const BATCH_CALLS = 512;
 /** A client's reads, queries or broadcasts. */
 export class CallQueue {
   private unsent = new Set<PendingCall>();
-  /** Those of them that have `isUrgent`. */
+  /** The unsent calls that have `isUrgent`. */
   private readonly urgent = new Set<PendingCall>();
   private readonly sent = new Map<number, PendingCall>();
   /** Sent calls that the node answers soon, unlike those that wait for an event. */

@@ -4,7 +4,7 @@ import { effectOf } from '../protocol/timer-call.js';
 interface Queues {
   /** The timers that a handler can take at once. */
   readonly ready: Set<string>;
-  /** Those whose effect has to run first, by its name. No set is empty. */
+  /** The timers whose effect has to run first, by its name. No set is empty. */
   readonly effects: Map<string, Set<string>>;
 }
 

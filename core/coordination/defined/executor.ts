@@ -189,7 +189,7 @@ export class Executor {
       if (cost >= JOB_COST / 2) break;
       if (draft.timers.has(key)) continue;
       timers.push(keys.get(key)!);
-      cost += costOf(timers.at(-1)!);
+      cost += costOf(timers.at(-1)!) + (host.effectRuns.ends.get(key)?.result?.length ?? 0);
     }
     if (suspects.size === 0) return timers;
     const others = timers.filter(({ value }) => !suspects.has(Invocation.view(value).name));

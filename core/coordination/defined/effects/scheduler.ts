@@ -19,7 +19,7 @@ export class EffectScheduler implements EffectListener {
   private readonly running = new Map<string, { readonly name: string; readonly abort: () => void }>();
   /** They ran when a thread died. Each runs alone next, so that only the one at fault loses an attempt. */
   private readonly suspects = new Map<string, string>();
-  /** Those of replaced code remain until their effects have ended. */
+  /** The threads of replaced code remain until their effects have ended. */
   private readonly threads = new Set<EffectThread>();
 
   constructor(private readonly host: DefinedEngine) {}
