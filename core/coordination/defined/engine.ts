@@ -225,7 +225,7 @@ export class DefinedEngine extends SessionEngine {
     if (code !== this.installed) {
       if (loads !== false && runners.filter((runner) => !runner.prepare(code)).length > 0) return;
       this.attempts = new MigrationAttempts(code, false);
-      this[DURABLE]!.operations.own.version = String(code.version);
+      this.replica.setVersion(String(code.version));
     } else if (this.local.servesIn(this.current) === false) for (const runner of runners) runner.dropSuccessor();
     // A bundle that is deployed again gets a new id, and the old one serves until the switch.
     const isKept = this.current.header.releases && before?.id && !next.releases.some(({ id }) => id === before.id);

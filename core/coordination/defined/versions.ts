@@ -33,7 +33,7 @@ function upgradeCommand(service: string, voters: readonly NodeCode[]): string {
     : `"chorale plugin restart ${service} --fresh"`;
 }
 
-/** Those of these nodes whose code fits the state. */
+/** The nodes among these whose code fits the state. */
 export function candidatesOf(state: DefinedState, has: (node: number) => boolean): number[] {
   const { header, agreedVersion } = state;
   const active = activeRelease(state);

@@ -22,7 +22,7 @@ export function absentNodes(start: EpochStart, before: readonly Member[]): Membe
 
 /** `Operations` as an engine sees it. */
 export interface AgreedOperations {
-  readonly own: { version: string; operations: number[]; calls: number[] };
+  readonly own: { operations: number[]; calls: number[] };
   /** The reason for which the operation may not be logged, if there is one. */
   refusal(kind: 'operations' | 'calls', id: number): string | undefined;
   /** Whether that node has this change or command, and this one does not. */

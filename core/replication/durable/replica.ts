@@ -336,8 +336,13 @@ export class Replica<S> implements Durability {
     this.service.timekeeper.record(() => this.copy.machine.betweenEntries(() => this.copy.replay.storeNow(done)));
   }
 
-  start(version = ''): void {
+  /** @internal Members compare their states only with those that report the same version. */
+  setVersion(version: string): void {
     this.service.operations.own.version = version;
+  }
+
+  start(version = ''): void {
+    this.setVersion(version);
     this.cluster.followQuorum(() => this.quorumChanged());
     this.tick();
     this.copy.open();
