@@ -42,7 +42,7 @@ describe('cli: chorale amf', function () {
     const { stdout, stderr } = await amf('load', file);
     expect(stdout.trim()).to.equal(plan);
     for (const output of [stderr, (await cluster.command(1, 'doctor')).stdout])
-      expect(output).to.include('neither fencing nor leases');
+      expect(output).to.include('the cluster has no fencing');
     const text = await shown(/shop +fully assigned/);
     expect(text).to.match(/shop\/n1 +n1 +in service +active shop +web/);
     expect(text).to.match(/shop\/n2 +n2 +in service +standby shop +web/);

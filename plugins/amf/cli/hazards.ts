@@ -18,10 +18,11 @@ export async function takeoverHazard(
   configuration: ClusterConfiguration,
   { daemon }: CommandContext,
 ): Promise<string | undefined> {
-  const { status, nodes, failover } = await withControl(daemon(), (control) => control.overview());
+  const { status, nodes, failover, quorum } = await withControl(daemon(), (control) => control.overview());
   if (nodes.length < 2 || configuration.applications.length === 0) return undefined;
   if (status.services.some(({ service }) => service === 'fence')) return undefined;
-  if (usesAgents(configuration)) return NO_FENCING;
+  const runsOnBothSides = quorum.provider === 'none' || quorum.flags.includes('2Node');
+  if (runsOnBothSides || usesAgents(configuration)) return NO_FENCING;
   if (failover?.leaseMs !== 0 || configuration.takeoverDelay > failover.timeoutsMs) return undefined;
   return `${NO_LEASES} ${failover.timeoutsMs} ms`;
 }
