@@ -21,8 +21,10 @@ export class CoordinationWorker implements Worker {
   ) {}
 
   async measure(work: Work): Promise<Values> {
-    if (work.kind !== 'coordination') throw new Error(`a ${work.kind} is not a coordination workload`);
-    const options = ['--system', this.system, '--seconds', `${work.seconds}`, '--directory', this.directory];
+    if (work.kind !== 'coordination' && work.kind !== 'large state')
+      throw new Error(`a ${work.kind} is not a coordination workload`);
+    const subject = work.kind === 'large state' ? ['--large-state'] : ['--system', this.system];
+    const options = [...subject, '--seconds', `${work.seconds}`, '--directory', this.directory];
     if (this.realTime) options.push('--real-time');
     const limit = ['timeout', `${Math.ceil(TIMEOUT_SECONDS + 21 * work.seconds)}`];
     const child = this.hosts.spawn(

@@ -71,6 +71,11 @@ export interface Values {
   /** The rate of a defined service's changes as a percentage of the map's, with 100 keys and with 100,000. */
   readonly smallServicePercent?: number;
   readonly largeServicePercent?: number;
+  /** With a million keys: the rate as a percentage of that with 1,000, and the longest call during a deployment. */
+  readonly largeStatePercent?: number;
+  readonly deploymentPauseMilliseconds?: number;
+  /** Resident memory of a daemon that runs no handlers. */
+  readonly followerMegabytes?: number;
 }
 
 export interface Figure {
@@ -116,6 +121,20 @@ const COORDINATION = [
   figure('smallServicePercent', 'defineService, 100 keys, % of map.set', 'more'),
   figure('largeServicePercent', 'defineService, 100,000 keys, % of map.set', 'more'),
 ];
+const LARGE_STATE = [
+  figure('writesPerSecond', 'changes/s, 64 in flight', 'more'),
+  figure('largeStatePercent', '% of the rate with 1,000 keys', 'more'),
+  figure('deploymentPauseMilliseconds', 'longest call during a deployment, ms', 'less'),
+  figure('outageMilliseconds', 'ms until writes resume after kill -9', 'less'),
+  figure('residentMegabytes', 'RSS MB of the node that runs the handlers', 'less'),
+  figure('followerMegabytes', 'RSS MB of another node', 'less'),
+  figure('peakMegabytes', 'peak RSS MB', 'less'),
+];
+const LARGE_STATE_GOALS: Readonly<Partial<Record<keyof Values, Goal>>> = {
+  largeStatePercent: { of: 'chorale', atLeast: 80 },
+  deploymentPauseMilliseconds: { of: 'chorale', below: 500 },
+  outageMilliseconds: { of: 'chorale', below: 500 },
+};
 
 /** The bound on the ratio of Chorale's median to that of each other product. */
 export const COORDINATION_GOALS: Readonly<Partial<Record<keyof Values, Readonly<Partial<Record<Peer, number>>>>>> = {
@@ -152,6 +171,8 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return CALL_FIGURES;
     case 'coordination':
       return COORDINATION;
+    case 'large state':
+      return LARGE_STATE;
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -203,6 +224,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
     if (key === 'wideOverLocal') return below(4);
     return better === 'more' ? { of: 'ratio', atLeast: 2 } : { of: 'ratio', atMost: 1 };
   }
+  if (work.kind === 'large state') return LARGE_STATE_GOALS[key];
   if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };
   if (work.kind === 'request and reply') return { of: 'ratio', atMost: 1 };

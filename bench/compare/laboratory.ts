@@ -20,6 +20,7 @@ import { GroupWorker } from './group-work.js';
 import type { Programs } from './other-build.js';
 import {
   COORDINATION_RING,
+  LARGE_STATE_RING,
   DIVIDED_RING,
   counterpartOn,
   groupWarmUpSeconds,
@@ -133,7 +134,7 @@ export class Laboratory {
     const { ring } = step;
     const { peer, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);
-    if (ring === COORDINATION_RING || peer === 'etcd' || peer === 'nats') {
+    if (ring === COORDINATION_RING || ring === LARGE_STATE_RING || peer === 'etcd' || peer === 'nats') {
       this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-');
       return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime, programs?.coordination);
     }

@@ -7,7 +7,7 @@ import type { System } from '../ring/daemon-process.js';
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
  * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
- * writes, locks and failover.
+ * writes, locks and failover. `large-state` has a service with a million keys.
  */
 export const SECTIONS = [
   'flood',
@@ -25,6 +25,7 @@ export const SECTIONS = [
   'start',
   'services',
   'coordination',
+  'large-state',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
@@ -62,6 +63,8 @@ export type Work =
   | { readonly kind: 'call'; readonly call: Call; readonly seconds: number; readonly warmUp: number }
   /** A Node.js client writes, then takes a lock, then writes through the failure of a node. */
   | { readonly kind: 'coordination'; readonly seconds: number }
+  /** A Node.js client calls a service with a million keys, through a deployment and the failure of a node. */
+  | { readonly kind: 'large state'; readonly seconds: number }
   /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg client sends one message at a time and waits for self-delivery. */
@@ -145,6 +148,7 @@ export const SERVICE_RINGS = [
   ring("The SA Forum's services, knet, encrypted", 3, 'sealed knet'),
 ] as const;
 export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 3, 'udpu');
+export const LARGE_STATE_RING = ring('A deployed service with a million keys, 3 nodes, values of 100 B', 3, 'udpu');
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
@@ -218,6 +222,7 @@ export function planOf(options: PlanOptions): Job[] {
   add('services', SERVICE_RINGS[0], mainRuns, ...calls);
   add('services', SERVICE_RINGS[1], otherRuns, ...calls);
   add('coordination', COORDINATION_RING, mainRuns, { kind: 'coordination', seconds: seconds * LOAD_LONGER });
+  add('large-state', LARGE_STATE_RING, otherRuns, { kind: 'large state', seconds: seconds * LOAD_LONGER });
   return jobs;
 }
 
@@ -225,12 +230,15 @@ export function planOf(options: PlanOptions): Job[] {
 export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
   // The program for the SA Forum calls has no warm-up in 0.4.0, and a step on the divided ring takes minutes.
   if (isServicesRing(on) || on === DIVIDED_RING) return undefined;
+  // No earlier release holds a million keys.
+  if (on === LARGE_STATE_RING) return undefined;
   return isMembersRing(on) ? 'chorale/cpg' : 'chorale';
 }
 
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
+  if (on === LARGE_STATE_RING) return ['chorale'];
   if (on === DIVIDED_RING) return RINGS_PEERS;
   if (isServicesRing(on)) return on === SERVICE_RINGS[0] ? SERVICE_PEERS : ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
@@ -246,7 +254,7 @@ export const isMembersRing = (on: Ring): boolean => (MEMBER_RINGS as readonly Ri
 export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly Ring[]).includes(on);
 
 /** Workloads that measure fresh daemons or start their own. */
-const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call', 'coordination'];
+const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call', 'coordination', 'large state'];
 export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
 
 /** The order of workloads on a fresh ring: idle before anything is allocated, floods last. */
@@ -262,6 +270,7 @@ const ORDER: readonly Work['kind'][] = [
   'mixed ping',
   'call',
   'coordination',
+  'large state',
 ];
 
 /**
@@ -315,6 +324,8 @@ function secondsOfWork(work: Work): number {
       return 2 + work.warmUp + 4 * work.seconds;
     case 'coordination':
       return 2 + 9 * work.seconds;
+    case 'large state':
+      return 25 + 14 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -337,6 +348,7 @@ export function nameOf(work: Work): string {
     case 'idle':
     case 'start':
     case 'coordination':
+    case 'large state':
       return work.kind;
     case 'call':
       return work.call;

@@ -3,6 +3,7 @@ import type { System } from '../ring/daemon-process.js';
 import {
   COORDINATION_PEERS,
   COORDINATION_RING,
+  LARGE_STATE_RING,
   DIVIDED_RING,
   MEMBER_PEERS,
   MEMBER_RINGS,
@@ -111,7 +112,7 @@ function tablesOf(report: Report): Cells[] {
     const isOneOf = (rings: readonly Ring[]): boolean => rings.some(({ name }) => name === ring);
     const cellsOf = isOneOf(MEMBER_RINGS) ? memberCells : isOneOf(SERVICE_RINGS) ? serviceCells : headlineCells;
     const special = isOneOf([COORDINATION_RING]) ? coordinationCells : isOneOf([DIVIDED_RING]) ? ringsCells : undefined;
-    tables.push({ title: ring, ...(special ?? cellsOf)(rows) });
+    tables.push({ title: ring, ...(special ?? (isOneOf([LARGE_STATE_RING]) ? largeStateCells : cellsOf))(rows) });
   }
   tables.push(...otherBuildTable(report));
   if (report.costs.length === 0) return tables;
@@ -186,6 +187,18 @@ function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
         better === 'more' ? SERVICE_PEERS.map((peer) => spreadText(systems[peer])) : [medianText(row, 'chorale'), ''];
       return [work, figure, ...cells, ...goalCells(row)];
     }),
+  };
+}
+
+function largeStateCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  return {
+    head: ['', 'Chorale', 'goal', 'met'],
+    rows: rows.map(({ figure, systems: { chorale }, goal, met }) => [
+      figure,
+      chorale ? spreadText(chorale) : NONE,
+      goal,
+      met === undefined ? '' : yesOrNo(met),
+    ]),
   };
 }
 

@@ -1,9 +1,9 @@
 import { openCmap } from '../../core/client/cmap/index.js';
 import type { SessionClient } from '../../core/client/session/session-client.js';
-import { HASH_LENGTHS, KeyedOperations, MAX_KEPT_RESULTS } from '../../core/coordination/protocol/idempotency.js';
+import { HASH_LENGTHS, KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import type { Idempotency } from '../../core/coordination/protocol/idempotency.proto.js';
 import { LockOperations as Locks, MAX_CLAIMS } from '../../core/coordination/protocol/locks.js';
-import { MAX_KEYS, MAX_STEPS, MapOperations as Keys } from '../../core/coordination/protocol/map.js';
+import { MAX_STEPS, MapOperations as Keys } from '../../core/coordination/protocol/map.js';
 import { Action, Step } from '../../core/coordination/protocol/map.proto.js';
 import { NEXT_MEMBERS } from '../../core/coordination/protocol/members.js';
 import { MAX_IDLE_WORKERS, MAX_JOBS, QueueOperations as Jobs } from '../../core/coordination/protocol/queues.js';
@@ -14,6 +14,7 @@ import { filled } from './caller.js';
 import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
 import type { Scenario } from './row.js';
 
+const KEYS = 100_000;
 const value = encodeValue('a short value');
 const large = encodeValue(new Uint8Array(MAX_VALUE_BYTES));
 
@@ -27,7 +28,7 @@ export function call<Q, R>(
 
 /** Sets as many keys as the map can hold. */
 export function writeAll(client: SessionClient, fields: Partial<Step> = {}): Promise<unknown> {
-  return times(MAX_KEYS / MAX_STEPS, (i) =>
+  return times(KEYS / MAX_STEPS, (i) =>
     call(client, Keys.transact, {
       steps: range(MAX_STEPS).map((at) => filled(Step, { key: `k${at}/${i}`, value, ...fields })),
     }),
@@ -41,8 +42,8 @@ export async function useAllKeys(send: (idempotency: Idempotency) => Promise<unk
     const fingerprint = new Uint8Array(HASH_LENGTHS.fingerprint).fill(request);
     return send({ key: hash('key'), grant: hash('grant'), token: hash('token'), fingerprint, retentionMs: 20_000 });
   };
-  await times(MAX_KEPT_RESULTS, (at) => use(at, 0));
-  await until(() => use(MAX_KEPT_RESULTS - 1, 1).then(Boolean, () => false));
+  await times(KEYS, (at) => use(at, 0));
+  await until(() => use(KEYS - 1, 1).then(Boolean, () => false));
 }
 
 export const map: Scenario = {
@@ -77,7 +78,7 @@ export const map: Scenario = {
         atOnce((i) => Promise.all([call(one, Keys.read, prefix), call(all[i]!, Keys.readStale, prefix)])),
       ),
       row('poll, pollCurrent; 300 through the whole history', async () => {
-        const after = (await call(one, Keys.read)).revision - MAX_KEYS / MAX_STEPS;
+        const after = (await call(one, Keys.read)).revision - KEYS / MAX_STEPS;
         await atOnce((i) => call(one, i % 2 ? Keys.poll : Keys.pollCurrent, { key: 'none', prefix: true, after }));
       }),
       row('poll, sessions.cancel; 4300 watches while all keys change', async () => {

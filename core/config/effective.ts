@@ -248,7 +248,7 @@ function isForOthers({ path, value }: CmapEntry): boolean {
   // The default is the same whether it is written or not.
   if (path === 'ais.require_quorum') return value !== 'at_start';
   if (
-    /^(?:access|resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
+    /^(?:access|budget|resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
       path,
     )
   )

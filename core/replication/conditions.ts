@@ -85,7 +85,17 @@ export const REPLICATION = defineConditions({
   'limit-differs': {
     severity: 'warning',
     text: '{setting} is {values}; {value} applies: set the same value on all nodes',
-    notes: 'The members have different limits for CKPT, EVT, LCK or MSG.',
+    notes: 'The members have different limits for CKPT, EVT, LCK or MSG, or different [budgets](budgets.md).',
+  },
+  'budget-nearly-full': {
+    severity: 'warning',
+    text: '{subject} uses {percent} % of its {limit}',
+    notes: 'It begins at 80 % of the [budget](budgets.md). At 100 %, changes that need more room are refused.',
+  },
+  'budget-awaits-upgrade': {
+    severity: 'info',
+    text: '{setting} has no effect until all nodes have a release after 0.5.0',
+    notes: 'The [earlier limits](rolling-upgrade.md#from-050) apply meanwhile.',
   },
   'limit-awaits-upgrade': {
     severity: 'info',

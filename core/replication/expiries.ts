@@ -1,9 +1,11 @@
 import type { Clock, Timer } from '../base/clock.js';
-import { Heap } from '../base/heap.js';
+import type { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
 import type { Steps, TurnQueue, TurnTask, Turns } from '../base/turns.js';
 import { finishSteps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
+import { DeadlineTable } from './deadline-table.js';
+import type { DeadlineTally } from './deadline-table.js';
 import { DeadlineRecord } from './messages.proto.js';
 import { encodeEach } from './records.js';
 
@@ -55,6 +57,7 @@ const MAX_WAIT_MS = 2 ** 30;
 const HEAP_SLACK = 64;
 /** The most announcements on their way, so that other messages do not wait behind all expiries. */
 export const MAX_ANNOUNCED = 1024;
+const NO_DEADLINES: DeadlineTally = { count: 0, keyLength: 0 };
 
 /**
  * Deadlines in the replicated state, such as expirations and retention times. Every node tracks the same deadlines on its own clock.
@@ -65,12 +68,11 @@ export const MAX_ANNOUNCED = 1024;
  */
 export class Expiries {
   /** @internal */
-  protected readonly deadlines = new Map<string, Deadline>();
-  /** Entries that are no longer in `deadlines` are skipped. */
-  private readonly heap = new Heap<Deadline>(({ at }) => at);
+  protected table = new DeadlineTable();
   private readonly timer: Timer;
   private readonly checking: TurnTask;
-  private readonly rechecking: TurnQueue;
+  /** @internal */
+  protected readonly rechecking: TurnQueue;
   /** The keys whose deadlines have passed, and are left to a node of a lower rank. */
   private deferred = new Set<string>();
   /** The keys whose announcements by this node may be on their way, oldest first. */
@@ -90,6 +92,20 @@ export class Expiries {
     return this.options.clock;
   }
 
+  /** @internal */
+  protected get deadlines(): ReadonlyMap<string, Deadline> {
+    return this.table.deadlines;
+  }
+
+  private get heap(): Heap<Deadline> {
+    return this.table.heap;
+  }
+
+  /** @internal The deadlines of one part of a session engine. */
+  tallyOf(prefix: string): Readonly<DeadlineTally> {
+    return this.table.tallies.get(prefix) ?? NO_DEADLINES;
+  }
+
   get size(): number {
     return this.deadlines.size;
   }
@@ -100,7 +116,7 @@ export class Expiries {
    */
   start(key: string, delayMs: number, stamp: number): void {
     if (delayMs === Infinity) return this.stop(key);
-    if (this.deadlines.delete(key)) this.ended(key);
+    if (this.table.delete(key)) this.ended(key);
     const now = this.handlerTime();
     const due = now + Math.max(0, delayMs);
     this.add({ key, stamp, due, at: due, delayMs: due - now, origin: this.originAt?.(now) });
@@ -109,7 +125,7 @@ export class Expiries {
 
   /** Cancels the key's expiry, if it has one. Call it on every node. */
   stop(key: string): void {
-    if (!this.deadlines.delete(key)) return;
+    if (!this.table.delete(key)) return;
     this.ended(key);
     if (this.deadlines.size === 0) this.clear();
     else this.compact();
@@ -123,10 +139,9 @@ export class Expiries {
 
   /** Cancels all expiries. */
   clear(): void {
-    this.deadlines.clear();
+    this.table.clear();
     this.announced.clear();
     this.deferred.clear();
-    this.heap.replace([]);
     this.timer.stop();
   }
 
@@ -206,8 +221,7 @@ export class Expiries {
 
   /** @internal */
   protected add(deadline: Deadline): void {
-    this.deadlines.set(deadline.key, deadline);
-    this.heap.push(deadline);
+    this.table.add(deadline);
   }
 
   private handlerTime(): number {

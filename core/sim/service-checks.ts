@@ -69,14 +69,17 @@ export class ServiceChecks {
     this.digests.set(key, digest);
     const loaded = new DefinedState();
     for (const record of records) loaded.load(record);
-    if (!isDeepStrictEqual([loaded.keys.entries, loaded.due], [current.keys.entries, current.due]))
-      this.report(`${where} differs from its snapshot`);
+    if (!isDeepStrictEqual(contentsOf(loaded), contentsOf(current))) this.report(`${where} differs from its snapshot`);
   }
+}
+
+function contentsOf({ keys, due }: DefinedState): object {
+  return [[...keys.entries.values()], keys.storedBytes, keys.heapBytes, keys.keptBytes, due];
 }
 
 function outcomeOf({ result, writes }: Transaction): object {
   if (result instanceof Error) return { error: errorText(result).replace(/ \(\S+\)$/, '') };
-  const written = Array.from(writes.entries, ([key, { value }]) => [
+  const written = Array.from(writes.entries.values(), ({ key, value }) => [
     key,
     key.startsWith(TIMER_PREFIX) ? hashOf(value) : decodeOptional(value),
   ]);

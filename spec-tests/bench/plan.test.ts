@@ -81,7 +81,7 @@ describe('the plan of a comparison', () => {
   it('takes about 50 minutes as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(44, 51);
+    expect(minutes).to.be.within(46, 53);
   });
 
   it('measures an idle node for ten seconds or more', () => {

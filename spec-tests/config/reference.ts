@@ -24,6 +24,8 @@ const SECTIONS: readonly (readonly [heading: string, path: RegExp])[] = [
   ['service { }', /^service\./],
   ['service_settings { }', /^service_settings\./],
   ...['ais', 'ckpt', 'evt', 'lck', 'msg'].map((service) => [`${service} { }`, new RegExp(`^${service}\\.`)] as const),
+  ['budget { }', /^budget\.map$/],
+  ['budget { services { } }', /^budget\.services\./],
   ['resources { }', /^resources\./],
   ['pload { }', /^pload\./],
   ['nozzle { }', /^nozzle\./],

@@ -198,9 +198,13 @@ describe('the map', () => {
 
 describe("the map's state", () => {
   const set = (state: MapState, key: string, value: Uint8Array) => (): unknown =>
-    checkTransaction(state, [{ action: Action.SET, key, value, ttlMs: 0, session: false }]);
+    checkTransaction(state, [{ action: Action.SET, key, value, ttlMs: 0, session: false }], {
+      used: { size: state.entries.size, bytes: state.bytes, storedBytes: 0, heapBytes: 0 },
+      budget: () => ({ setting: '', bytes: 0, heapBytes: 0, isFixed: true }),
+      expires: () => false,
+    });
 
-  it('holds 100,000 keys and 256 MiB, and accepts writes that take no more room', () => {
+  it('holds 100,000 keys and 256 MiB beside an earlier release, and accepts writes that take no more room', () => {
     const [small, large] = [encodeValue(''), encodeValue(new Uint8Array(MIB))];
     const state = new MapState();
     const shared = new Entry('', large, 1);
@@ -231,7 +235,8 @@ describe("the map's state", () => {
     state.put(new Entry('a', new Uint8Array(0), 9));
     state.cluster.set('cluster.b', undefined, false);
     for (const record of records) loaded.load(record);
-    expect(loaded).to.deep.equal(build());
+    const contents = (of: MapState) => ({ ...of, entries: [...of.entries.values()] });
+    expect(contents(loaded)).to.deep.equal(contents(build()));
   });
 
   it('keeps its keys in order', () => {

@@ -249,9 +249,9 @@ for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
     if (LONG) {
       const value = bytes(MIB);
       const capacities: [what: string, count: number, batch: number, add: (i: number) => Promise<unknown>][] = [
-        ['100,000 keys', 100_000, 5000, (i) => here.map.set(`${i}`, 1)],
         ['5000 keys of cmap', 5000, 5000, (i) => here.map.set(`cluster.${i}`, 1)],
-        ['256 MiB of values', 256, 32, (i) => here.map.set(`${i}`, value)],
+        // The keys count too.
+        ['1 GiB of values', 1023, 31, (i) => here.map.set(`${i}`, value)],
         ['250,000 jobs', 250_000, 5000, (i) => here.queue('full').add(i)],
         // A job takes one more byte for its type.
         ['256 MiB of jobs', 256, 32, () => here.queue('full').add(value.subarray(1))],

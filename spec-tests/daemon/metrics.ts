@@ -3,6 +3,7 @@ import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js
 import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
+import { BUDGET_METRICS } from '../../core/coordination/budget/monitoring.js';
 import { USAGE_METRICS } from '../../core/coordination/defined/usage.js';
 import { jobsMetric } from '../../core/coordination/engine/queues/monitoring.js';
 import { RINGS_METRICS } from '../../core/rings/daemon/metrics.js';
@@ -18,8 +19,8 @@ export const ALL_METRICS = [
   ...NODE_METRICS,
   ...RINGS_METRICS,
   ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
-  ...ofService('coordination', [jobsMetric]),
-  ...ofService('myservice', USAGE_METRICS),
+  ...ofService('coordination', [jobsMetric, ...BUDGET_METRICS]),
+  ...ofService('myservice', [...USAGE_METRICS, ...BUDGET_METRICS]),
   ...ofService('maintenance', maintenance.metrics!),
   ...ofService('fence', fence.metrics!),
   ...ofService('amf', amf.metrics!),

@@ -22,7 +22,10 @@ export default defineService({
     spoil: ({ timers }) => timers.start('spoilt', 0, 'fail'),
     chatter({ log }, lines: number) {
       for (let line = 0; line < lines; line++) log.info('line', line);
-      log.error(new Error('the end'), 'of\x1bit');
+      // Mocha's whole stack would exceed the length of a text in a checkout with a long path.
+      const error = new Error('the end');
+      error.stack = error.stack!.split('\n', 5).join('\n');
+      log.error(error, 'of\x1bit');
     },
     exit({ log }) {
       log.warn('about to exit');

@@ -2,16 +2,17 @@
 import { expect } from 'chai';
 import type { SessionClient } from '../../core/client/session/session-client.js';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
-import { Layer } from '../../core/coordination/defined/state.js';
+import { FIXED_LIMITS } from '../../core/coordination/budget/budget.js';
 import { KeyedMapPart } from '../../core/coordination/idempotency/map-part.js';
 import { once } from '../../core/coordination/idempotency/results.js';
-import { MAX_KEPT_RESULTS } from '../../core/coordination/protocol/idempotency.js';
-import { DONE } from '../../core/replication/sessions/client-end.js';
+import { BaseLayer } from '../../core/coordination/store/layer.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { runIdempotency } from '../sim/mutations/idempotency-run.js';
 import { seeds } from '../support/effort.js';
 import { TALLY, clientOf, count, idempotencyOf, setKey } from './keyed-calls.js';
+
+const budget = { setting: '', bytes: 0, heapBytes: 0, isFixed: true };
 
 describe('changes with an idempotency key', () => {
   for (const seed of seeds(32)) {
@@ -59,7 +60,8 @@ describe('changes with an idempotency key', () => {
       const state = part['host'].state;
       const copy = part.stage();
       for (const record of part.snapshot(state)) part.load(copy, record);
-      const kept = once({ keys: copy, keep: () => expect.fail('it has run again') }, idempotency, () => DONE);
+      const again = () => expect.fail('it has run again');
+      const kept = once({ keys: copy, used: copy, budget, keep: again }, idempotency, again);
       expect(Buffer.from(kept.body).toString()).to.contain('revision 99 was expected');
       const digested = Buffer.concat([...part.snapshot(state, 0, true)]).toString();
       expect(digested).to.contain('CONFLICT').and.not.contain('expected');
@@ -79,18 +81,23 @@ describe('changes with an idempotency key', () => {
     });
   });
 
-  it('refuse new keys at either limit, and forget no old one', () => {
+  it('refuse new keys at either limit of an earlier release, and forget no old one', () => {
     for (const [bytes, room] of [
-      [0, MAX_KEPT_RESULTS],
+      [0, FIXED_LIMITS.results],
       [1024 * 1024, 64],
     ] as const) {
-      const keys = new Layer();
+      const keys = new BaseLayer();
       const base = idempotencyOf({ key: 'a' });
       const send = (at: number, body = new Uint8Array(bytes)) =>
-        once({ keys, keep: (entry) => keys.put(entry) }, { ...base, key: `${at}`.padStart(22, '0') }, () => ({
-          error: '',
-          body,
-        }));
+        once(
+          { keys, used: keys, budget, keep: (entry) => keys.put(entry) },
+          { ...base, key: `${at}`.padStart(22, '0') },
+          () => ({
+            after: keys,
+            bodyBytes: body.length,
+            apply: () => ({ error: '', body }),
+          }),
+        );
       for (let at = 0; at < room; at++) send(at);
       expect(() => send(room)).to.throw('takes no further key');
       expect(send(0, Uint8Array.of(1)).body).to.have.length(bytes);

@@ -9,7 +9,7 @@ import { encodeValue } from '../../core/coordination/protocol/values.js';
 import type { ClusterError } from '../../core/protocol/cluster-error.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 
-export type Caller = 'shop' | 'billing';
+export type Caller = 'shop' | 'billing' | 'sales';
 
 export const RETENTION_MS = 3_600_000;
 

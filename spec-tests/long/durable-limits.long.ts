@@ -18,7 +18,7 @@ const keyOf = (number: number): string => `k${number}`;
 const VALUE_BYTES = Math.floor((0.995 * MAX_BYTES) / KEYS) - keyOf(KEYS).length;
 const valueOf = (number: number): Uint8Array => Buffer.alloc(VALUE_BYTES, `${number} `);
 
-/** The stated limits on three real daemons and a real file system. It measures time, and needs an idle machine. */
+/** A full budget on three real daemons and a real file system. It measures time, and needs an idle machine. */
 describe('a map of 100,000 keys and 256 MiB @alone', function () {
   this.timeout(600_000);
   const servers = new Servers();
@@ -74,7 +74,7 @@ describe('a map of 100,000 keys and 256 MiB @alone', function () {
 
   before(async () => {
     directory = mkdtempSync('/var/tmp/chorale-limits-');
-    nodes = await ChoraleNodes.start(servers, directory);
+    nodes = await ChoraleNodes.start(servers, directory, false, 'budget {\n  map: 265 MiB\n}\n');
     cluster = await eventually('the daemon', () => nodes.connect(2).catch(() => undefined));
     await cluster.map.set(keyOf(0), 'probe');
     emptyFailoverMs = await failoverMs();
@@ -96,15 +96,14 @@ describe('a map of 100,000 keys and 256 MiB @alone', function () {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('refuses one more key, and 3 MiB more, with an error that names the limit', async () => {
+  it('refuses 3 MiB more, with an error that names the limit', async () => {
     const refusal = (write: Promise<unknown>): Promise<string> =>
       write.then(
         () => 'accepted',
         ({ message }: Error) => message,
       );
-    expect(await refusal(cluster.map.set('one more', 1))).to.match(/100,?000/);
     const steps = [1, 2, 3].map((number) => ({ set: keyOf(number), value: new Uint8Array(2 ** 20) }));
-    expect(await refusal(cluster.map.transaction(steps))).to.match(/256 MiB|268,?435,?456/);
+    expect(await refusal(cluster.map.transaction(steps))).to.match(/265 MiB.*budget\.map/);
   });
 
   it('restarts a node from its disk in under 5 s', async () => {

@@ -1,5 +1,6 @@
 import { ACCESS_DIRECTIVES } from './access.js';
 import { AIS_DIRECTIVES, AIS_QUORUM_DIRECTIVES } from './ais.js';
+import { BUDGET_DIRECTIVES } from './budget.js';
 import { tableOf } from './directive.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
@@ -23,6 +24,7 @@ export const DIRECTIVES = tableOf([
   ...SATELLITES_DIRECTIVES,
   ...SATELLITE_DIRECTIVES,
   ...RINGS_DIRECTIVES,
+  ...BUDGET_DIRECTIVES,
   ...AIS_QUORUM_DIRECTIVES,
   ...AIS_DIRECTIVES,
   ...ACCESS_DIRECTIVES,

@@ -1,4 +1,5 @@
 import { concat, sameBytes } from '../../base/bytes.js';
+import { serviceBudget } from '../../base/budget-settings.js';
 import type { Steps } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type { Upgrade } from '../../host/durability.js';
@@ -17,6 +18,8 @@ import type { Part, PartHost } from '../../replication/sessions/part.js';
 import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engine.js';
 import { lastNumber } from '../../replication/sessions/table.js';
 import type { SessionEntry } from '../../replication/sessions/table.js';
+import { AgreedBudget } from '../budget/agreed-budget.js';
+import type { Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { DefinedOperations, NO_BYTES, hasFailed } from '../protocol/defined.js';
 import {
@@ -48,7 +51,7 @@ import { SINCE } from './rules.js';
 import { StagedEffects } from './staged-effects.js';
 import { DefinedState } from './state.js';
 import { Submissions, uidOf } from './submissions.js';
-import { SERVICE_THREADS, inlineThread } from './thread.js';
+import { SERVICE_THREADS, inlineThread, limitsOf } from './thread.js';
 import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
 import { TIMER_PREFIX } from './timers.js';
 import type { Transaction } from './transaction.js';
@@ -73,7 +76,7 @@ class StatePart implements Part<DefinedState> {
   readonly id = 1;
   readonly [FOOTPRINT] = { size: () => this.host.state.keys.storedBytes, growth: () => 0 };
   readonly stage = () => new DefinedState();
-  readonly snapshot = (state: DefinedState) => state.snapshot();
+  readonly snapshot = (state: DefinedState, _spareBytes?: number, isForDigest?: boolean) => state.snapshot(isForDigest);
   readonly load = (stage: DefinedState, record: Uint8Array) => stage.load(record);
   readonly expired = (key: string) => void this.host.state.due.add(key);
 
@@ -89,6 +92,7 @@ export class DefinedEngine extends SessionEngine {
   obstacle: string | undefined;
   /** For the simulator's checks. */
   observer: { run(handle: () => Transaction): Transaction; applied(revision: number): void } | undefined;
+  readonly budget: AgreedBudget;
   readonly incidents: Incidents;
   readonly effectRuns: EffectScheduler = new EffectScheduler(this);
   readonly usage = new UsageTable();
@@ -126,6 +130,13 @@ export class DefinedEngine extends SessionEngine {
     this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
     this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range));
     this.local = LocalCode.ofFile(installed, context);
+    this.budget = new AgreedBudget(context, {
+      subject: `service ${this.name}`,
+      setting: serviceBudget(this.name),
+      participants: () => this.participants,
+      defaultBytes: () => limitsOf(this.code).maxBytes,
+    });
+    this.replica.postponeSnapshotsWhile(() => this.current.hasLargeHeader);
     this[SESSIONS].delegate = this;
     this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {
@@ -163,6 +174,10 @@ export class DefinedEngine extends SessionEngine {
 
   get current(): DefinedState {
     return this.host.state;
+  }
+
+  get used(): Usage {
+    return this.current.keys;
   }
 
   get mayExecute(): boolean {
@@ -303,6 +318,7 @@ export class DefinedEngine extends SessionEngine {
       NodeCode.encode(local.nodeCode(nodeId, current.header.version)),
       RetryRequest.encode({ fingerprint: this.attempts.request(current) }),
       CodeOffer.encode(this.isDeployed ? { offer: local.offer(nodeId) } : {}),
+      this.budget.announcement,
     ]);
   }
 

@@ -39,6 +39,8 @@ export class Executor {
   private readonly timerVerdicts = new Map<string, string>();
   /** The handlers whose last timer has cost a thread. Their timers run last, since each may take the whole time limit. */
   private readonly suspects = new Set<string>();
+  /** The timers of the last job that have not been written since. */
+  private givenTimers = new Set<string>();
   /** Timers and clients alternate. */
   private isTimersTurn = true;
   /** The submissions and the head of the log at the last beat, and the last heartbeat. */
@@ -83,6 +85,7 @@ export class Executor {
     this.draft?.timers.delete(key);
     this.timerVerdicts.delete(key);
     this.host.effectRuns.drop(key);
+    this.givenTimers.delete(key);
   }
 
   /** A piece of any node has been applied, or was void. */
@@ -98,6 +101,7 @@ export class Executor {
     this.dropDraft();
     this.runner.dropCopy();
     this.timerVerdicts.clear();
+    this.givenTimers.clear();
   }
 
   dropSubmissions(): void {
@@ -202,14 +206,12 @@ export class Executor {
     if (due.size === 0 || !host.isInCharge) return;
     const timers = this.nextTimers(draft);
     if (timers.length === 0) return;
-    const given = new Map(
-      timers.map((timer) => [
-        { operation: 0, request: timer.value, key: timer.key, effectEnd: host.effectRuns.ends.get(timer.key) } as Task,
-        timer,
-      ]),
+    const tasks = timers.map(
+      ({ key, value }) => ({ operation: 0, request: value, key, effectEnd: host.effectRuns.ends.get(key) }) as Task,
     );
-    const group = { kind: GroupKind.TIMERS, serial: 0, tasks: [...given.keys()] };
-    const isUnchanged = (task: Task): boolean => host.current.keys.get(task.key!) === given.get(task);
+    const group = { kind: GroupKind.TIMERS, serial: 0, tasks };
+    this.givenTimers = new Set(timers.map(({ key }) => key));
+    const isUnchanged = (task: Task): boolean => this.givenTimers.has(task.key!);
     const { version } = header;
     this.start(draft, [group], ({ groups: [done], blamed }) => {
       this.isTimersTurn = done === undefined && blamed === undefined;

@@ -2,18 +2,22 @@ import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import { DISKS_NEARLY_FULL } from '../../replication/sessions/disks-full.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
+import { StateFull, refusalOf } from '../budget/budget.js';
+import type { Budget, Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { once } from '../idempotency/results.js';
-import { DefinedOperations, NO_BYTES, THROWN, hashOf, invocationOf, own } from '../protocol/defined.js';
+import type { PreparedChange } from '../idempotency/results.js';
+import { DefinedOperations, HANDLER_FAILED, NO_BYTES, THROWN, hashOf, invocationOf, own } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
 import { KeyedOperations, RESULT_PREFIX } from '../protocol/idempotency.js';
 import { effectOf } from '../protocol/timer-call.js';
 import { encodeValue } from '../protocol/values.js';
+import { BaseLayer, Layer } from '../store/layer.js';
 import { completeEffect } from './effects/completion.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Caller, EffectEnd, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
+import { appendPages } from './key-copy.js';
 import { parseSettings } from './settings.js';
-import { Layer } from './state.js';
 import type { Definition } from './thread.js';
 import { TIMER_PREFIX, afterFailure } from './timers.js';
 import { KEY_COST, Transaction, errorText } from './transaction.js';
@@ -38,7 +42,7 @@ export interface InterpreterHost extends TransactionHost {
 
 /** The thread's side of a defined service: it runs jobs on a copy of the keys. */
 export class Interpreter {
-  private committed = new Layer();
+  private committed = new BaseLayer();
   /** The keys as they will be when the pending writes are committed. */
   private draft = new Layer(this.committed);
   private readonly pending = new Fifo<{ readonly serial: number; readonly writes: readonly Entry[] }>();
@@ -48,6 +52,7 @@ export class Interpreter {
   /** The writes of a migration that the engine has yet to fetch. */
   private migrated: Iterator<Entry, undefined> | undefined;
   private job!: Job;
+  private budget!: Budget;
   /** The writes of the present group. */
   private writes = new Map<string, Entry>();
   private task = 0;
@@ -73,16 +78,20 @@ export class Interpreter {
 
   private update({ clears, committed, dropsDraft, updates, voters, settings }: Job): void {
     const { pending, draft } = this;
+    const { summary, pages, budget } = this.job;
     while (pending.length > 0 && pending.at(0)!.serial <= committed) {
       for (const entry of pending.shift()!.writes) {
         this.committed.put(entry);
         if (draft.entries.get(entry.key) === entry) draft.forget(entry.key);
       }
     }
-    if (clears) this.committed = new Layer();
+    if (clears) this.committed = new BaseLayer(summary);
+    if (pages !== undefined) appendPages(this.committed.entries, pages);
+    if (budget !== undefined) this.budget = budget;
     if (clears || dropsDraft) pending.clear();
     for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
     if (pending.length === 0) this.draft = new Layer(this.committed);
+    else if (updates.length > 0) draft.belowChanged();
     if (voters.length > 0) this.voters = voters.map((voter) => NodeCode.decode(voter));
     if (settings !== undefined) this.settings = parseSettings(settings);
   }
@@ -112,7 +121,7 @@ export class Interpreter {
       if (kind === GroupKind.TIMERS) return this.runTimer(key!, effectEnd);
       if (kind === GroupKind.WATCHES) return this.watch(Invocation.view(request), caller);
       if (kind === GroupKind.READS) return resultOf(this.transact('reads', Invocation.view(request), caller));
-      if (operation === DefinedOperations.change.id) return this.change(Invocation.view(request), caller);
+      if (operation === DefinedOperations.change.id) return this.prepare(Invocation.view(request), caller).apply();
       if (operation === KeyedOperations.change.id) return this.changeOnce(request, caller);
       if (operation === DefinedOperations.repairTimer.id) return this.repair(TimerRepair.view(request));
       throw unknownOperation(operation);
@@ -121,20 +130,31 @@ export class Interpreter {
     }
   }
 
-  private change(invocation: Invocation, caller: Caller): TaskResult {
+  private prepare(invocation: Invocation, caller: Caller): PreparedChange {
     const { name, version, reads } = this.code;
     checkAgreed(name, invocation.name, this.voters, version);
     const transaction = this.transact(own(reads, invocation.name) ? 'reads' : 'changes', invocation, caller);
     if (this.exceedsQuota(transaction)) throw DISKS_NEARLY_FULL;
-    for (const entry of transaction.writes.entries.values()) this.write(entry);
-    return resultOf(transaction);
+    if (transaction.result instanceof StateFull) throw transaction.result;
+    const result = resultOf(transaction);
+    const apply = (): TaskResult => {
+      for (const entry of transaction.writes.entries.values()) this.write(entry);
+      return result;
+    };
+    return { after: transaction.writes, bodyBytes: result.body.length, apply };
   }
 
   private changeOnce(request: Uint8Array, caller: Caller): TaskResult {
     const { idempotency, ...invocation } = KeyedOperations.change.request.view!(request);
-    return once({ keys: this.draft, keep: (entry) => this.write(entry) }, idempotency, () => {
+    // A read can be repeated, so it keeps no result.
+    if (own(this.code.reads, invocation.name) !== undefined) {
+      if (idempotency.failure !== undefined) throw new ClusterError(HANDLER_FAILED, idempotency.failure);
+      return this.prepare(invocation, caller).apply();
+    }
+    const keep = (entry: Entry): void => this.write(entry);
+    return once({ keys: this.draft, used: this.draft, budget: this.budget, keep }, idempotency, () => {
       if (this.draft.storedBytes > (this.job.quota ?? Infinity)) throw DISKS_NEARLY_FULL;
-      return this.change(invocation, caller);
+      return this.prepare(invocation, caller);
     });
   }
 
@@ -153,22 +173,24 @@ export class Interpreter {
     // The timer has run, or was moved or stopped.
     if (this.draft.entries.has(key)) return DONE;
     const timer = this.draft.get(key)!;
+    // A timer that only starts itself again takes no more room.
+    const before = new Layer(this.draft);
     this.write(new Entry(key, NO_BYTES, 0));
     if (key.startsWith(RESULT_PREFIX)) return DONE;
     const invocation = Invocation.view(timer.value);
     if (effectOf(invocation) === undefined) {
-      const error = this.runTimerHandler(invocation);
+      const error = this.runTimerHandler(invocation, before);
       if (error !== undefined) this.write(afterFailure(timer, error, this.code));
     } else {
-      const kept = completeEffect(this.code, timer, effectEnd, (handler) => this.runTimerHandler(handler));
+      const kept = completeEffect(this.code, timer, effectEnd, (handler) => this.runTimerHandler(handler, before));
       if (kept !== undefined) this.write(kept);
     }
     return DONE;
   }
 
   /** Returns its error. */
-  private runTimerHandler(invocation: Invocation): string | undefined {
-    const { result, writes } = this.transact('timers', invocation);
+  private runTimerHandler(invocation: Invocation, before: Usage): string | undefined {
+    const { result, writes } = this.transact('timers', invocation, undefined, before);
     for (const entry of writes.entries.values()) this.write(entry);
     return result instanceof ClusterError ? errorText(result) : undefined;
   }
@@ -211,7 +233,12 @@ export class Interpreter {
     return { results: [], writes: encodeWrites(writes), hasMore: this.migrated !== undefined };
   }
 
-  private transact(kind: Input['kind'], invocation: Invocation, caller?: Caller): Transaction {
+  private transact(
+    kind: Input['kind'],
+    invocation: Invocation,
+    caller?: Caller,
+    before: Usage = this.draft,
+  ): Transaction {
     const { code, host, settings } = this;
     const input = {
       kind,
@@ -225,6 +252,8 @@ export class Interpreter {
     };
     const began = host.now();
     const transaction = host.enter(this.task, input, () => new Transaction(code, input, host));
+    const refusal = refusalOf(`service ${code.name}`, this.budget, before, transaction.writes);
+    if (refusal !== undefined) transaction.fail(refusal);
     const micros = Math.round(1000 * (host.now() - began));
     const errors = Number(transaction.result instanceof ClusterError);
     this.usage.add(code, { kind, name: invocation.name, calls: 1, errors, micros });

@@ -3,6 +3,7 @@ import type { Condition } from '../../base/conditions.js';
 import { printable } from '../../base/printable.js';
 import { sum } from '../../base/sum.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
+import { BUDGET_METRICS, budgetConditions } from '../budget/monitoring.js';
 import { own, timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
@@ -31,7 +32,7 @@ export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
       }
     },
   };
-  return { status: statusOf, lists: [timers], metrics: USAGE_METRICS };
+  return { status: statusOf, lists: [timers], metrics: [...USAGE_METRICS, ...BUDGET_METRICS] };
 }
 
 /** Says so if the installed code cannot run some of the timers. */
@@ -61,7 +62,7 @@ function statusOf(engine: DefinedEngine): StatusSection {
   else if (upgrade.isOutdated)
     conditions.push(DEFINED.raise('defined-code-outdated', { installed: installed.version, version }));
   if (warning !== undefined) conditions.push(DEFINED.raise('defined-timer-handler-missing', { warning }));
-  conditions.push(...timerWarnings(engine), ...incidents.conditions);
+  conditions.push(...timerWarnings(engine), ...incidents.conditions, ...budgetConditions(engine));
   return {
     fields: {
       version,

@@ -1,4 +1,5 @@
 import { attempt } from '../../base/errors.js';
+import type { Budget } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { NO_BYTES, own } from '../protocol/defined.js';
 import { Invocation, NodeCode } from '../protocol/defined.proto.js';
@@ -7,12 +8,15 @@ import { JOB_COST, costOf } from './interpreter.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Group, Task } from './jobs.proto.js';
 import { settingsText } from './settings.js';
+import { KeyCopy, withPages } from './key-copy.js';
 import { NO_TASK, SLOW_MS } from './thread.js';
 import type { Code, Thread, ThreadEvent } from './thread.js';
 
 /** After this many deaths outside of handlers, with no task done in between, the tasks that wait for the thread fail. */
 const MAX_DEATHS = 3;
-/** A copy is dropped when it lacks this many updates beyond half of the keys, so that an idle thread stops costing a lookup per write. */
+/** An update takes as long as this many bytes of a new copy. */
+const UPDATE_BYTES = 4096;
+/** A copy is dropped when it lacks this many updates more than a new one is worth, so that an idle thread stops costing a lookup per write. */
 const MAX_SURPLUS_UPDATES = 10_000;
 
 /** The end of a job. A task without a result that is not blamed has to be given again. */
@@ -35,7 +39,8 @@ export class Runner {
   /** The last job has brought the copy up to date. */
   private wasCurrent = false;
   /** The rest of a new copy. */
-  private uncopied: Iterator<Entry, undefined> | undefined;
+  private uncopied: KeyCopy | undefined;
+  private budget: Budget | undefined;
   private voters: readonly NodeCode[] | undefined;
   private settings = '';
   private code: Code | undefined;
@@ -106,8 +111,10 @@ export class Runner {
     const { committed, dropsDraft } = this;
     const { current, quota, context } = this.host;
     const clears = !this.hasCopy;
-    if (clears) this.uncopied = current.keys.entries.values();
-    const updates = this.takeUpdates();
+    if (clears) this.uncopied = new KeyCopy(current.keys.entries);
+    const pages = this.uncopied?.take() ?? [];
+    if (this.uncopied?.isComplete) this.uncopied = undefined;
+    const updates = this.uncopied === undefined ? this.takeUpdates() : [];
     const isCurrent = this.uncopied === undefined && this.stale.size === 0;
     const voters = this.host.votersFor(this.code!);
     for (const group of groups) group.serial = ++this.lastSerial;
@@ -115,6 +122,8 @@ export class Runner {
     if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));
     const settings = settingsText(context);
     if (clears || settings !== this.settings) job.settings = this.settings = settings;
+    if (clears) job.summary = current.keys.summary;
+    if (clears || this.host.budget.current !== this.budget) job.budget = this.budget = this.host.budget.current;
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
     this.wasCurrent = isCurrent;
@@ -122,7 +131,7 @@ export class Runner {
     this.dropsDraft = false;
     this.groups = groups;
     this.sentAt = context.clock.now();
-    this.thread!.send(Job.encode(job));
+    this.thread!.send(withPages(Job.encode(job), pages));
   }
 
   /** A group's writes are committed. */
@@ -141,7 +150,8 @@ export class Runner {
   written(key: string): void {
     this.successor?.written(key);
     if (!this.hasCopy) return;
-    if (this.stale.add(key).size > this.host.current.keys.size / 2 + MAX_SURPLUS_UPDATES) this.dropCopy();
+    if (this.stale.add(key).size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES)
+      this.dropCopy();
   }
 
   dropCopy(): void {
@@ -155,14 +165,6 @@ export class Runner {
   private takeUpdates(): Entry[] {
     const updates: Entry[] = [];
     let cost = 0;
-    while (this.uncopied !== undefined && cost < JOB_COST) {
-      const entry = this.uncopied.next().value;
-      if (entry === undefined) this.uncopied = undefined;
-      else {
-        updates.push(entry);
-        cost += costOf(entry);
-      }
-    }
     for (const key of this.stale) {
       // More than one job can write, so that a copy gains on the executor.
       if (cost >= 2 * JOB_COST) break;

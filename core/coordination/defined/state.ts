@@ -1,83 +1,17 @@
-import { concatenated, encodeEach } from '../../replication/records.js';
 import { Entry, storedSize } from '../engine/map/entry.js';
-import { SortedKeys } from '../engine/map/sorted-keys.js';
 import { Header, Write } from '../protocol/defined.proto.js';
-import { RESULT_PREFIX } from '../protocol/idempotency.js';
-import { valueSize } from '../protocol/map.js';
+import { BaseLayer } from '../store/layer.js';
+import type { Page } from '../store/page.js';
 import { DueSet } from './due-set.js';
 import { TIMER_PREFIX, TimerIndex } from './timers.js';
 
 export const PAGE_BYTES = 128 * 1024;
-
-/** Keys and values, or changes on top of another layer. An empty entry hides the key below. */
-export class Layer {
-  readonly entries = new Map<string, Entry>();
-  /** These three include the layers below: the number of keys, the size of their values, and their size in a snapshot. */
-  size: number;
-  bytes: number;
-  storedBytes: number;
-  /** The results that are kept for idempotency keys count here instead of in `size` and `bytes`. */
-  results: number;
-  resultBytes: number;
-  /** Most transactions list nothing, so an upper layer sorts its keys on demand. */
-  private sorted: SortedKeys | undefined;
-
-  constructor(private readonly below?: Layer) {
-    this.size = below?.size ?? 0;
-    this.bytes = below?.bytes ?? 0;
-    this.storedBytes = below?.storedBytes ?? 0;
-    this.results = below?.results ?? 0;
-    this.resultBytes = below?.resultBytes ?? 0;
-    if (below === undefined) this.sorted = new SortedKeys();
-  }
-
-  get(key: string): Entry | undefined {
-    const entry = this.entries.get(key) ?? this.below?.get(key);
-    return entry?.length === 0 ? undefined : entry;
-  }
-
-  put(entry: Entry): void {
-    const { key, length } = entry;
-    const old = this.get(key);
-    if (length !== old?.length) {
-      const isResult = key.startsWith(RESULT_PREFIX);
-      this[isResult ? 'results' : 'size'] += Number(length > 0) - Number(old !== undefined);
-      this[isResult ? 'resultBytes' : 'bytes'] += valueSize(entry) - valueSize(old);
-      this.storedBytes += storedSize(key, length) - storedSize(key, old?.length ?? 0);
-    }
-    if (length === 0 && this.below === undefined) return this.forget(key);
-    const { size } = this.entries;
-    if (this.entries.set(key, entry).size > size) this.sorted?.add(key);
-  }
-
-  clone(): Layer {
-    return Object.assign(new Layer(), this, { entries: new Map(this.entries), sorted: this.sorted?.clone() });
-  }
-
-  /** Drops this layer's entry, and leaves the sizes alone. */
-  forget(key: string): void {
-    if (this.entries.delete(key)) this.sorted?.delete(key);
-  }
-
-  /** The keys from `first` on, in order. They include those that an upper layer has deleted. */
-  *keysFrom(first: string): Generator<string, undefined> {
-    if (this.sorted === undefined) {
-      this.sorted = new SortedKeys();
-      for (const key of this.entries.keys()) this.sorted.add(key);
-    }
-    const lower = this.below?.keysFrom(first);
-    let next = lower?.next().value;
-    for (const key of this.sorted.from(first)) {
-      for (; next !== undefined && next <= key; next = lower!.next().value) if (next < key) yield next;
-      yield key;
-    }
-    for (; next !== undefined; next = lower!.next().value) yield next;
-  }
-}
+/** Only a migration has more bytes in its pieces. */
+const MAX_USUAL_PIECE_BYTES = 8 * 2 ** 20;
 
 /** The replicated state of a defined service. */
 export class DefinedState {
-  keys = new Layer();
+  keys = new BaseLayer();
   timers = new TimerIndex();
   header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
   readonly due = new DueSet();
@@ -133,9 +67,16 @@ export class DefinedState {
     return page;
   }
 
-  snapshot(): Iterable<Uint8Array> {
-    const header = Header.encode({ ...this.header, due: [...this.due] });
-    return concatenated([header], encodeEach([...this.keys.entries.values()], Write.encode));
+  /** Whether the header, which is one record, would take long to encode. */
+  get hasLargeHeader(): boolean {
+    return this.header.pieces.reduce((sum, { length }) => sum + length, 0) > MAX_USUAL_PIECE_BYTES;
+  }
+
+  /** A record is valid until the next one is taken, or until the state changes if that is later. */
+  snapshot(isForDigest = false): Iterable<Uint8Array> {
+    const pieces = isForDigest && this.hasLargeHeader ? [] : this.header.pieces;
+    const header = Header.encode({ ...this.header, pieces, due: [...this.due] });
+    return recordsOf(header, this.keys.entries.snapshot());
   }
 
   load(record: Uint8Array): void {
@@ -148,4 +89,9 @@ export class DefinedState {
     for (const key of due) this.due.add(key);
     this.hasHeader = true;
   }
+}
+
+function* recordsOf(header: Uint8Array, pages: Iterable<Page>): Iterable<Uint8Array> {
+  yield header;
+  for (const page of pages) for (const write of page.writes()) yield write;
 }

@@ -1,3 +1,4 @@
+import { BUDGET_BYTES } from '../../base/budget-settings.js';
 import type { Clock } from '../../base/clock.js';
 import type { DEFINITION } from '../../protocol/sessions.js';
 import type { Defined, ServiceLimits } from '../protocol/definition.js';
@@ -58,6 +59,7 @@ export const DEFAULT_LIMITS: Required<ServiceLimits> = {
   timeoutMs: 10_000,
   migrateTimeoutMs: 120_000,
   heapMb: 512,
+  maxBytes: BUDGET_BYTES.default,
   timerAttempts: 5,
   timerBackoffMs: 1000,
 };
@@ -68,10 +70,10 @@ export function limitsOf({ limits }: Pick<Outline, 'limits'>): Required<ServiceL
 
 /** Returns what to give instead, if the value is invalid. */
 export function checkLimit(limit: string, value: unknown): string | undefined {
-  // A thread needs about half of this before it has any key.
-  const least = limit === 'heapMb' ? 32 : 1;
-  const isValid = typeof value === 'number' && Number.isInteger(value) && value >= least && value < 2 ** 31;
-  return isValid ? undefined : `a whole number from ${least} to ${2 ** 31 - 1}`;
+  // A thread needs about half of the smallest heap for itself.
+  const { min, max } = limit === 'maxBytes' ? BUDGET_BYTES : { min: limit === 'heapMb' ? 32 : 1, max: 2 ** 31 - 1 };
+  const isValid = typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max;
+  return isValid ? undefined : `a whole number from ${min} to ${max}`;
 }
 
 export function timeoutCause(limitMs: number, isMigration: boolean): string {

@@ -25,12 +25,13 @@ import type {
   ServiceStore,
   ServiceTimer,
 } from '../protocol/definition.js';
-import { MAX_KEYS, MAX_STEPS, MAX_TOTAL_BYTES, checkSizes } from '../protocol/map.js';
+import { MAX_STEPS, checkSizes } from '../protocol/map.js';
 import { EFFECT_PREFIX, callOf, effectOf } from '../protocol/timer-call.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
+import { Layer } from '../store/layer.js';
+import { PagedTable } from '../store/table.js';
 import { newEffectId } from './effects/definition.js';
 import { hideSecrets } from './settings.js';
-import { Layer } from './state.js';
 import { TIMER_PREFIX } from './timers.js';
 import { checkAgreed } from './versions.js';
 
@@ -66,9 +67,9 @@ type Range = Parameters<ServiceStore['list']>[1];
 
 /** One run of a handler. Its writes stay in a layer of their own. */
 export class Transaction {
-  readonly writes: Layer;
+  writes: Layer;
   /** An encoded value, or the error. */
-  readonly result: Uint8Array | ClusterError;
+  result: Uint8Array | ClusterError;
   /** The keys and prefixes that a read has used, and whether it has used the time. */
   readonly readKeys: string[] = [];
   readonly readPrefixes: string[] = [];
@@ -82,7 +83,8 @@ export class Transaction {
     readonly input: Input,
     private readonly node: TransactionHost,
   ) {
-    this.writes = new Layer(input.keys);
+    // A migration may write every key, which the heap could not hold.
+    this.writes = new Layer(input.keys, input.kind === 'migrate' ? new PagedTable() : undefined);
     try {
       this.result = this.run();
     } catch (thrown) {
@@ -96,6 +98,12 @@ export class Transaction {
     return `${this.code.name}.${this.input.invocation.name}`;
   }
 
+  /** Discards the writes. */
+  fail(error: ClusterError): void {
+    this.writes = new Layer(this.input.keys);
+    this.result = error;
+  }
+
   private run(): Uint8Array {
     const { code, input } = this;
     const { kind, invocation } = input;
@@ -106,12 +114,6 @@ export class Transaction {
     if (code.validate !== undefined && input.caller !== undefined) this.validate(args);
     const returned = handler.call(table, this.context(), ...(args as never[]));
     if (isAbandoned(returned)) throw invalid(`${this.name} has returned a promise, but ${SYNCHRONOUS}`);
-    const { size, bytes } = this.writes;
-    if (size > Math.max(MAX_KEYS, input.keys.size) || bytes > Math.max(MAX_TOTAL_BYTES, input.keys.bytes)) {
-      throw limitExceeded(
-        `service ${code.name} may have 100,000 keys and timers, and 256 MiB of values: delete keys first`,
-      );
-    }
     return input.caller === undefined ? NO_BYTES : encodeOptional(returned, `the result of ${this.name}`);
   }
 
@@ -138,7 +140,7 @@ export class Transaction {
       },
       list: (prefix, range) => this.keys(prefix, range).map((key) => ({ key, value: this.read(key) as never })),
       keys: (prefix, range) => this.keys(prefix, range),
-      count: (prefix) => this.keys(prefix).length,
+      count: (prefix) => this.count(prefix),
       set: (key, value) => this.write(checkedKey(key), encodeValue(value, `the value of "${key}"`)),
       delete: (key) => this.delete(checkedKey(key)),
     };
@@ -177,6 +179,12 @@ export class Transaction {
     return entry && decodeValue(entry.value);
   }
 
+  private count(prefix = ''): number {
+    if (prefix !== '') checkedKey(prefix);
+    if (this.input.kind === 'reads') this.readPrefixes.push(prefix);
+    return this.writes.count(prefix) - (prefix === '' ? this.writes.count(TIMER_PREFIX) : 0);
+  }
+
   /** @param space `TIMER_PREFIX` for the timers, which come before all other keys */
   private keys(prefix = '', { after = '', limit = Infinity }: Range = {}, space = ''): string[] {
     if (prefix !== '') checkedKey(prefix);
@@ -185,7 +193,7 @@ export class Transaction {
     const found = [];
     for (const key of this.writes.keysFrom(space + (after > prefix ? checkedKey(after) : prefix || '\x01'))) {
       if (!key.startsWith(wanted) || found.length >= limit) break;
-      if (key !== skipped && this.writes.get(key) !== undefined) found.push(key);
+      if (key !== skipped && this.writes.has(key)) found.push(key);
     }
     return found;
   }
@@ -198,7 +206,7 @@ export class Transaction {
   }
 
   private delete(key: string): boolean {
-    const exists = this.writes.get(key) !== undefined;
+    const exists = this.writes.has(key);
     if (exists || this.input.kind === 'reads') this.write(key, NO_BYTES);
     return exists;
   }
@@ -230,7 +238,7 @@ export class Transaction {
     const { kind } = this.input;
     if (kind === 'reads') throw invalid(`${this.name} is a read, and cannot write: move it to "changes"`);
     const { entries } = this.writes;
-    const bytes = this.writtenBytes + value.length - (entries.get(key)?.length ?? 0);
+    const bytes = this.writtenBytes + value.length - (entries.info(key)?.length ?? 0);
     if (kind !== 'migrate' && (bytes > MAX_CHANGE_BYTES || (entries.size >= MAX_STEPS && !entries.has(key))))
       throw limitExceeded(`${this.name} may write ${MAX_STEPS} keys and 4 MiB in one call: split it`);
     this.writtenBytes = bytes;

@@ -4,7 +4,7 @@ import { failureOf } from '../../replication/sessions/client-end.js';
 import { FOOTPRINT } from '../../replication/sessions/footprint.js';
 import type { Footprint } from '../../replication/sessions/footprint.js';
 import type { Part, PartHost, Session } from '../../replication/sessions/part.js';
-import { Layer } from '../defined/state.js';
+import { StateFull } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import type { MapPart } from '../engine/map/part.js';
 import { NO_BYTES } from '../protocol/defined.js';
@@ -14,14 +14,23 @@ import type { Keyed } from '../protocol/idempotency.js';
 import { MapOperations } from '../protocol/map.js';
 import { Outcome } from '../protocol/map.proto.js';
 import type { Transaction } from '../protocol/map.proto.js';
-import { findResult, once, withoutErrorText } from './results.js';
+import { BaseLayer } from '../store/layer.js';
+import { itemsOf } from '../store/table.js';
+import { failedChange, findResult, once, withoutErrorText } from './results.js';
 
-/** The size of a usual result in a snapshot. */
-const RESULT_BYTES = 256;
+/** The size of a usual result or error in a snapshot. */
+const RESULT_BYTES = 320;
 const decoder = new TextDecoder();
 
+/** All results count the same, because the text of an error may differ between the members. */
+class Results extends BaseLayer {
+  protected override storedSize(_key: string, length: number): number {
+    return length === 0 ? 0 : RESULT_BYTES;
+  }
+}
+
 /** Applies the map's transactions that have an idempotency key, and keeps their results. */
-export class KeyedMapPart implements Part<Layer> {
+export class KeyedMapPart implements Part<Results> {
   readonly id = 4;
   readonly name = 'idempotency';
   readonly [FOOTPRINT]: Footprint = {
@@ -30,23 +39,24 @@ export class KeyedMapPart implements Part<Layer> {
   };
 
   constructor(
-    private readonly host: PartHost<Layer>,
+    private readonly host: PartHost<Results>,
     private readonly map: MapPart,
   ) {
+    map.results = host;
     host.serveChange(KeyedOperations.transact, (request, { session }) => this.transact(request, session));
   }
 
-  stage(): Layer {
-    return new Layer();
+  stage(): Results {
+    return new Results();
   }
 
-  snapshot(state: Layer, _spareBytes?: number, isForDigest = false): Iterable<Uint8Array> {
-    return encodeEach([...state.entries.values()], ({ key, value }) =>
+  snapshot(state: Results, _spareBytes?: number, isForDigest = false): Iterable<Uint8Array> {
+    return encodeEach(itemsOf(state.entries.snapshot()), ({ key, value }) =>
       Write.encode({ key, value: isForDigest ? withoutErrorText(value) : value }),
     );
   }
 
-  load(stage: Layer, record: Uint8Array): void {
+  load(stage: Results, record: Uint8Array): void {
     const { key, value } = Write.view(record);
     stage.put(new Entry(key, value, 0));
   }
@@ -60,16 +70,21 @@ export class KeyedMapPart implements Part<Layer> {
   }
 
   private transact({ steps, idempotency }: Keyed<Transaction>, session: Session): Outcome {
-    const { host } = this;
+    const { host, map } = this;
+    const budget = map.budget();
     const keep = (entry: Entry): void => {
       host.state.put(entry);
       host.startTimer(entry.key, idempotency.retentionMs);
     };
-    const { error, body } = once({ keys: host.state, keep }, idempotency, () => {
+    const { error, body } = once({ keys: host.state, budget, used: map.used, keep }, idempotency, () => {
       try {
-        return { error: '', body: Outcome.encode(this.map.transact(steps, session)) };
+        const checked = map.check(steps);
+        const apply = () => ({ error: '', body: Outcome.encode(map.transact(checked, session)) });
+        return { after: checked.after, bodyBytes: 0, apply };
       } catch (thrown) {
-        return failureOf(thrown);
+        // A repetition has to succeed when there is room again.
+        if (thrown instanceof StateFull && !budget.isFixed) throw thrown;
+        return failedChange(map, failureOf(thrown));
       }
     });
     if (error !== '') throw new ClusterError(error, decoder.decode(body));

@@ -1,42 +1,59 @@
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Result } from '../../replication/sessions/messages.proto.js';
-import type { Layer } from '../defined/state.js';
+import type { Budget, Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { HANDLER_FAILED, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
-import {
-  HASH_LENGTHS,
-  KEY_REUSED,
-  MAX_KEPT_BYTES,
-  MAX_KEPT_RESULTS,
-  RESULT_PREFIX,
-  TOO_MANY_KEYS,
-} from '../protocol/idempotency.js';
+import { HASH_LENGTHS, KEY_REUSED, RESULT_PREFIX } from '../protocol/idempotency.js';
 import type { Idempotency } from '../protocol/idempotency.proto.js';
 import { invalid } from '../protocol/values.js';
+import type { Layer } from '../store/layer.js';
+import { checkFixedRoom, checkRoom } from './room.js';
 
 /** A kept result has the form of a timer, so that release 0.4.0 stores and expires it like any other. */
 const TIMER = invocationOf('(idempotency key)', []);
+/** The size of a kept result without its body. */
+const RESULT_BYTES = 64;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Where a service keeps the results of changes with an idempotency key. */
 export interface ResultStore {
   readonly keys: Layer;
+  readonly budget: Budget;
+  /** Of the whole state. */
+  readonly used: Usage;
   /** Adds the entry to `keys` in the same step as the change, and removes it after `Idempotency.retentionMs`. */
   keep(entry: Entry): void;
 }
 
-/** The first result of this key, or else that of `run`, which is then kept. Nothing is kept if `run` throws. */
-export function once(store: ResultStore, idempotency: Idempotency, run: () => Result): Result {
-  const { key, grant, token, fingerprint, retentionMs, failure } = idempotency;
+/** A change that has been computed, and has had no effect yet. */
+export interface PreparedChange {
+  readonly after: Usage;
+  readonly bodyBytes: number;
+  apply(): Result;
+}
+
+export function failedChange({ used }: Pick<ResultStore, 'used'>, result: Result): PreparedChange {
+  return { after: used, bodyBytes: result.body.length, apply: () => result };
+}
+
+/** The first result of this key, or else that of the change, which is then kept. Nothing is kept if `prepare` throws. */
+export function once(store: ResultStore, idempotency: Idempotency, prepare: () => PreparedChange): Result {
+  const { key, grant, token, fingerprint, retentionMs, failure, owner = 0 } = idempotency;
   const kept = findResult(store.keys, idempotency);
   if (kept !== undefined) return firstResult(kept, fingerprint);
-  checkRoom(store.keys);
-  const result = failure === undefined ? run() : { error: HANDLER_FAILED, body: encoder.encode(failure) };
+  const { keys, budget, used: before } = store;
+  const stored = RESULT_PREFIX + key + grant + token;
+  if (budget.isFixed) checkFixedRoom(keys);
+  const change =
+    failure === undefined ? prepare() : failedChange(store, { error: HANDLER_FAILED, body: encoder.encode(failure) });
+  const cost = keys.resultCost(stored, RESULT_BYTES + change.bodyBytes);
+  if (!budget.isFixed) checkRoom(keys, budget, { before, after: change.after }, owner, cost);
+  const result = change.apply();
   const args = [fingerprint, encoder.encode(result.error), result.body];
-  const value = Invocation.encode({ ...TIMER, args, delayMs: retentionMs });
-  store.keep(new Entry(RESULT_PREFIX + key + grant + token, value, 0));
+  const value = Invocation.encode({ ...TIMER, args, delayMs: retentionMs, known: budget.isFixed ? 0 : owner });
+  store.keep(new Entry(stored, value, 0));
   return result;
 }
 
@@ -65,10 +82,4 @@ function firstResult({ value }: Entry, fingerprint: Uint8Array): Result {
   const [first, error, body] = Invocation.decode(value).args as [Uint8Array, Uint8Array, Uint8Array];
   if (first.every((byte, at) => byte === fingerprint[at])) return { error: decoder.decode(error), body };
   throw new ClusterError(KEY_REUSED, 'this idempotency key was used for another request: give each change its own key');
-}
-
-function checkRoom({ results, resultBytes }: Layer): void {
-  if (results < MAX_KEPT_RESULTS && resultBytes < MAX_KEPT_BYTES) return;
-  const text = 'the service keeps the results of 100,000 idempotency keys or 64 MiB, and takes no further key';
-  throw new ClusterError(TOO_MANY_KEYS, `${text}: wait until some expire, or lower system.http_idempotency_timeout`);
 }

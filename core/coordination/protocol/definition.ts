@@ -112,6 +112,8 @@ export interface ServiceLimits {
   readonly migrateTimeoutMs?: number;
   /** The JavaScript heap of each of the service's threads, in MiB. Default: 512. */
   readonly heapMb?: number;
+  /** The budget of keys, values, timers and idempotency results, unless the nodes set `budget.services.NAME`. Default: 1 GiB. */
+  readonly maxBytes?: number;
   /** A timer is set aside as failed after this many attempts. Default: 5. */
   readonly timerAttempts?: number;
   /** The delay before a timer's second attempt. It doubles with each further one, up to an hour. Default: 1000. */

@@ -6,10 +6,6 @@ import { DefinedOperations } from './defined.js';
 import { Idempotency } from './idempotency.proto.js';
 import { MapOperations } from './map.js';
 
-/** The most results that one service keeps, and their size. */
-export const MAX_KEPT_RESULTS = 100_000;
-export const MAX_KEPT_BYTES = 64 * 1024 * 1024;
-
 /** The lengths of the fields of `Idempotency`. */
 export const HASH_LENGTHS = { key: 22, grant: 11, token: 11, fingerprint: 16 } as const;
 

@@ -3,10 +3,7 @@ import { CmapChange, Import, Outcome, Page, Poll, Range, Transaction } from './m
 import type { Item } from './map.proto.js';
 import { MAX_VALUE_BYTES, limitExceeded } from './values.js';
 
-export const MAX_KEYS = 100_000;
 export const MAX_KEY_BYTES = 1024;
-/** Of all values together. */
-export const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
 export const MAX_STEPS = 1000;
 
 export const MapOperations = {

@@ -1,3 +1,6 @@
+import { finishSteps } from '../../base/turns.js';
+import type { Steps } from '../../base/turns.js';
+import { DeadlineTable } from '../deadline-table.js';
 import { Expiries } from '../expiries.js';
 import type { Deadline, ExpiriesOptions, Origin } from '../expiries.js';
 import { DeadlineRecord } from '../messages.proto.js';
@@ -13,6 +16,9 @@ export const TOLERANCE_MS = 100;
 
 /** Deadlines that start within this time get the age of the last one, so a node that has replayed them is late by as much. */
 const AGE_STEP_MS = 250;
+
+/** More deadlines than this are aligned in steps. */
+const ALIGNED_AT_ONCE = 5000;
 
 /** The origin of a snapshot's dated deadlines, whose delay is their expiry in service time. */
 const TIME_ZERO: Origin = { index: 0, isInherited: false, at: -Infinity, anchor: 0, time: 0 };
@@ -31,6 +37,23 @@ export interface DelayOwner {
   announce(key: string, stamp: number): boolean;
   /** All nodes call it at the same position in the log. */
   outageMeasured(outage: Outage): void;
+}
+
+/** The deadlines of a snapshot, which are indexed as they arrive, so that `install` has little left to do. */
+export class StagedDeadlines {
+  length = 0;
+  readonly table = new DeadlineTable();
+  readonly undated: Origin[] = [];
+  /** From a snapshot of release 0.4.0. */
+  readonly withoutOrigin: Deadline[] = [];
+
+  push(deadline: Deadline): void {
+    const { origin } = deadline;
+    this.length++;
+    if (origin === undefined) return void this.withoutOrigin.push(deadline);
+    if (origin !== TIME_ZERO) this.undated.push(origin);
+    this.table.add(deadline);
+  }
 }
 
 /**
@@ -132,9 +155,15 @@ export class DurableExpiries extends Expiries {
   align(): void {
     if (this.time.offset > this.alignedOffset - TOLERANCE_MS) return;
     this.alignedOffset = this.time.offset;
+    if (this.size > ALIGNED_AT_ONCE) this.rechecking.add(this.alignInSteps());
+    else finishSteps(this.alignInSteps());
+  }
+
+  private *alignInSteps(): Steps {
     for (const deadline of this.deadlines.values()) {
       const due = this.dueOf(deadline);
       if (due < deadline.due) this.add({ ...deadline, due, at: due });
+      yield;
     }
     this.arm();
   }
@@ -168,7 +197,7 @@ export class DurableExpiries extends Expiries {
   }
 
   /** Replaces everything with a snapshot's. One of release 0.4.0 has an empty header, and deadlines without an origin. */
-  install(header: Uint8Array, deadlines: readonly Deadline[], members: readonly number[]): void {
+  install(header: Uint8Array, deadlines: StagedDeadlines, members: readonly number[]): void {
     const record = TimeRecord.decode(header);
     this.host.settle();
     this.time.restore(record);
@@ -177,12 +206,11 @@ export class DurableExpiries extends Expiries {
     this.outages.record = record.outage ?? { epochIndex, measured: false, readings: [], fresh: [] };
     this.alignedOffset = Infinity;
     this.clear();
-    this.undated = deadlines
-      .flatMap(({ origin }) => (origin === undefined || origin === TIME_ZERO ? [] : [origin]))
-      .sort((a, b) => a.index - b.index);
+    this.table = deadlines.table;
+    this.undated = deadlines.undated.sort((a, b) => a.index - b.index);
     const now = this.clock.now();
-    for (const deadline of deadlines)
-      this.add(deadline.origin ? deadline : { ...deadline, origin: this.originAt(now), delayMs: deadline.due - now });
+    for (const deadline of deadlines.withoutOrigin)
+      this.add({ ...deadline, origin: this.originAt(now), delayMs: deadline.due - now });
     this.arm();
   }
 

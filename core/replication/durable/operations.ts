@@ -61,6 +61,12 @@ export class Operations implements AgreedOperations {
     return false;
   }
 
+  /** The members and absent listed nodes that lack this generation, as they were last seen. Undefined before the first epoch. */
+  nodesBefore(generation: number): number[] | undefined {
+    if (this.nodes.length === 0) return undefined;
+    return this.nodes.flatMap(({ node, code }) => ((code?.generation ?? 0) < generation ? node : []));
+  }
+
   applied(id: number): void {
     if (this.isAhead) this.earlier.add(id);
   }

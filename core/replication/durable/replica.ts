@@ -336,6 +336,16 @@ export class Replica<S> implements Durability {
     this.service.timekeeper.record(() => this.copy.machine.betweenEntries(() => this.copy.replay.storeNow(done)));
   }
 
+  /** @internal See `Operations.nodesBefore`. */
+  nodesBefore(generation: number): number[] | undefined {
+    return this.service.operations.nodesBefore(generation);
+  }
+
+  /** @internal See `DiskSpace.postponesSnapshot`. */
+  postponeSnapshotsWhile(holds: () => boolean): void {
+    this.copy.log.space.postponesSnapshot = holds;
+  }
+
   /** @internal Members compare their states only with those that report the same version. */
   setVersion(version: string): void {
     this.service.operations.own.version = version;

@@ -1,4 +1,4 @@
-import type { Deadline } from '../expiries.js';
+import { StagedDeadlines } from '../deadlines/durable-expiries.js';
 import { wholeRecords } from '../snapshot-chunks.js';
 import { SnapshotHeader } from './messages.proto.js';
 import type { Part } from './messages.proto.js';
@@ -7,7 +7,7 @@ import type { DurableService } from './service.js';
 /** A snapshot that is being loaded, from the disk or from another member. The engine's state is not affected. */
 export class StagedSnapshot<S> {
   readonly state: S;
-  readonly deadlines: Deadline[] = [];
+  readonly deadlines = new StagedDeadlines();
   header: SnapshotHeader | undefined;
   /** The beginning of a record that continues in the next part. */
   private readonly pieces: Uint8Array[] = [];

@@ -21,6 +21,8 @@ const NEAR_MEASURE_MS = 250;
 export class DiskSpace {
   /** The estimated size of a snapshot of the present state. */
   stateBytes: (() => number) | undefined;
+  /** A large change is half applied. A snapshot would have to store its entries again, and so free nothing. */
+  postponesSnapshot: (() => boolean) | undefined;
   /** The size up to which the state may grow. */
   quota = Infinity;
   /** The free space together with the log's own files. Its own writes do not change that. */

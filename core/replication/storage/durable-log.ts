@@ -249,6 +249,7 @@ export class DurableLog {
     if (stateBytes > this.freeBytes && this.health.state === 'ok') return logBytes >= 4 * dueBytes;
     const isDue =
       logBytes >= dueBytes || logBytes + Math.max(0, this.savedStateBytes - stateBytes) >= space.compactionBytes;
+    if (isDue && this.health.state === 'ok' && space.postponesSnapshot?.() === true) return false;
     // A third snapshot may not fit.
     return isDue && !(space.quota < Infinity && this.writer.isCompacting);
   }

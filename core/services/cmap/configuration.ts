@@ -81,7 +81,7 @@ const RELOADED_PREFIXES = [
   'access.',
   'satellites.',
   'rings.',
-  ...['ckpt.', 'evt.', 'lck.', 'msg.'],
+  ...['budget.', 'ckpt.', 'evt.', 'lck.', 'msg.'],
   FENCING_DOCUMENT_KEY,
   CLUSTER_LINES_KEY,
 ];

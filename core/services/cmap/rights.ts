@@ -11,7 +11,7 @@ const ROOT_KEYS = /^quorum\.device\.heuristics\.|^resources\.watchdog_device$|^l
 
 /** The keys that the daemon and the cluster's system programs act on. */
 const SETTINGS =
-  /^(access|cfg|ckpt|config|evt|fencing|lck|logging|msg|nodelist|nozzle|pload|quorum|resources|rings|runtime|satellites?|service|system|totem|uidgid)\./;
+  /^(access|budget|cfg|ckpt|config|evt|fencing|lck|logging|msg|nodelist|nozzle|pload|quorum|resources|rings|runtime|satellites?|service|system|totem|uidgid)\./;
 
 /** Programs that the watchdog guards write these all the time. */
 const HEARTBEATS = /^resources\.process\..*\.(last_updated|state)$/;

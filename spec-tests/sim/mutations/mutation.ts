@@ -70,6 +70,7 @@ export interface Mutation {
     | 'diagnosis'
     | 'sessions'
     | 'access'
+    | 'budget'
     | 'idempotency'
     | 'defined'
     | 'deployment'

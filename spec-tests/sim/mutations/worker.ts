@@ -74,6 +74,7 @@ const SCENARIOS: Record<
   deployment: async (seed) => (await import('./deployment-run.js')).runDeployment(seed),
   replica: async (seed) => (await import('./replica-run.js')).runReplica(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
+  budget: async (seed) => (await import('./budget-run.js')).runBudget(seed),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
   effects: async (seed) => (await import('./effects-run.js')).runEffects(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),

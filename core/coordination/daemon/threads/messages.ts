@@ -53,8 +53,9 @@ export type FromThread =
   | ImportResult
   | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' | 'effect-ended' }>;
 
-/** Posts only these bytes, and not the pool of which they may be a part. */
+/** Posts only these bytes, and not the pool of which they may be a part. A buffer that has nothing else is moved, and not copied. */
 export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {
-  const { buffer } = new Uint8Array(bytes);
+  const isWhole = bytes.length > 0 && bytes.length === bytes.buffer.byteLength;
+  const buffer = (isWhole ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
   port.postMessage(buffer, [buffer]);
 }

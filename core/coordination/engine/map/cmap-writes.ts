@@ -3,15 +3,9 @@ import type { CsErrorNumber } from '../../../base/errors.js';
 import { hasDisjointQuorums } from '../../../host/durability.js';
 import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
-import {
-  MAX_CMAP_BYTES,
-  MAX_CMAP_KEYS,
-  CmapChangeKind,
-  MapOperations,
-  MAX_KEYS,
-  MAX_TOTAL_BYTES,
-  valueSize,
-} from '../../protocol/map.js';
+import { FIXED_LIMITS } from '../../budget/budget.js';
+import type { Budget } from '../../budget/budget.js';
+import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, CmapChangeKind, MapOperations, valueSize } from '../../protocol/map.js';
 import type { CmapChange, Import } from '../../protocol/map.proto.js';
 import { unavailable } from '../../../replication/durable/availability.js';
 import type { Availability } from '../../../replication/durable/availability.js';
@@ -37,6 +31,7 @@ export class CmapWrites {
   constructor(
     private readonly host: PartHost<MapState>,
     private readonly write: Write,
+    private readonly budget: () => Budget,
   ) {
     host.serveCommand(MapOperations.cmapChange, (change, { node }) => {
       const result = this.keys.shared ? undefined : this.apply(change);
@@ -91,16 +86,19 @@ export class CmapWrites {
   }
 
   private isPermanent(key: string): boolean {
-    return this.host.state.entries.get(key)?.session === '' && this.host.timerRemaining(key) === undefined;
+    return this.host.state.entries.info(key)?.session === '' && this.host.timerRemaining(key) === undefined;
   }
 
+  /** These keys have small limits of their own, so the budget does not apply: a full map must not stop the cluster's system programs. */
   private hasRoom(key: string, value: CmapValue, old: CmapValue | undefined): boolean {
     const { entries, bytes, cluster } = this.host.state;
-    if (old === undefined && (cluster.size >= MAX_CMAP_KEYS || entries.size >= MAX_KEYS)) return false;
+    const { isFixed } = this.budget();
+    if (old === undefined && (cluster.size >= MAX_CMAP_KEYS || (isFixed && entries.size >= FIXED_LIMITS.size)))
+      return false;
     const growth = cmapSize(key, value) - cmapSize(key, old);
     if (growth <= 0) return true;
-    const total = bytes + valueSize(fromCmap(value)) - valueSize(entries.get(key)?.value);
-    return cluster.bytes + growth <= MAX_CMAP_BYTES && total <= MAX_TOTAL_BYTES;
+    const total = bytes + valueSize(fromCmap(value)) - valueSize(entries.info(key));
+    return cluster.bytes + growth <= MAX_CMAP_BYTES && (!isFixed || total <= FIXED_LIMITS.bytes);
   }
 
   /** The imported changes were acknowledged already, so the limits do not apply to them. */

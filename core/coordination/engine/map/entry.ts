@@ -37,6 +37,12 @@ export class Entry implements Item {
     return typeof this.stored === 'string' ? Buffer.from(this.stored, 'latin1') : this.stored;
   }
 
+  copyValue(target: Buffer, offset: number): void {
+    const { stored } = this;
+    if (typeof stored === 'string') target.write(stored, offset, stored.length, 'latin1');
+    else target.set(stored, offset);
+  }
+
   /** The length of `value`. */
   get length(): number {
     return this.stored.length;

@@ -16,7 +16,7 @@ export function mapFootprint(host: PartHost<MapState>): Footprint {
         if (action === Action.CHECK) continue;
         bytes +=
           storedSize(key, action === Action.SET ? value.length : 0) -
-          storedSize(key, host.state.entries.get(key)?.length ?? 0);
+          storedSize(key, host.state.entries.info(key)?.length ?? 0);
       }
       return bytes;
     },

@@ -2,6 +2,8 @@ import { invariant } from '../../../base/invariant.js';
 import { sortInSteps } from '../../../base/sort-in-steps.js';
 import type { Steps } from '../../../base/turns.js';
 import type { CmapValue } from '../../../protocol/cmap.js';
+import { TIMER_BYTES } from '../../budget/budget.js';
+import type { Budget, Usage } from '../../budget/budget.js';
 import { MapOperations } from '../../protocol/map.js';
 import { Action } from '../../protocol/map.proto.js';
 import type { Outcome, Step } from '../../protocol/map.proto.js';
@@ -15,23 +17,47 @@ import { mapFootprint } from './footprint.js';
 import { MapReads } from './reads.js';
 import { MapState } from './state.js';
 import { checkTransaction } from './transaction.js';
+import type { CheckedTransaction, MapRoom } from './transaction.js';
 
 const NO_VALUE = new Uint8Array(0);
+/** The engine puts the part's id before the keys of its timers. */
+const TIMERS = '1:';
 
 /** The map of the coordination service. */
-export class MapPart implements Part<MapState> {
+export class MapPart implements Part<MapState>, MapRoom {
   readonly id = 1;
   readonly name = 'map';
   /** For the cluster map's engine. */
   readonly clusterKeys: CmapWrites;
   readonly [FOOTPRINT]: Footprint;
+  /** The results of idempotency keys share the map's budget. */
+  results: PartHost<Usage> | undefined;
   private readonly reads: MapReads;
 
-  constructor(readonly host: PartHost<MapState>) {
-    this.clusterKeys = new CmapWrites(host, (entry, cmap, imported) => this.write(entry, cmap, imported));
+  constructor(
+    readonly host: PartHost<MapState>,
+    readonly budget: () => Budget,
+  ) {
+    this.clusterKeys = new CmapWrites(host, (entry, cmap, imported) => this.write(entry, cmap, imported), budget);
     this[FOOTPRINT] = mapFootprint(host);
     this.reads = new MapReads(host, this.clusterKeys);
-    host.serveChange(MapOperations.transact, ({ steps }, { session }) => this.transact(steps, session));
+    host.serveChange(MapOperations.transact, ({ steps }, { session }) => this.transact(this.check(steps), session));
+  }
+
+  get used(): Usage {
+    const { entries, bytes, storedBytes, sessionBytes } = this.host.state;
+    const timers = this.host.deadlines!.tallyOf(TIMERS);
+    const results = this.results?.state;
+    return {
+      size: entries.size,
+      bytes,
+      storedBytes: storedBytes + (results?.storedBytes ?? 0),
+      heapBytes: sessionBytes + TIMER_BYTES * timers.count + timers.keyLength + (results?.heapBytes ?? 0),
+    };
+  }
+
+  expires(key: string): boolean {
+    return this.host.timerRemaining(key) !== undefined;
   }
 
   stage(): MapState {
@@ -94,9 +120,12 @@ export class MapPart implements Part<MapState> {
     };
   }
 
-  transact(steps: readonly Step[], session: Session): Outcome {
+  check(steps: readonly Step[]): CheckedTransaction {
+    return checkTransaction(this.host.state, steps, this);
+  }
+
+  transact({ steps, cmapValues }: CheckedTransaction, session: Session): Outcome {
     const { host } = this;
-    const cmapValues = checkTransaction(host.state, steps);
     let revision = 0;
     let deleted = 0;
     for (const step of steps) {
@@ -120,7 +149,7 @@ export class MapPart implements Part<MapState> {
   private write(entry: Entry, cmap: CmapValue | undefined, imported: boolean): void {
     const { state } = this.host;
     const { key, revision } = entry;
-    const last = state.entries.get(key)?.revision ?? 0;
+    const last = state.entries.info(key)?.revision ?? 0;
     invariant(revision > last, "a key's revisions rise", revision, last);
     invariant(
       revision >= state.history.latest,

@@ -84,7 +84,7 @@ export class MapReads {
     }
     const items: Entry[] = [];
     let bytes = 0;
-    for (const found of state.sorted.from(after ?? key)) {
+    for (const found of state.entries.keysFrom(after ?? key)) {
       if (!found.startsWith(key)) break;
       if (found === after) continue;
       if (bytes >= PAGE_BYTES || items.length >= PAGE_ITEMS) return { items, revision, more: true };
@@ -118,7 +118,7 @@ export class MapReads {
       throw new ClusterError('COMPACTED', `${text}. ${REMEDY}`);
     }
     // A key that is still as it was has missed nothing, however short the history is.
-    if (!prefix && (state.entries.get(key)?.revision ?? Infinity) <= after) return { items, revision, more: false };
+    if (!prefix && (state.entries.info(key)?.revision ?? Infinity) <= after) return { items, revision, more: false };
     if (after < state.history.compacted) {
       const text =
         `the changes of ${quoted(key)} after revision ${after} are no longer kept: the history has the last ${MAX_HISTORY_CHANGES} ` +

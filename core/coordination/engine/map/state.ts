@@ -1,10 +1,11 @@
 import { concatenated, encodeEach } from '../../../replication/records.js';
+import { sessionKeyBytes } from '../../budget/budget.js';
 import { valueSize } from '../../protocol/map.js';
 import { MapRecord } from '../../protocol/map.proto.js';
+import { PagedTable, itemsOf } from '../../store/table.js';
 import { ClusterKeys } from './cluster-keys.js';
 import { Entry, RECORD_BYTES, storedSize } from './entry.js';
 import { History, sizeOf } from './history.js';
-import { SortedKeys } from './sorted-keys.js';
 
 /** The lookup of a shorter value's entry costs more than a second copy in a snapshot. */
 const MIN_SHARED_BYTES = 1024;
@@ -12,8 +13,7 @@ const NO_VALUE = new Uint8Array(0);
 
 /** The replicated state of the map. */
 export class MapState {
-  readonly entries = new Map<string, Entry>();
-  readonly sorted = new SortedKeys();
+  readonly entries = new PagedTable();
   readonly history = new History();
   readonly cluster = new ClusterKeys();
   /** The keys that end with each session. */
@@ -22,25 +22,27 @@ export class MapState {
   bytes = 0;
   /** The size of all entries in a snapshot. */
   storedBytes = 0;
+  /** The share of the budget that `sessionKeys` takes. */
+  sessionBytes = 0;
 
   /** Sets the key, or deletes it if the value is empty. */
   put(entry: Entry): void {
     const { key, session } = entry;
-    const old = this.entries.get(key);
+    const old = this.entries.info(key);
     this.bytes += valueSize(entry) - valueSize(old);
-    this.storedBytes += storedSize(key, entry.length) - storedSize(key, old?.length ?? 0);
+    if (entry.length !== old?.length)
+      this.storedBytes += storedSize(key, entry.length) - storedSize(key, old?.length ?? 0);
     if (old !== undefined && old.session !== '') {
       const keys = this.sessionKeys.get(old.session)!;
       keys.delete(key);
+      this.sessionBytes -= sessionKeyBytes(key);
       if (keys.size === 0) this.sessionKeys.delete(old.session);
     }
-    if (entry.length === 0) {
-      if (this.entries.delete(key)) this.sorted.delete(key);
-      return;
-    }
-    if (old === undefined) this.sorted.add(key);
-    this.entries.set(key, entry);
-    if (session !== '') this.sessionKeys.set(session, (this.sessionKeys.get(session) ?? new Set<string>()).add(key));
+    if (entry.length === 0) return this.entries.delete(key);
+    this.entries.put(entry);
+    if (session === '') return;
+    this.sessionBytes += sessionKeyBytes(key);
+    this.sessionKeys.set(session, (this.sessionKeys.get(session) ?? new Set<string>()).add(key));
   }
 
   /** The state as it is now, with at most `historyBytes` of the latest changes. It may change while the result is read. */
@@ -56,7 +58,9 @@ export class MapState {
     const head = { compacted, counters: { count, confirmed, forgotten, lastImport, shared } };
     return concatenated(
       [MapRecord.encode({ ...head, session: '', gaps: this.history.gaps })],
-      encodeEach([...this.entries.values()], (entry) => MapRecord.encode({ entry, session: entry.session, gaps: [] })),
+      encodeEach(itemsOf(this.entries.snapshot()), (entry) =>
+        MapRecord.encode({ entry, session: entry.session, gaps: [] }),
+      ),
       encodeEach(kept, (change) => MapRecord.encode({ change, session: '', gaps: [] })),
       encodeEach(this.cluster.records(), (cmapKey) => MapRecord.encode({ cmapKey, session: '', gaps: [] })),
     );
@@ -66,10 +70,9 @@ export class MapState {
     const { entry, session, change, compacted, counters, gaps, cmapKey } = MapRecord.view(bytes);
     if (entry !== undefined) this.put(new Entry(entry.key, entry.value, entry.revision, session));
     if (change !== undefined) {
-      const present = this.entries.get(change.key);
-      this.history.add(
-        present?.revision === change.revision ? present : new Entry(change.key, change.value, change.revision),
-      );
+      const { key, value, revision } = change;
+      const isPresent = this.entries.info(key)?.revision === revision;
+      this.history.add(isPresent ? this.entries.get(key)! : new Entry(key, value, revision));
     }
     if (compacted !== undefined) this.history.compacted = compacted;
     this.history.gaps.push(...gaps);
@@ -80,7 +83,7 @@ export class MapState {
   /** `load` of every release takes the value of a key's latest change from its entry. */
   private withoutCurrentValue(change: Entry): Entry {
     const { key, length, revision } = change;
-    return length >= MIN_SHARED_BYTES && this.entries.get(key)?.revision === revision
+    return length >= MIN_SHARED_BYTES && this.entries.info(key)?.revision === revision
       ? new Entry(key, NO_VALUE, revision)
       : change;
   }

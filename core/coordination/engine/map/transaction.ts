@@ -1,50 +1,77 @@
 import type { CmapValue } from '../../../protocol/cmap.js';
-import {
-  MAX_CMAP_BYTES,
-  MAX_CMAP_KEYS,
-  checkSizes,
-  MAX_KEYS,
-  MAX_STEPS,
-  MAX_TOTAL_BYTES,
-  quoted,
-  valueSize,
-} from '../../protocol/map.js';
+import { FIXED_LIMITS, StateFull, refusalOf, sessionKeyBytes, timerBytes } from '../../budget/budget.js';
+import type { Budget, Growth, Usage } from '../../budget/budget.js';
+import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, checkSizes, MAX_STEPS, quoted, valueSize } from '../../protocol/map.js';
 import { Action } from '../../protocol/map.proto.js';
 import type { Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
 import { invalid, limitExceeded } from '../../protocol/values.js';
 import { cmapSize } from './cluster-keys.js';
 import { isClusterKey, toCmap } from './cmap-values.js';
+import { storedSize } from './entry.js';
 import type { MapState } from './state.js';
 
-/** Throws a ClusterError unless all steps can be applied. Returns cmap's form of the `cluster.` keys that they set. */
-export function checkTransaction(state: MapState, steps: readonly Step[]): Map<string, CmapValue> | undefined {
+/** The facts outside the map's state on which its room depends. */
+export interface MapRoom {
+  readonly used: Usage;
+  budget(): Budget;
+  expires(key: string): boolean;
+}
+
+export interface CheckedTransaction extends Growth {
+  readonly steps: readonly Step[];
+  /** cmap's form of the `cluster.` keys that they set. */
+  readonly cmapValues: Map<string, CmapValue> | undefined;
+}
+
+/** Throws a ClusterError unless all steps can be applied. */
+export function checkTransaction(state: MapState, steps: readonly Step[], room: MapRoom): CheckedTransaction {
   checkSteps(steps);
   const { entries, cluster } = state;
   let cmapValues: Map<string, CmapValue> | undefined;
-  let keys = 0;
-  let bytes = 0;
+  const before = room.used;
+  let { size, bytes, storedBytes, heapBytes } = before;
   let cmapKeys = 0;
   let cmapBytes = 0;
-  for (const { action, key, value, ifRevision } of steps) {
-    const old = entries.get(key);
+  for (const { action, key, value, ifRevision, ttlMs, session } of steps) {
+    const old = entries.info(key);
     if (ifRevision !== undefined && ifRevision !== (old?.revision ?? 0)) throw conflict(key, ifRevision, old?.revision);
     if (action === Action.CHECK) continue;
     const isSet = action === Action.SET;
     const added = Number(isSet) - Number(old !== undefined);
-    keys += added;
+    size += added;
     bytes += (isSet ? valueSize(value) : 0) - valueSize(old);
+    const length = isSet ? value.length : 0;
+    if (length !== old?.length) storedBytes += storedSize(key, length) - storedSize(key, old?.length ?? 0);
+    if (isSet) heapBytes += heapSize(key, ttlMs > 0, session);
+    if (old !== undefined && before.heapBytes > 0) heapBytes -= heapSize(key, room.expires(key), old.session !== '');
     if (!isClusterKey(key)) continue;
     const cmap = isSet ? toCmap(key, value, cluster.get(key)) : undefined;
     if (cmap !== undefined) (cmapValues ??= new Map()).set(key, cmap);
     cmapKeys += added;
     cmapBytes += cmapSize(key, cmap) - cmapSize(key, cluster.get(key));
   }
-  checkLimit(entries.size, keys, MAX_KEYS, 'the map has reached its limit of 100,000 keys');
-  checkLimit(state.bytes, bytes, MAX_TOTAL_BYTES, 'the values of the map would exceed its limit of 256 MiB');
+  const after = { size, bytes, storedBytes, heapBytes };
+  const budget = room.budget();
+  // The texts are those of the earlier releases, because the length of a kept error counts towards their limits.
+  if (budget.isFixed) {
+    checkLimit(before.size, size - before.size, FIXED_LIMITS.size, 'the map has reached its limit of 100,000 keys');
+    checkLimit(
+      before.bytes,
+      bytes - before.bytes,
+      FIXED_LIMITS.bytes,
+      'the values of the map would exceed its limit of 256 MiB',
+    );
+  }
+  const refusal = refusalOf('the map', budget, before, after);
+  if (refusal !== undefined) throw refusal;
   checkLimit(cluster.size, cmapKeys, MAX_CMAP_KEYS, 'the "cluster." keys have reached cmap\'s limit of 5000 keys');
   checkLimit(cluster.bytes, cmapBytes, MAX_CMAP_BYTES, 'the "cluster." keys would exceed cmap\'s limit of 4 MiB');
-  return cmapValues;
+  return { steps, cmapValues, before, after };
+}
+
+function heapSize(key: string, expires: boolean, hasSession: boolean): number {
+  return (expires ? timerBytes(key) : 0) + (hasSession ? sessionKeyBytes(key) : 0);
 }
 
 function checkSteps(steps: readonly Step[]): void {
@@ -67,7 +94,7 @@ function checkSteps(steps: readonly Step[]): void {
 
 /** A change that takes no more room is always allowed. */
 function checkLimit(used: number, growth: number, limit: number, text: string): void {
-  if (growth > 0 && used + growth > limit) throw limitExceeded(`${text}: delete keys first`);
+  if (growth > 0 && used + growth > limit) throw new StateFull(`${text}: delete keys first`);
 }
 
 function conflict(key: string, expected: number, present: number | undefined): ClusterError {

@@ -55,16 +55,17 @@ function transact(steps: Step[], caller: Caller): Promise<Outcome> {
 /** Only the service knows whether an operation is a read, and it runs a read also when that comes as a change. */
 async function invoke(service: string, invocation: Invocation, caller: Caller): Promise<Uint8Array> {
   const encoded = Invocation.encode(invocation);
-  if (caller.key !== undefined) {
-    const idempotency = idempotencyOf(caller.key, encoded);
+  const { key } = caller;
+  const change = (): Promise<Uint8Array> => {
+    if (key === undefined) return caller.call(service, DefinedOperations.change, invocation);
+    const idempotency = idempotencyOf(key, encoded);
     const send = (more: { failure?: string }): Promise<Uint8Array> =>
       caller.call(service, KeyedOperations.change, { ...invocation, idempotency: { ...idempotency, ...more } });
     // The thread that would have kept the result is dead. Without a result, every repetition would cost another.
     const keepFailure = (error: ClusterError) =>
       error.code === HANDLER_FAILED ? send({ failure: error.message }) : Promise.reject(error);
     return send({}).catch(keepFailure).catch(explainRelease);
-  }
-  const change = (): Promise<Uint8Array> => caller.call(service, DefinedOperations.change, invocation);
+  };
   if (encoded.length > MAX_REQUEST_BYTES.read) return change();
   return caller
     .call(service, DefinedOperations.read, invocation)

@@ -21,5 +21,6 @@ export function idempotencyOf({ key, file, token, retentionMs }: IdempotencyKey,
     token: hash(token, HASH_LENGTHS.token),
     fingerprint: createHash('sha256').update(request).digest().subarray(0, HASH_LENGTHS.fingerprint),
     retentionMs,
+    owner: createHash('sha256').update(file).digest().readUIntBE(0, 6),
   };
 }

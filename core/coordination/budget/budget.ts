@@ -1,0 +1,107 @@
+import { sizeText } from '../../base/ais-limits.js';
+import { ClusterError } from '../../protocol/cluster-error.js';
+
+/** The limits of 0.4.0 and 0.5.0: on keys with timers, on their values, and on the results of idempotency keys. */
+export const FIXED_LIMITS = {
+  size: 100_000,
+  bytes: 256 * 2 ** 20,
+  results: 100_000,
+  resultBytes: 64 * 2 ** 20,
+} as const;
+
+/** The heap that a timer, and a key's place in its session, are assumed to take besides the key. All members must use the same values. */
+export const TIMER_BYTES = 512;
+const SESSION_KEY_BYTES = 128;
+
+/** The status warns from this share on. */
+export const NEARLY_FULL = 0.8;
+
+/** The room of the map or of a defined service. It only refuses growth: nothing is removed when it is lowered. */
+export interface Budget {
+  /** The name of its directive. */
+  readonly setting: string;
+  readonly bytes: number;
+  /** The part of those that the smallest heap of any member can hold. */
+  readonly heapBytes: number;
+  /** A node knows no budget, so `FIXED_LIMITS` apply instead. */
+  readonly isFixed: boolean;
+}
+
+/** The size of a state. */
+export interface Usage {
+  /** For `FIXED_LIMITS`: the number of keys, and the size of their values. */
+  readonly size: number;
+  readonly bytes: number;
+  /** The size of all entries in a snapshot. */
+  readonly storedBytes: number;
+  /** The rest of the state: its timers, and the lists of the sessions' keys. */
+  readonly heapBytes: number;
+}
+
+/** The size of the state around a change, without its result. */
+export interface Growth {
+  readonly before: Usage;
+  readonly after: Usage;
+}
+
+/** A change was refused for want of room, and may succeed later. */
+export class StateFull extends ClusterError {
+  constructor(message: string) {
+    super('LIMIT_EXCEEDED', message);
+  }
+}
+
+export const timerBytes = (key: string): number => TIMER_BYTES + key.length;
+export const sessionKeyBytes = (key: string): number => SESSION_KEY_BYTES + key.length;
+export const usedBytes = ({ storedBytes, heapBytes }: Usage): number => storedBytes + heapBytes;
+
+/** One of the bounds that a budget consists of. */
+interface Bound {
+  used(usage: Usage): number;
+  limit(budget: Budget, usage: Usage): number;
+  /** Names the limit and the remedy. */
+  text(budget: Budget): string;
+}
+
+const UNTIL_UPGRADE = 'which applies until all nodes have a release after 0.5.0: delete keys, or finish the upgrade';
+
+const FIXED: readonly Bound[] = [
+  { used: ({ size }) => size, limit: () => FIXED_LIMITS.size, text: () => `limit of 100,000 keys, ${UNTIL_UPGRADE}` },
+  {
+    used: ({ bytes }) => bytes,
+    limit: () => FIXED_LIMITS.bytes,
+    text: () => `limit of 256 MiB of values, ${UNTIL_UPGRADE}`,
+  },
+];
+
+const AGREED: readonly Bound[] = [
+  {
+    used: usedBytes,
+    limit: ({ bytes }) => bytes,
+    text: ({ bytes, setting }) => `budget of ${sizeText(bytes)}: delete keys, or raise ${setting} on all nodes`,
+  },
+  {
+    used: ({ heapBytes }) => heapBytes,
+    // Earlier releases accept so many timers on any heap.
+    limit: ({ heapBytes }, { size }) => (size > FIXED_LIMITS.size ? heapBytes : Infinity),
+    text: ({ heapBytes }) =>
+      `share of the smallest heap, ${sizeText(heapBytes)}, for timers and keys that expire: use fewer, or raise ` +
+      '--max-old-space-size in NODE_OPTIONS',
+  },
+];
+
+/** Refuses a change that takes the state beyond the budget. One that takes no more room is always allowed. */
+export function refusalOf(subject: string, budget: Budget, before: Usage, after: Usage): StateFull | undefined {
+  for (const bound of budget.isFixed ? FIXED : AGREED) {
+    if (bound.used(after) > Math.max(bound.used(before), bound.limit(budget, after)))
+      return new StateFull(`${subject} is full, and has reached its ${bound.text(budget)}`);
+  }
+  return undefined;
+}
+
+/** The bound that the state is closest to. */
+export function fullnessOf(budget: Budget, usage: Usage): { share: number; limit: string } {
+  return (budget.isFixed ? FIXED : AGREED)
+    .map((bound) => ({ share: bound.used(usage) / bound.limit(budget, usage), limit: bound.text(budget) }))
+    .reduce((a, b) => (b.share > a.share ? b : a));
+}

@@ -1,0 +1,35 @@
+import { ClusterError } from '../../protocol/cluster-error.js';
+import { FIXED_LIMITS, NEARLY_FULL, StateFull, TIMER_BYTES, fullnessOf, usedBytes } from '../budget/budget.js';
+import type { Budget, Growth } from '../budget/budget.js';
+import { TOO_MANY_KEYS } from '../protocol/idempotency.js';
+import type { Layer } from '../store/layer.js';
+
+/** A grant's results may take this part of the budget whatever the others do. */
+const RESERVED_SHARE = 1 / 64;
+const REMEDY = 'wait until some expire, and lower system.http_idempotency_timeout for later ones';
+
+export function checkFixedRoom({ results, resultBytes }: Layer): void {
+  if (results < FIXED_LIMITS.results && resultBytes < FIXED_LIMITS.resultBytes) return;
+  const text = 'the service keeps the results of 100,000 idempotency keys or 64 MiB, and takes no further key';
+  throw new ClusterError(TOO_MANY_KEYS, `${text}: ${REMEDY}`);
+}
+
+/** A grant's results must leave as much room free as they take, so the grant that has the most is always refused first. */
+export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth, owner: number, cost: number): void {
+  const own = keys.keptBytesOf(owner) + cost;
+  // A client that sends a key with each request has to be able to empty a full state.
+  const reserved = usedBytes(after) < usedBytes(before) ? 1 : RESERVED_SHARE;
+  const fits = (limit: number, used: number, ofAllGrants: number): boolean =>
+    own <= limit - used - cost || (own <= reserved * limit && ofAllGrants < limit);
+  const fitsHeap =
+    keys.results < FIXED_LIMITS.results || fits(budget.heapBytes, after.heapBytes, keys.results * TIMER_BYTES);
+  if (fitsHeap && fits(budget.bytes, usedBytes(after), keys.keptBytes)) return;
+  const { share, limit } = fullnessOf(budget, after);
+  if (share >= NEARLY_FULL)
+    throw new StateFull(
+      `the service is too full for the result of an idempotency key, and has nearly reached its ${limit}`,
+    );
+  const text = "the results of this grant's idempotency keys take half of the service's free room";
+  const setting = fitsHeap ? budget.setting : '--max-old-space-size in NODE_OPTIONS';
+  throw new ClusterError(TOO_MANY_KEYS, `${text}: raise ${setting}, or ${REMEDY}`);
+}

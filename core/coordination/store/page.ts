@@ -1,0 +1,216 @@
+/* eslint-disable no-restricted-globals -- the conversions of Buffer are pure functions */
+import type { Entry } from '../engine/map/entry.js';
+
+/** Protobuf's tags of `Write.key` and `Write.value`. */
+const KEY_TAG = 0x0a;
+const VALUE_TAG = 0x12;
+/** A revision, and the length of the session's id. */
+const VERSION_BYTES = 12;
+/** The room that a new buffer leaves for further records. */
+const MAX_SPARE_BYTES = 2048;
+
+/** An entry without its key and value. */
+export type EntryInfo = Pick<Entry, 'length' | 'revision' | 'session'>;
+
+/**
+ * Entries in the order of their keys, packed into one buffer. A record is an encoded `Write`, and a byte that says whether a revision
+ * and a session follow.
+ */
+export class Page {
+  /** The tables and snapshots that have this page. It changes in place only if that is one. */
+  holders = 1;
+
+  /** @param offsets of the records, and of their end. A page from another thread finds them when it is first used */
+  constructor(
+    private bytes: Buffer = Buffer.alloc(0),
+    public count = 0,
+    public length = bytes.length,
+    private offsets?: number[],
+  ) {}
+
+  /** All records. Like the other views, it is valid until the page changes. */
+  get contents(): Uint8Array {
+    return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset, this.length);
+  }
+
+  /** The index of the key, or the complement (`~`) of the index at which it belongs. */
+  find(key: string): number {
+    const { starts } = this;
+    let low = 0;
+    for (let high = this.count; low < high;) {
+      const middle = (low + high) >> 1;
+      const order = compare(key, this.bytes, starts[middle]!);
+      if (order === 0) return middle;
+      if (order < 0) high = middle;
+      else low = middle + 1;
+    }
+    return ~low;
+  }
+
+  key(index: number): string {
+    return textOf(this.bytes, index === 0 ? 0 : this.starts[index]!);
+  }
+
+  value(index: number): Uint8Array {
+    const { bytes } = this;
+    const field = endOf(bytes, this.starts[index]!);
+    return bytes.subarray(bodyOf(bytes, field), endOf(bytes, field));
+  }
+
+  info(index: number): EntryInfo {
+    const { bytes } = this;
+    const field = endOf(bytes, this.starts[index]!);
+    const length = lengthOf(bytes, field);
+    const version = bodyOf(bytes, field) + length + 1;
+    const end = this.starts[index + 1]!;
+    return {
+      length,
+      revision: version < end ? bytes.readDoubleLE(version) : 0,
+      session: version + VERSION_BYTES < end ? bytes.toString('utf8', version + VERSION_BYTES, end) : '',
+    };
+  }
+
+  /** The entries as encoded `Write` messages. */
+  writes(): Uint8Array[] {
+    const { bytes, contents } = this;
+    return this.starts.slice(0, -1).map((start) => contents.subarray(start, endOf(bytes, endOf(bytes, start))));
+  }
+
+  /** Inserts or replaces an entry. Returns the page that has the result. */
+  with(index: number, replaces: boolean, entry: Entry): Page {
+    const { key, length, revision, session } = entry;
+    const keyBytes = Buffer.byteLength(key);
+    const versionBytes = revision === 0 && session === '' ? 0 : VERSION_BYTES + Buffer.byteLength(session);
+    const page = this.resized(index, replaces, fieldBytes(keyBytes) + fieldBytes(length) + 1 + versionBytes);
+    const { bytes } = page;
+    let at = writeHead(bytes, page.starts[index]!, KEY_TAG, keyBytes);
+    if (keyBytes > key.length) bytes.write(key, at, keyBytes);
+    else for (let unit = 0; unit < keyBytes; unit++) bytes[at + unit] = key.charCodeAt(unit);
+    at = writeHead(bytes, at + keyBytes, VALUE_TAG, length);
+    entry.copyValue(bytes, at);
+    bytes[at + length] = Number(versionBytes > 0);
+    if (versionBytes === 0) return page;
+    at = bytes.writeUInt32LE(versionBytes - VERSION_BYTES, bytes.writeDoubleLE(revision, at + length + 1));
+    if (session !== '') bytes.write(session, at);
+    return page;
+  }
+
+  without(index: number): Page {
+    return this.resized(index, true, 0);
+  }
+
+  /** Two new pages of about the same length. This one must have two records. */
+  split(): [Page, Page] {
+    const { starts, count, length } = this;
+    const middle = Math.min(
+      count - 1,
+      starts.findIndex((start) => 2 * start >= length),
+    );
+    const part = (from: number, to: number): Page => {
+      const offsets = starts.slice(from, to + 1).map((start) => start - starts[from]!);
+      const bytes = Buffer.allocUnsafeSlow(offsets.at(-1)!);
+      this.bytes.copy(bytes, 0, starts[from], starts[to]);
+      return new Page(bytes, to - from, bytes.length, offsets);
+    };
+    return [part(0, middle), part(middle, count)];
+  }
+
+  joinedWith(next: Page): Page {
+    const bytes = allocate(this.length + next.length);
+    bytes.set(this.contents);
+    bytes.set(next.contents, this.length);
+    return new Page(bytes, this.count + next.count, this.length + next.length);
+  }
+
+  private get starts(): number[] {
+    return (this.offsets ??= startsOf(this.bytes, this.length));
+  }
+
+  /** Makes room for a record of this size at the index, or for none if the size is 0. */
+  private resized(index: number, removes: boolean, size: number): Page {
+    const { bytes, length } = this;
+    const start = this.starts[index]!;
+    const end = removes ? this.starts[index + 1]! : start;
+    const growth = start + size - end;
+    const page = this.holders === 1 ? this : new Page(bytes, this.count, length, this.starts.slice());
+    if (page !== this) this.holders--;
+    else if (growth === 0) return this;
+    page.length += growth;
+    if (page !== this || page.length > bytes.length || bytes.length - page.length > 2 * MAX_SPARE_BYTES) {
+      page.bytes = allocate(page.length);
+      bytes.copy(page.bytes, 0, 0, start);
+      bytes.copy(page.bytes, start + size, end, length);
+    } else bytes.copyWithin(start + size, end, length);
+    const { starts } = page;
+    if (!removes) starts.splice(index, 0, start);
+    for (let at = index + 1; at < starts.length; at++) starts[at]! += growth;
+    if (size === 0) starts.splice(index, 1);
+    page.count = starts.length - 1;
+    return page;
+  }
+}
+
+function allocate(length: number): Buffer {
+  return Buffer.allocUnsafeSlow(length + Math.min(length, MAX_SPARE_BYTES));
+}
+
+function startsOf(bytes: Buffer, length: number): number[] {
+  const starts = [0];
+  for (let at = 0; at < length; starts.push(at)) {
+    at = endOf(bytes, endOf(bytes, at));
+    if (bytes[at++] !== 0) at += VERSION_BYTES + bytes.readUInt32LE(at + 8);
+  }
+  return starts;
+}
+
+/** Orders keys as JavaScript orders strings, which UTF-8 does only for ASCII. */
+function compare(key: string, bytes: Buffer, field: number): number {
+  const body = bodyOf(bytes, field);
+  const length = lengthOf(bytes, field);
+  for (let at = 0, shared = Math.min(length, key.length); at < shared; at++) {
+    const byte = bytes[body + at]!;
+    if (byte >= 0x80) {
+      const stored = textOf(bytes, field);
+      return key === stored ? 0 : key < stored ? -1 : 1;
+    }
+    const order = key.charCodeAt(at) - byte;
+    if (order !== 0) return order;
+  }
+  return key.length - length;
+}
+
+// A field is a tag of one byte, the length of its body as a varint, and the body.
+
+function fieldBytes(length: number): number {
+  let bytes = 2 + length;
+  for (let rest = length; rest >= 0x80; rest >>>= 7) bytes++;
+  return bytes;
+}
+
+/** Returns the offset of the body. */
+function writeHead(bytes: Buffer, at: number, tag: number, length: number): number {
+  bytes[at++] = tag;
+  for (; length >= 0x80; length >>>= 7) bytes[at++] = length | 0x80;
+  bytes[at] = length;
+  return at + 1;
+}
+
+function lengthOf(bytes: Buffer, field: number): number {
+  let length = 0;
+  for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) length |= ((byte = bytes[++field]!) & 0x7f) << shift;
+  return length;
+}
+
+function bodyOf(bytes: Buffer, field: number): number {
+  let last = field + 1;
+  while (bytes[last]! >= 0x80) last++;
+  return last + 1;
+}
+
+function endOf(bytes: Buffer, field: number): number {
+  return bodyOf(bytes, field) + lengthOf(bytes, field);
+}
+
+function textOf(bytes: Buffer, field: number): string {
+  return bytes.toString('utf8', bodyOf(bytes, field), endOf(bytes, field));
+}

@@ -1,0 +1,42 @@
+import { mutationsOf } from '../mutation.js';
+
+const mutation = mutationsOf('budget', 'core/coordination', 'budget', ['budget:']);
+
+/** Bugs in the budgets of the map and of defined services. */
+export const budgetMutations = [
+  mutation(
+    'takes-the-highest-setting',
+    'the lowest setting applies',
+    'budget/agreed-budget.ts',
+    'Math.min(...announced.map(({ bytes })',
+    'Math.max(...announced.map(({ bytes })',
+  ),
+  mutation(
+    'ignores-a-new-timer',
+    "a key's timer counts",
+    'engine/map/transaction.ts',
+    'ttlMs > 0, session',
+    'ttlMs < 0, session',
+  ),
+  mutation(
+    'keeps-reads',
+    'a read keeps no result',
+    'defined/interpreter.ts',
+    'if (own(this.code.reads, invocation.name) !== undefined) {',
+    'if (own(this.code.reads, invocation.name) === null) {',
+  ),
+  mutation(
+    'counts-all-grants-together',
+    "a grant cannot use up another's room",
+    'idempotency/room.ts',
+    'keys.keptBytesOf(owner)',
+    'keys.keptBytes',
+  ),
+  mutation(
+    'keeps-the-refusal',
+    'a change that has found the map full can be repeated',
+    'idempotency/map-part.ts',
+    'StateFull && !budget.isFixed',
+    'StateFull && budget.isFixed',
+  ),
+];
