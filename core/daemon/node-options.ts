@@ -80,7 +80,7 @@ export function failureDetectorOptionsOf(
 }
 
 export function ringParametersOf(totem: TotemConfig): RingParameters {
-  const all: Readonly<Record<string, unknown>> = { ...totem, failRecvConst: totem.failToReceiveConst };
+  const all: Readonly<Record<string, unknown>> = { ...totem, failRecvConst: totem.failToReceiveConst, sequencer: true };
   const names = [...Object.keys(DEFAULT_RING_PARAMETERS), 'hostTimeoutMs', 'detectsExits'];
   return Object.fromEntries(names.map((name) => [name, all[name]])) as unknown as RingParameters;
 }

@@ -284,6 +284,11 @@ export class ChoraleNode {
     return this.ring.statistics.retransmitRequests;
   }
 
+  /** @internal */
+  get rotationMs(): number {
+    return this.ring.statistics.rotationMs;
+  }
+
   get isIdle(): boolean {
     return this.ring.isIdle;
   }

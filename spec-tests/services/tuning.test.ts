@@ -34,6 +34,7 @@ class Bench {
     littleEndian: true,
     framesRequested: 0,
     isIdle: false,
+    rotationMs: 0,
     tune: (ringId: RingId, tuning: RingTuning) => void this.tuned.push({ ringId, tuning }),
   };
   readonly engine: TuningEngine;
@@ -172,6 +173,20 @@ describe('tuning: members agree on the windows of their ring', () => {
       const read = decodeAnnouncement(messageOf(body, littleEndian));
       expect(read).to.deep.equal({ ringId: NEXT, tuning: SMALL });
     }
+  });
+
+  it('lets a smaller window take effect on a slow ring before it halves it again', () => {
+    const bench = new Bench(LIMITS);
+    bench.engine.configurationChanged(regular(RING, [1, 2]));
+    for (const sender of [1, 2]) bench.said(sender, OWN);
+    Object.assign(bench.node, { rotationMs: 100, framesRequested: 3 });
+    bench.clock.advance(200);
+    bench.said(1, bench.last);
+    bench.node.framesRequested = 9;
+    bench.clock.advance(599);
+    expect(bench.last.windowSize).to.equal(80);
+    bench.clock.advance(1);
+    expect(bench.last.windowSize).to.equal(50);
   });
 
   it('says a smaller window when frames were lost, one announcement at a time', () => {

@@ -14,7 +14,7 @@ describe('the token on demand', () => {
 
   it('lets a bulk sender refill its queue while the token travels, also after a rest', () => {
     const ids = [1, 2, 3];
-    const rings = new Rings(ids, { parameters: { tokenOnDemand: true } });
+    const rings = new Rings(ids, { parameters: { tokenOnDemand: true, sequencer: false } });
     const { ring } = rings.nodes.get(2)!;
     rings.until(ids, 10_000);
     rings.send(2);

@@ -17,6 +17,8 @@ const ANNOUNCE = 0;
 /** The interval between checks for loss, on a busy and on an idle ring. */
 const POLL_MS = 200;
 const IDLE_MS = 1000;
+/** A loss is noticed some rotations later. With a shorter interval, the losses of one window would halve it many times. */
+const POLL_ROTATIONS = 6;
 
 export interface TunedNode {
   /** If undefined, this node announces nothing, like Corosync, and its rings are not tuned. */
@@ -25,6 +27,8 @@ export interface TunedNode {
   /** The number of retransmissions that it has requested since it started. */
   readonly framesRequested: number;
   readonly isIdle: boolean;
+  /** @internal */
+  readonly rotationMs?: number;
   /** Applies the values, unless the ring has changed since. */
   tune(ringId: RingId, tuning: RingTuning): void;
 }
@@ -160,9 +164,9 @@ export class TuningEngine implements ServiceEngine {
     const { clock, node } = this.dependencies;
     const { configuration, window } = this;
     if (configuration === undefined || window === undefined) return;
-    const { framesRequested, isIdle } = node();
+    const { framesRequested, isIdle, rotationMs = 0 } = node();
     if (isIdle) this.timer.start(IDLE_MS, IDLE_MS / 3);
-    else this.timer.start(POLL_MS);
+    else this.timer.start(Math.max(POLL_MS, POLL_ROTATIONS * rotationMs));
     if (this.announcing) return;
     const lost = framesRequested > this.requestedBefore;
     this.requestedBefore = framesRequested;

@@ -44,7 +44,7 @@ export class Contact implements RingContact {
 
   /** @internal */
   roundTripMs(node?: number): number {
-    return node === this.ring.nodeId ? 0 : this.ring.statistics.rotationMs;
+    return node === undefined ? this.ring.roundTrips.longestMs : this.ring.roundTrips.to(node);
   }
 
   tokenArrived(now: number): void {

@@ -154,6 +154,11 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
     this.port.leave();
   }
 
+  /** @internal */
+  get hasPartialFrame(): boolean {
+    return this.sender.hasPartialFrame;
+  }
+
   tokenReceived(): void {
     this.sender.tokenReceived();
     this.repair.tokenReceived();

@@ -169,6 +169,10 @@ export class Sender {
     return true;
   }
 
+  get hasPartialFrame(): boolean {
+    return this.filling.frame >= 0 && !this.holding;
+  }
+
   /** Enqueues the partly filled frame for this token visit, unless messages are being held. */
   tokenReceived(): void {
     this.checkLastMessage();

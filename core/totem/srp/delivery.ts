@@ -1,7 +1,7 @@
 import { invariant } from '../../base/invariant.js';
 import { Guarantee } from '../../base/ring.js';
 import { byteOrderOf, senderOf } from '../wire/header.js';
-import { MCAST_HEADER_BYTES, isEncapsulated, mcastGuarantee, mcastOriginator } from '../wire/mcast.js';
+import { FILLER, MCAST_HEADER_BYTES, isEncapsulated, mcastGuarantee, mcastOriginator } from '../wire/mcast.js';
 import { checkHeader } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
@@ -9,7 +9,7 @@ import { before, later, next } from './sequence.js';
 
 /**
  * Delivers messages in order up to the first gap, or the first safe message that a member may still lack. A message is safe when the
- * token's aru has covered it in two successive rotations.
+ * token's aru has covered it in two successive rotations, or all members have acknowledged it.
  */
 export function deliverInOrder(ring: RingState, order: RingOrder): void {
   while (order.highDelivered !== order.highSeq && !ring.stopped) {
@@ -27,8 +27,8 @@ export function deliverInOrder(ring: RingState, order: RingOrder): void {
 }
 
 /** Whether a received message cannot be delivered before the token shows that every member has it. */
-export function awaitsSafety({ view }: RingState, order: RingOrder): boolean {
-  for (let seq = later(order.highDelivered, order.safeThrough); before(seq, order.aru);) {
+export function awaitsSafety({ view }: RingState, order: RingOrder, through = order.aru): boolean {
+  for (let seq = later(order.highDelivered, order.safeThrough); before(seq, through);) {
     seq = next(seq);
     const offset = order.queue.offsetAt(seq);
     if (mcastGuarantee(view, offset, byteOrderOf(view, offset, MCAST_HEADER_BYTES)!) === Guarantee.SAFE) return true;
@@ -59,7 +59,9 @@ export function deliverRest(ring: RingState, order: RingOrder): void {
 
 function deliver(ring: RingState, order: RingOrder, seq: number, offset: number, littleEndian: boolean): void {
   checkHeader(ring.view, offset, littleEndian, seq);
-  if (!isEncapsulated(ring.view, offset)) {
+  const isFiller =
+    order.queue.bytesAt(seq) === MCAST_HEADER_BYTES && mcastGuarantee(ring.view, offset, littleEndian) === FILLER;
+  if (!isEncapsulated(ring.view, offset) && !isFiller) {
     ring.statistics.messagesDelivered++;
     ring.listener.deliver(
       offset + MCAST_HEADER_BYTES,

@@ -8,6 +8,7 @@ import {
   mcastIsOf,
   mcastOriginator,
   mcastRingSeq,
+  mcastSafeThrough,
   mcastSeq,
 } from '../wire/mcast.js';
 import {
@@ -17,7 +18,7 @@ import {
   decodeMergeDetect,
   UNICAST_HEADER_BYTES,
 } from '../wire/membership.js';
-import { deliverInOrder } from './delivery.js';
+import { isSequencerFrame } from '../wire/sequencer-frame.js';
 import type { RingState } from './ring-state.js';
 import type { RingPhases } from './phases.js';
 
@@ -40,7 +41,7 @@ export class FrameDispatcher {
     this.phases.pause.batchDone();
     if (this.deliverable) {
       this.deliverable = false;
-      if (ring.phase === 'operational' && !ring.stopped) deliverInOrder(ring, ring.order);
+      if (ring.phase === 'operational' && !ring.stopped) this.phases.visit.sequencer.deliver();
     }
   }
 
@@ -118,6 +119,10 @@ export class FrameDispatcher {
       return false;
     }
     order.advanceAru();
+    if (ring.isSequenced) {
+      order.learnSafe(mcastSafeThrough(ring.view, offset, littleEndian));
+      ring.roundTrips.countSender(mcastOriginator(ring.view, offset, littleEndian));
+    }
     this.deliverable = true;
     return true;
   }
@@ -171,6 +176,10 @@ export class FrameDispatcher {
 
   private handleHoldCancel(offset: number, length: number, littleEndian: boolean): void {
     const { ring } = this;
+    if (ring.hasSequencer && isSequencerFrame(ring.view, offset, length, ring.ringId, littleEndian)) {
+      this.deliverable = true;
+      return this.phases.visit.sequencer.receive(offset, littleEndian);
+    }
     const cancel = decodeHoldCancel(ring.view, offset, length, littleEndian);
     if (!cancel) {
       ring.statistics.malformed++;

@@ -40,6 +40,8 @@ export interface RingParameters {
   readonly sharesRecovery?: boolean;
   /** Whether this node offers to move the token only on demand. Missing, as in old recordings: it also retransmits tokens as those releases did. */
   readonly tokenOnDemand?: boolean;
+  /** @internal Whether it also offers to number frames without the token at light load. Missing in old recordings. */
+  readonly sequencer?: boolean;
 }
 
 /** Corosync's defaults for three nodes. */
@@ -61,4 +63,5 @@ export const DEFAULT_RING_PARAMETERS: RingParameters = {
   missCountConst: 5,
   cancelTokenHoldOnRetransmit: false,
   tokenOnDemand: true,
+  sequencer: true,
 };

@@ -43,6 +43,8 @@ export class RingPhases {
   readonly tokenListeners = new TokenListeners();
   /** The representative of a ring being recovered sends its first token once. */
   private originatedToken = false;
+  /** The token has passed while frames waited for a grant. Its listeners expect those to have left. */
+  private areListenersDue = false;
 
   constructor(
     private readonly ring: RingState,
@@ -105,8 +107,14 @@ export class RingPhases {
       ringIsIdle: (isHeld) => this.timers.ringIsIdle(isHeld),
       ringIsBusy: () => this.timers.ringIsBusy(),
       tokenLost: () => this.tokenLost(),
+      callTokenAlongRing: () => this.timers.callSuccessor(),
+      framesSent: () => {
+        if (this.areListenersDue) this.runTokenListeners();
+      },
       tokenPassed: () => {
-        if (ring.phase === 'operational') this.tokenListeners.run();
+        this.areListenersDue =
+          ring.isSequenced && this.visit.sequencer.requests.waiting > 0 && !this.tokenListeners.isEmpty;
+        if (!this.areListenersDue) this.runTokenListeners();
         if (ring.isOnDemand && !this.tokenListeners.isEmpty && !ring.isStagnant) this.callToken();
       },
     });
@@ -153,7 +161,13 @@ export class RingPhases {
   wantToken(): void {
     if (this.ring.isOnDemand) this.ring.seqUnchanged = 0;
     this.visit.messageQueued();
-    this.callToken();
+    if (this.ring.isSequenced) this.visit.sequencer.sendSoon();
+    if (!this.ring.isSequenced || !this.tokenListeners.isEmpty) this.callToken();
+  }
+
+  private runTokenListeners(): void {
+    this.areListenersDue = false;
+    if (this.ring.phase === 'operational' && !this.ring.stopped) this.tokenListeners.run();
   }
 
   /** Handles a HOLD CANCEL of a ring whose token moves on demand. */

@@ -39,8 +39,10 @@ export interface RingPort {
 
 /** Callbacks from the ring protocol to the packing layer, in agreed order. */
 export interface RingPortListener {
-  /** The token has arrived and messages are about to be sent: enqueue the partly filled frame. */
+  /** The token or a grant has arrived, and messages are about to be sent: enqueue the partly filled frame. */
   tokenReceived(): void;
+  /** @internal Whether `tokenReceived` would enqueue a frame. */
+  readonly hasPartialFrame?: boolean;
   /** A frame's payload, in place: `length` bytes at `offset` of the frame memory. Valid until it returns. */
   deliver(offset: number, length: number, sender: number, littleEndian: boolean): void;
   /** The same for the one message of a unicast, which has no place in the order. */

@@ -117,7 +117,8 @@ export class Retransmission {
   /** Requests messages that were missing at several visits; a message that is only late needs no request. */
   request(order: RingOrder): void {
     const { ring, token } = this;
-    const { missCountConst } = ring.parameters;
+    // A granted number may be filled after the token that counts it has passed.
+    const missCountConst = Math.max(ring.parameters.missCountConst, ring.hasSequencer ? 2 : 0);
     const { pacing } = ring.transport;
     if (pacing !== undefined && !this.isOverdue(order, pacing.repairMs)) return;
     for (let seq = order.aru; before(seq, token.seq) && token.requests < MAX_RETRANSMIT_ENTRIES;) {

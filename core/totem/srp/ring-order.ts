@@ -17,9 +17,11 @@ export class RingOrder {
   highDelivered = 0;
   /** The token's seq at the last visit. */
   numbered = 0;
+  /** This node's next queued frame needs a higher number than this. */
+  lastUsed = 0;
   /** The token's aru at the previous visit. */
   lastAru = 0;
-  /** Every member has all messages up to this one: the token's aru covered it in two successive rotations. */
+  /** Every member has all messages up to this one: the token's aru covered it in two successive rotations, or all have acknowledged it. */
   safeThrough = 0;
   /** Listeners that wait for the delivery of a message, in its order. None is beyond aru, so even a ring that ends delivers it. */
   readonly barriers = new Fifo<{ readonly seq: number; readonly listener: () => void }>();
@@ -33,6 +35,12 @@ export class RingOrder {
     this.ringId = ringId;
     this.queue.reset(seq);
     this.aru = this.highSeq = this.highDelivered = this.numbered = this.lastAru = this.safeThrough = seq;
+    this.lastUsed = seq;
+  }
+
+  /** Every member is reported to have all messages up to `seq`, which cannot be true beyond this node's aru. */
+  learnSafe(seq: number): void {
+    if (notAfter(seq, this.aru)) this.safeThrough = later(this.safeThrough, seq);
   }
 
   /** Whether a message is within the window and not yet received. */

@@ -13,9 +13,11 @@ import { Feature } from '../wire/membership.js';
 import { ChangeCauses } from './change-causes.js';
 import { ChangeClock } from './change-times.js';
 import { FlowControl } from './flow-control.js';
+import { Numbering } from './numbering.js';
 import type { RingParameters } from './parameters.js';
 import type { RingPortListener } from './port.js';
 import { RingOrder } from './ring-order.js';
+import { RoundTrips } from './round-trips.js';
 import { SendQueue } from './send-queue.js';
 import { RingStatistics } from './statistics.js';
 
@@ -78,6 +80,10 @@ export class RingState {
   readonly flow = new FlowControl();
   readonly change = new ChangeClock(this);
   readonly causes = new ChangeCauses();
+  /** @internal */
+  readonly numbering = new Numbering(this);
+  /** @internal */
+  readonly roundTrips = new RoundTrips(this);
   parameters: RingParameters;
   /** The configured nodes. */
   nodes: ReadonlySet<number>;
@@ -191,7 +197,27 @@ export class RingState {
   }
 
   get offeredFeatures(): number {
-    return this.parameters.tokenOnDemand === true ? Feature.TOKEN_ON_DEMAND : 0;
+    const { tokenOnDemand, sequencer } = this.parameters;
+    return tokenOnDemand === true ? Feature.TOKEN_ON_DEMAND | (sequencer === true ? Feature.SEQUENCER : 0) : 0;
+  }
+
+  /** Whether this ring has a sequencer at light load. A single node needs none. */
+  get hasSequencer(): boolean {
+    return (this.features & Feature.SEQUENCER) !== 0 && this.isOnDemand && this.formingMembers.length > 1;
+  }
+
+  /** Whether a sequencer numbers the frames now. */
+  get isSequenced(): boolean {
+    return this.numbering.sequencer !== 0 && this.phase === 'operational' && !this.stopped;
+  }
+
+  /**
+   * After a pause the process reads frames from its socket before its token timer fires. The others have failed it by then, and may be
+   * operational without it.
+   */
+  isTokenTooLate(now: number): boolean {
+    const { phase, statistics, parameters } = this;
+    return phase === 'operational' && statistics.lastTokenAt > 0 && now - statistics.lastTokenAt > parameters.tokenMs;
   }
 
   get isOnDemand(): boolean {

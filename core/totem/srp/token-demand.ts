@@ -8,7 +8,7 @@ const SEVERAL = -1;
 /** A resting token follows a message after this time, like a delayed acknowledgement: one rotation serves all messages until then. */
 export const ACKNOWLEDGE_MS = 2;
 /** After this many safe messages in quick succession, another is expected. */
-const STREAK = 4;
+export const STREAK = 4;
 
 /** Decides whether the token of a ring with `Feature.TOKEN_ON_DEMAND` moves on. core/totem/README.md has the rules. */
 export class TokenDemand {
@@ -17,6 +17,8 @@ export class TokenDemand {
   /** The last sender and the token_seq of the token that this node forwarded last. A request names both. */
   lastSender = 0;
   forwardedSeq = 0;
+  /** The `seq` of that token. */
+  seqAtDeparture = 0;
   /** This node forwarded the token as its last sender, or became that by sending. */
   hasReleased = false;
   /** The member that has requested the token, 0 if none has, or `SEVERAL`. */
@@ -38,6 +40,7 @@ export class TokenDemand {
     this.isResting = this.hasReleased = false;
     this.requester = 0;
     this.forwardedSeq = this.ring.firstTokenSeq;
+    this.seqAtDeparture = this.ring.firstSeq;
     this.rotationAt = this.safeAt = NaN;
     this.streak = 0;
   }
@@ -61,6 +64,7 @@ export class TokenDemand {
   /** This node has sent `sent` new frames. Completes the token, and returns whether to forward it. */
   forwards(order: RingOrder, sent: number, now: number, isDue = false): boolean {
     const { ring, token } = this;
+    if (ring.isSequenced) return this.forwardsBesideSequencer(order, now, isDue);
     const isLastSender = token.lastSender === ring.nodeId;
     this.countStreak(order, sent, now);
     // A burst is acknowledged at once, so that flow control paces it. So is a message that the members could not deliver yet.
@@ -78,7 +82,43 @@ export class TokenDemand {
       token.isWanted ||= this.needsVisit(order, token.defersSafety);
       ring.tokenHeld = !token.isWanted;
     }
+    return this.departs(now);
+  }
+
+  /** The token rests only at the sequencer. It hurries only for a frame that has been waited for since its previous visit. */
+  private forwardsBesideSequencer(order: RingOrder, now: number, isDue: boolean): boolean {
+    const { ring, token } = this;
+    token.isWanted ||= this.needsRepair(order);
+    if (!ring.numbering.isHere) {
+      token.defersSafety ||= !ring.isStagnant && (order.aru !== token.seq || awaitsSafety(ring, order));
+      this.hasReleased = this.isResting;
+      this.isResting = false;
+      ring.tokenHeld = !token.isWanted;
+      return this.departs(now);
+    }
+    // After a new number, another rotation follows anyway.
+    const isAwaited =
+      token.isWanted || this.requester !== 0 || (token.defersSafety && token.seq === this.seqAtDeparture);
+    ring.tokenHeld = this.isResting = !isDue && !isAwaited && token.lastSender === ring.nodeId;
+    if (this.isResting) return false;
+    this.hasReleased = true;
+    token.lastSender = ring.nodeId;
+    token.isWanted = token.defersSafety = false;
+    return this.departs(now);
+  }
+
+  private needsRepair(order: RingOrder): boolean {
+    const { ring, seqAtDeparture } = this;
+    const isBehind = before(order.aru, seqAtDeparture);
+    if (ring.isStagnant) return isBehind && ring.parameters.cancelTokenHoldOnRetransmit;
+    if (ring.waitingTransitionalAck || ring.sendingPaused || !ring.parameters.tokenOnDemand) return true;
+    return isBehind || awaitsSafety(ring, order, seqAtDeparture);
+  }
+
+  private departs(now: number): true {
+    const { ring, token } = this;
     this.requester = 0;
+    this.seqAtDeparture = token.seq;
     this.lastSender = token.lastSender;
     this.forwardedSeq = token.tokenSeq;
     this.rotationAt = ring.tokenHeld ? NaN : now;

@@ -93,6 +93,11 @@ export class TokenTimers {
     this.sendHoldCancel();
   }
 
+  /** The successor asks for the token in its turn. */
+  callSuccessor(): void {
+    this.sendRequest(this.ring.tokenTarget);
+  }
+
   /** A HOLD CANCEL of this ring has arrived. */
   holdCancelled(): void {
     if (this.isTokenDue) return;

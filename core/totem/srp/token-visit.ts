@@ -1,19 +1,19 @@
 import type { Timer } from '../../base/clock.js';
 import { OrfToken } from '../wire/orf-token.js';
-import { deliverInOrder } from './delivery.js';
 import { checkOrder } from './invariants.js';
 import { NewMessages } from './new-messages.js';
 import type { Recovery } from './recovery.js';
 import { Retransmission } from './retransmission.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
-import { before, distance, earlier, next, notAfter } from './sequence.js';
+import { before, distance, earlier, later, next, notAfter } from './sequence.js';
+import { Sequencer, type SequencerListener } from './sequencer.js';
 import { WINDOW } from './sort-queue.js';
 import { ACKNOWLEDGE_MS, TokenDemand } from './token-demand.js';
 import type { ReceiveStall } from './receive-stall.js';
 
 /** Token events that the rest of the state machine acts on. */
-export interface TokenVisitListener {
+export interface TokenVisitListener extends Pick<SequencerListener, 'callTokenAlongRing' | 'framesSent'> {
   /** Recovery is complete: the ring becomes operational, before the token is passed on. */
   install(): void;
   /** This node has failed to receive and leaves the ring. */
@@ -49,6 +49,7 @@ const WORKLOAD_SAMPLES = 16;
 export class TokenVisit {
   private readonly token = new OrfToken();
   readonly demand: TokenDemand;
+  readonly sequencer: Sequencer;
   /** The time of the latest rotation; 0 if it is unknown. */
   rotationMs = 0;
   private myTokenSeq = 0;
@@ -59,6 +60,8 @@ export class TokenVisit {
   private resumeTimer: Timer | undefined;
   /** The `seq` of the stored token. */
   private passedSeq = 0;
+  /** The token rests for the acknowledgement delay only. */
+  private isAcknowledging = false;
   /** The consecutive deliveries that made this node send. After a streak it delivers before a visit, whose frames can carry the answer. */
   private answers = 0;
   private hasQueued = false;
@@ -76,6 +79,10 @@ export class TokenVisit {
     this.demand = new TokenDemand(ring, this.token);
     this.retransmission = new Retransmission(ring, this.token);
     this.newMessages = new NewMessages(ring, this.token);
+    this.sequencer = new Sequencer(ring, this.token, this.demand, this.newMessages, {
+      ...listener,
+      rotate: (isUrgent) => (isUrgent ? this.resume(true) : this.acknowledgeSoon()),
+    });
   }
 
   /** Prepares for the tokens of a new ring. */
@@ -86,11 +93,15 @@ export class TokenVisit {
     this.ring.seqUnchanged = this.answers = 0;
     this.ring.statistics.lastTokenAt = 0;
     this.token.hasTrailer = this.ring.isOnDemand;
+    this.token.hasSequencerTrailer = this.ring.hasSequencer;
+    this.token.sequencer = 0;
+    this.sequencer.reset();
     this.stopTimers();
   }
 
   stopTimers(): void {
     this.demand.reset();
+    this.sequencer.requests.reset();
     this.holdTimer.stop();
   }
 
@@ -114,7 +125,7 @@ export class TokenVisit {
     const order = ring.phase === 'recovery' ? ring.forming : ring.order;
     if (!this.isNext(order)) return;
     const now = ring.clock.now();
-    if (this.isTooLate(now)) {
+    if (ring.isTokenTooLate(now)) {
       ring.statistics.stale++;
       this.listener.tokenLost();
       return;
@@ -122,6 +133,8 @@ export class TokenVisit {
     const gapMs = now - ring.statistics.lastTokenAt;
     this.noteRotation(now);
     this.listener.tokenArrived(now);
+    const hasSequencer = ring.hasSequencer && ring.phase === 'operational';
+    if (hasSequencer) this.sequencer.tokenArrived(now, gapMs);
     this.noteIdleness(gapMs);
     const forward = !(ring.tokenHeld && ring.isRepresentative);
 
@@ -131,7 +144,8 @@ export class TokenVisit {
       const releasable = earlier(everywhere, order.highDelivered);
       if (before(order.queue.lastReleased, releasable)) order.queue.releaseTo(releasable);
     } else this.recovery.release(everywhere);
-    order.safeThrough = everywhere;
+    if (hasSequencer) order.learnSafe(everywhere);
+    else order.safeThrough = everywhere;
     if (this.answers >= ANSWER_STREAK && ring.isOnDemand && ring.phase === 'operational') {
       this.deliver();
       if (ring.stopped || ring.discardTokens) return;
@@ -155,17 +169,39 @@ export class TokenVisit {
     token.tokenSeq = next(token.tokenSeq);
     if (ring.phase === 'recovery' && this.recovery.visit(token)) this.listener.install();
     if (ring.stopped) return;
+    if (hasSequencer) this.sequencer.endVisit(this.sent, now);
     this.pass(ring.isOnDemand ? this.demand.forwards(order, this.sent, now) : passOn);
     this.noteWorkload();
     if (ring.phase === 'operational') this.deliver();
     // A delivered message may have stopped this node or started a new ring.
     if (ring.stopped || ring.discardTokens) return;
     this.listener.tokenAccepted();
-    // A token that was handed over has not made a whole rotation.
-    const isStable = this.sent === 0 && this.demand.lastSender === ring.nodeId && !token.defersSafety;
-    if (this.demand.isResting) this.holdTimer.start(isStable ? ring.holdMs : ACKNOWLEDGE_MS);
+    if (hasSequencer) ring.roundTrips.tokenPassed();
+    this.isAcknowledging = false;
+    if (this.demand.isResting) this.rest(now);
     else if (!ring.isOnDemand && ring.isRepresentative && ring.tokenHeld) this.holdTimer.start(ring.holdMs);
     this.listener.tokenPassed();
+  }
+
+  private rest(now: number): void {
+    const { ring, token, demand } = this;
+    if (ring.isSequenced)
+      return token.seq === demand.seqAtDeparture ? this.holdTimer.start(ring.holdMs) : this.acknowledgeSoon();
+    // A token that was handed over has not made a whole rotation.
+    const isStable = this.sent === 0 && demand.lastSender === ring.nodeId && !token.defersSafety;
+    // The visit that ends the rest takes the right to number out of the token.
+    const loadMs = this.sequencer.load.emptyAt - now;
+    const holdMs = loadMs > 0 ? Math.min(loadMs + ACKNOWLEDGE_MS, ring.holdMs) : ring.holdMs;
+    this.holdTimer.start(isStable ? holdMs : ACKNOWLEDGE_MS);
+  }
+
+  /** Ends the rest when the latest numbers have had the time to be filled, but within `hold`, on which the leases rely. */
+  private acknowledgeSoon(): void {
+    if (!this.demand.isResting || this.isAcknowledging) return;
+    const { roundTrips, statistics, holdMs, clock } = this.ring;
+    const leftMs = Math.max(0, statistics.lastTokenAt + holdMs - clock.now());
+    this.isAcknowledging = true;
+    this.holdTimer.start(Math.min(Math.max(ACKNOWLEDGE_MS, roundTrips.longestMs), leftMs));
   }
 
   /** This node has queued a message. */
@@ -178,7 +214,7 @@ export class TokenVisit {
     const { order } = this.ring;
     const { highDelivered } = order;
     this.hasQueued = false;
-    deliverInOrder(this.ring, order);
+    this.sequencer.deliver();
     if (this.hasQueued) this.answers++;
     else if (order.highDelivered !== highDelivered && !this.demand.hasReleased) this.answers = 0;
   }
@@ -194,16 +230,19 @@ export class TokenVisit {
     if (demand.isResting) listener.checkLease();
     if (!demand.isResting) return;
     const now = ring.clock.now();
-    if (this.isTooLate(now)) return listener.tokenLost();
+    if (ring.isTokenTooLate(now)) return listener.tokenLost();
     // A duplicate may have been read since.
     token.read(ring.view, ring.frames.offsetOf(ring.storedToken), ring.storedTokenBytes, ring.littleEndian);
     const isOperational = ring.phase === 'operational';
+    const hasSequencer = isOperational && ring.hasSequencer;
+    if (hasSequencer) this.sequencer.beginVisit(now);
     const sent = isOperational ? this.sendAtRest() : 0;
+    if (hasSequencer) this.sequencer.endVisit(sent, now);
     const forward = demand.forwards(ring.order, sent, now, isDue || !isOperational || listener.awaitsVisit());
     this.pass(forward);
     if (forward) listener.tokenReleased();
     else if (sent > 0 && this.sent === sent) this.holdTimer.start(ACKNOWLEDGE_MS);
-    if (isOperational) deliverInOrder(ring, ring.order);
+    if (isOperational) this.sequencer.deliver();
     // A bulk sender refills the queue during the rotation. Otherwise the token would find it empty, and rest again for each burst.
     if (forward && sent > 0 && !ring.stopped) listener.tokenPassed();
   }
@@ -213,6 +252,8 @@ export class TokenVisit {
     const { order } = ring;
     ring.tokenHeld = false;
     ring.listener.tokenReceived();
+    // The numbers that a sequencer has given out during the rest count against this visit.
+    this.allowed = Math.max(this.sent, this.allowed - distance(this.passedSeq, token.seq));
     const sent = this.newMessages.number(order, this.allowed - this.sent);
     this.sent += sent;
     order.advanceAru();
@@ -236,16 +277,18 @@ export class TokenVisit {
     token.backlog = token.fcc = token.retransFlag = token.requests = token.rotationUs = 0;
     token.lastSender = ring.nodeId;
     token.isWanted = true;
-    token.defersSafety = false;
+    token.defersSafety = token.isUnanswered = false;
+    token.term = ring.numbering.term;
+    token.sequencer = token.grantee = 0;
     this.recovery.markInitialToken(token);
     ring.statistics.tokensOriginated++;
     this.pass(true);
   }
 
-  /** A member has numbered a message after this node's last visit, so the successor has received the token. */
+  /** The token has numbered a message after this node's last visit, so the successor has received the token. */
   get hasMovedOn(): boolean {
-    const { phase, order } = this.ring;
-    return phase === 'operational' && before(this.passedSeq, order.highSeq);
+    const { phase, order, isSequenced } = this.ring;
+    return phase === 'operational' && !isSequenced && before(this.passedSeq, order.highSeq);
   }
 
   /** Retransmits the stored token (an ORF or a commit token). */
@@ -268,25 +311,14 @@ export class TokenVisit {
       ring.statistics.duplicates++;
       return false;
     }
+    // A sequencer goes on numbering while the token travels.
+    const seq = token.sequencer !== 0 && ring.phase === 'operational' ? later(token.seq, order.highSeq) : token.seq;
     // aru trails seq by less than a window. A corrupt aru half the sequence space away would release messages up to it.
-    if (
-      before(token.seq, order.highSeq) ||
-      distance(order.aru, token.seq) >= WINDOW ||
-      distance(token.aru, token.seq) >= WINDOW
-    ) {
+    if (before(seq, order.highSeq) || distance(order.aru, seq) >= WINDOW || distance(token.aru, token.seq) >= WINDOW) {
       ring.statistics.malformed++;
       return false;
     }
     return true;
-  }
-
-  /**
-   * After a pause the process reads the token from its socket before its token timer fires. The others have failed it by then, and may
-   * be operational without it.
-   */
-  private isTooLate(now: number): boolean {
-    const { phase, statistics, parameters } = this.ring;
-    return phase === 'operational' && statistics.lastTokenAt > 0 && now - statistics.lastTokenAt > parameters.tokenMs;
   }
 
   private noteRotation(now: number): void {
@@ -369,6 +401,7 @@ export class TokenVisit {
     this.passedSeq = token.seq;
     ring.storedTokenBytes = token.write(ring.view, ring.frames.offsetOf(ring.storedToken), ring.littleEndian);
     if (forward) {
+      if (ring.isSequenced) this.sequencer.acks.announce();
       ring.statistics.tokensSent++;
       ring.transport.unicast(ring.storedToken, ring.storedTokenBytes, ring.tokenTarget);
     }

@@ -12,12 +12,15 @@ import { Encapsulation, FrameType, HEADER_BYTES, readU64, writeHeader, writeU64 
  * | 17     | u32  | seq                                        |
  * | 21     | i32  | this_seqno, a diagnostic counter           |
  * | 25     | 12   | ring id                                    |
- * | 37     | u32  | node_id, 0                                 |
+ * | 37     | u32  | node_id, 0. With `Feature.SEQUENCER`: the number up to which all members have all frames |
  * | 41     | i32  | guarantee; Corosync sends 0 and reads none |
  */
 export const MCAST_HEADER_BYTES = 45;
 /** The header bytes of the longest frame: in RECOVERY one MCAST is encapsulated in another. */
 export const MCAST_OVERHEAD = 2 * MCAST_HEADER_BYTES;
+
+/** The guarantee of an empty frame that only fills a granted number. */
+export const FILLER = 3;
 
 export function isEncapsulated(view: DataView, offset: number): boolean {
   return view.getUint8(offset + 4) === Encapsulation.RECOVERY;
@@ -44,6 +47,14 @@ export function mcastIsOf(view: DataView, offset: number, ringId: RingId, little
 
 export function mcastGuarantee(view: DataView, offset: number, littleEndian: boolean): number {
   return view.getInt32(offset + 41, littleEndian);
+}
+
+export function mcastSafeThrough(view: DataView, offset: number, littleEndian: boolean): number {
+  return view.getUint32(offset + 37, littleEndian);
+}
+
+export function setMcastSafeThrough(view: DataView, offset: number, seq: number, littleEndian: boolean): void {
+  view.setUint32(offset + 37, seq, littleEndian);
 }
 
 /** Sets the header's sender: the node on whose behalf the frame is sent. Pass it to `writeMcastHeader` too. */

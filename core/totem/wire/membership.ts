@@ -81,7 +81,7 @@ const LEASE_OFFER_BYTES = 12;
  * Extensions that a ring uses if all its members offer them. They follow the commit token and its lease offer as {u32 FEATURES_MAGIC, u32
  * bits}, and are dropped in the same way.
  */
-export const Feature = { TOKEN_ON_DEMAND: 1 } as const;
+export const Feature = { TOKEN_ON_DEMAND: 1, SEQUENCER: 2 } as const;
 
 const FEATURES_MAGIC = 0x46454131;
 const FEATURES_BYTES = 8;

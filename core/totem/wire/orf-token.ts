@@ -8,7 +8,8 @@ const ENTRY_BYTES = RING_ID_BYTES + 4;
 const TRAILER_BYTES = 10;
 /** Release 0.4.0 neither writes nor forwards the last byte. */
 const MIN_TRAILER_BYTES = 9;
-export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES + TRAILER_BYTES;
+const SEQUENCER_BYTES = 21;
+export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES + TRAILER_BYTES + SEQUENCER_BYTES;
 
 /**
  * ORF token, type 0: 57 bytes and 16 for each retransmit request. One object is reused for every token.
@@ -27,6 +28,7 @@ export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_
  * | 57+16i  | 16   | ring id and u32 seq of each                           |
  *
  * With `Feature.TOKEN_ON_DEMAND` a trailer follows: {u32 last sender, u32 rotation time in µs, u8 wanted, u8 defers safety}.
+ * `Feature.SEQUENCER` adds {u32 term, u32 sequencer, u32 grantee, u32 first number, u32 count, u8 unanswered}.
  */
 export class OrfToken {
   sender = 0;
@@ -47,8 +49,21 @@ export class OrfToken {
   rotationUs = 0;
   /** A member needs another rotation. */
   isWanted = false;
-  /** The last sender will begin the rotation that makes its messages safe at the other members, so they need not ask for it. */
+  /**
+   * The last sender will begin the rotation that makes its messages safe at the other members, so they need not ask for it. With a
+   * sequencer: a member waits for a recent frame or its safety, which may still be on the way.
+   */
   defersSafety = false;
+  hasSequencerTrailer = false;
+  term = 0;
+  /** The member that numbers frames in this term; 0: the token's holder does. */
+  sequencer = 0;
+  /** A grant that has not been filled; `grantee` is 0 if there is none. */
+  grantee = 0;
+  grantFirst = 0;
+  grantCount = 0;
+  /** A member's requests for numbers get no answer. */
+  isUnanswered = false;
   readonly requestRepresentative = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestRingSeq = new Float64Array(MAX_RETRANSMIT_ENTRIES);
   readonly requestSeq = new Uint32Array(MAX_RETRANSMIT_ENTRIES);
@@ -86,6 +101,15 @@ export class OrfToken {
     this.rotationUs = isComplete ? view.getUint32(at + 4, littleEndian) : 0;
     this.isWanted = isComplete && view.getUint8(at + 8) !== 0;
     this.defersSafety = at + TRAILER_BYTES <= offset + length && view.getUint8(at + 9) !== 0;
+    if (!this.hasSequencerTrailer) return sane;
+    at += TRAILER_BYTES;
+    if (at + SEQUENCER_BYTES > offset + length) return false;
+    this.term = view.getUint32(at, littleEndian);
+    this.sequencer = view.getUint32(at + 4, littleEndian);
+    this.grantee = view.getUint32(at + 8, littleEndian);
+    this.grantFirst = view.getUint32(at + 12, littleEndian);
+    this.grantCount = view.getUint32(at + 16, littleEndian);
+    this.isUnanswered = view.getUint8(at + 20) !== 0;
     return sane;
   }
 
@@ -113,7 +137,15 @@ export class OrfToken {
     view.setUint32(at + 4, this.rotationUs, littleEndian);
     view.setUint8(at + 8, Number(this.isWanted));
     view.setUint8(at + 9, Number(this.defersSafety));
-    return at + TRAILER_BYTES - offset;
+    at += TRAILER_BYTES;
+    if (!this.hasSequencerTrailer) return at - offset;
+    view.setUint32(at, this.term, littleEndian);
+    view.setUint32(at + 4, this.sequencer, littleEndian);
+    view.setUint32(at + 8, this.grantee, littleEndian);
+    view.setUint32(at + 12, this.grantFirst, littleEndian);
+    view.setUint32(at + 16, this.grantCount, littleEndian);
+    view.setUint8(at + 20, Number(this.isUnanswered));
+    return at + SEQUENCER_BYTES - offset;
   }
 
   /** Adds a request; the caller has checked that there is room. */

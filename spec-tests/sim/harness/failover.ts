@@ -51,7 +51,7 @@ export function forFailover(plan: Plan, kind: FailoverKind, random: Random): Pla
   const draw = { busy: drawBusy, cuts: drawCuts, deaths: drawDeaths, defaults: drawOutages }[kind];
   return {
     ...without(without(without(plan, 'apart'), 'unheard'), 'links'),
-    network: { ...plan.network, latencyMs: random.uniform(0.05, 0.5), jitterMs: 0.05, wakeMs: 0 },
+    network: { ...plan.network, latencyMs: random.uniform(0.05, 0.5), jitterMs: 0.05, wakeMs: 0, distancesMs: [] },
     failover: kind,
     parameters,
     nodes,

@@ -211,6 +211,7 @@ function drawParameters(random: Random, nodes: number): RingParameters {
     cancelTokenHoldOnRetransmit: random.chance(0.2),
     heartbeatFailuresAllowed: random.chance(0.1) ? 3 : 0,
     tokenOnDemand: random.chance(0.75),
+    sequencer: random.chance(0.8),
   };
 }
 
@@ -236,7 +237,14 @@ function drawNetwork(random: Random, nodes: number): NetworkTraits {
     wakeMs: random.chance(0.6) ? 0 : random.uniform(0.05, 1),
     batchMost: random.pick([64, 64, 8, 1]),
     queueFrames: 4096,
+    ...(nodes <= 8 && random.chance(0.25) && { distancesMs: drawDistances(random, nodes) }),
   };
+}
+
+/** The nodes stand along a line, most of them at its start. */
+function drawDistances(random: Random, nodes: number): number[][] {
+  const places = Array.from({ length: nodes }, () => random.pick([0, 0, 0, 1, 5]));
+  return places.map((from) => places.map((to) => Math.abs(from - to)));
 }
 
 function drawSequence(random: Random): number {

@@ -101,6 +101,8 @@ function checkNetwork(network: Place): void {
   network.oneOf('style', ['udpu', 'udp']);
   for (const name of ['latencyMs', 'jitterMs', 'selfLatencyMs', 'wakeMs']) network.number(name);
   for (const name of ['batchMost', 'queueFrames']) network.whole(name, 1);
+  if (!network.has('distancesMs')) return;
+  for (const row of network.list('distancesMs')) for (const to of Object.keys(row.value as object)) row.number(to);
 }
 
 function checkLinks(links: Place): void {
@@ -124,7 +126,7 @@ const MAY_BE_ZERO = ['sendJoinMs', 'heartbeatFailuresAllowed', 'tokenWarningPerc
 function checkParameters(parameters: Place): void {
   for (const [name, value] of Object.entries(DEFAULT_RING_PARAMETERS)) {
     if (typeof value === 'number') parameters.number(name, MAY_BE_ZERO.includes(name) ? 0 : 1);
-    else if (name !== 'tokenOnDemand' || parameters.has(name)) parameters.boolean(name);
+    else if (!['tokenOnDemand', 'sequencer'].includes(name) || parameters.has(name)) parameters.boolean(name);
   }
 }
 

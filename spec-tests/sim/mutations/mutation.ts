@@ -47,6 +47,7 @@ export interface Mutation {
     | 'upgrade'
     | 'map'
     | 'token'
+    | 'sequencer'
     | 'turns'
     | 'msg-readers'
     | 'msg-stops'

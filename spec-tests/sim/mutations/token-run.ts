@@ -32,13 +32,15 @@ export const TOKEN_EPISODES = [
   { name: 'lossyNode', size: 3, parameters: { tokenOnDemand: false, detectsExits: true } },
   { name: 'latePackets', size: 3 },
   { name: 'safeCosts', size: 3 },
+  { name: 'lostPackets', size: 4, parameters: { sequencer: true } },
+  { name: 'lossyNode', size: 3, parameters: { sequencer: true } },
 ] as const satisfies { name: string; size: number; parameters?: Partial<RingParameters> }[];
 
 /** Totals of all nodes. A wake-up is a batch of received packets. */
 type Cost = Record<'packets' | 'tokens' | 'wakeups' | 'syncs', number>;
 type Call = () => Promise<unknown>;
 
-/** The costs and delays of calls on a ring whose token moves on demand. */
+/** The costs and delays of calls on a ring whose token moves on demand. sequencer-run.ts has the rules of the sequencer. */
 class TokenRun extends ClusterRun {
   protected readonly nodeIds: readonly number[];
   protected readonly cluster: FaultyCluster;
@@ -51,7 +53,11 @@ class TokenRun extends ClusterRun {
     super();
     const episode = (this.episode = TOKEN_EPISODES[(seed - 1) % TOKEN_EPISODES.length]!);
     this.nodeIds = Array.from({ length: episode.size }, (_, i) => i + 1);
-    const parameters = { ...DEFAULT_RING_PARAMETERS, ...('parameters' in episode && episode.parameters) };
+    const parameters = {
+      ...DEFAULT_RING_PARAMETERS,
+      sequencer: false,
+      ...('parameters' in episode && episode.parameters),
+    };
     this.cluster = new FaultyCluster({ nodes: this.nodeIds, seed, parameters, latencyMs: HOP_MS });
   }
 

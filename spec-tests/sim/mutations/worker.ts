@@ -53,6 +53,7 @@ const SCENARIOS: Record<
   durablemap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'durable'),
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
   map: async (seed) => (await import('./map-run.js')).runMap(seed),
+  sequencer: async (seed) => (await import('./sequencer-run.js')).runSequencer(seed),
   token: async (seed) => (await import('./token-run.js')).runToken(seed),
   'msg-readers': async (seed) => (await import('./msg-reader-run.js')).runMsgReaders(seed),
   'msg-stops': async (seed) => (await import('./msg-stop-run.js')).runMsgStops(seed),

@@ -154,9 +154,8 @@ export const orderingMutations: readonly Mutation[] = [
     id: 'foreign-sender-number',
     breaks: 'two members never give one number to two messages (evs 6.2)',
     file: NEW_MESSAGES,
-    find: '      token.seq = next(token.seq);\n      writeMcastHeader(\n        ring.view,\n        ring.frames.offsetOf(frame),\n        Encapsulation.NORMAL,',
-    replace:
-      '      if (sent > 0 || ring.members.length < 3) token.seq = next(token.seq);\n      writeMcastHeader(\n        ring.view,\n        ring.frames.offsetOf(frame),\n        Encapsulation.NORMAL,',
+    find: 'token.seq = next(token.seq);',
+    replace: 'if (sent > 0 || ring.members.length < 3) token.seq = next(token.seq);',
     properties: [...DELIVERED_ALIKE, ...LIVENESS, 'no exception'],
   },
   {

@@ -146,7 +146,7 @@ export const serviceMutations: readonly Mutation[] = [
     breaks:
       'a token that waited out its own timeout is lost: the others have given it up (docs/concepts/guarantees.md, a node that is paused)',
     file: 'core/totem/srp/token-visit.ts',
-    find: 'if (this.isTooLate(now)) {',
+    find: 'if (ring.isTokenTooLate(now)) {',
     replace: 'if (Number.isNaN(now)) {',
     properties: VOTES,
     options: { nodes: 3, faultsMs: 20_000, byzantine: false },
