@@ -79,4 +79,6 @@ export interface Fencing {
   isPresumed?(nodeId: number): boolean;
   /** Calls `listener` whenever one of these answers may have changed. It runs inside the fence service, so it should only start a timer. */
   watch?(listener: () => void): void;
+  /** @internal Ends `watch`. */
+  unwatch?(listener: () => void): void;
 }

@@ -196,6 +196,11 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.watchers.add(listener);
   }
 
+  /** @internal */
+  unwatch(listener: () => void): void {
+    this.watchers.delete(listener);
+  }
+
   // For the monitoring
 
   get status(): FenceStatus {

@@ -268,6 +268,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   /** The services keep running. The others leave them alone until this node probes them, or is fenced. */
   isolated(): void {
+    this.member.stop();
     this.loader.stop();
     this.tools.stop();
     this.executor.runner.close();

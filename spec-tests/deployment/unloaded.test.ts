@@ -32,8 +32,13 @@ describe('a service that is no longer loaded', () => {
     rig = await ManagedDaemons.make(1);
     const restarted = [...BUNDLED, ...BUILT_IN];
     const probe = rig.write(probeSource([...restarted, 'a']), 'probe.mjs');
+    const { directory } = rig.cluster;
+    const settings: Record<string, string> = {
+      'chorale/fence': `run_dir: ${directory}\nsocket_prefix: test${process.pid}`,
+      'chorale/rgmanager': `run_dir: ${directory}`,
+    };
     const sections = [...BUNDLED.map((name) => `chorale/${name}`), probe].map(
-      (name) => `service {\nname: ${name}\n}\n`,
+      (name) => `service {\nname: ${name}\n${settings[name] ?? ''}\n}\n`,
     );
     rig.edit(1, (text) => text + sections.join(''));
     const { child, log } = (await rig.cluster.formed())[0]!;
@@ -44,8 +49,13 @@ describe('a service that is no longer loaded', () => {
     await rig.run(1, 'service', 'remove', 'a', '--yes');
     for (const name of restarted) await rig.run(1, 'plugin', 'restart', name);
     // The process helper holds an engine until its programs have ended.
-    const probing = setInterval(() => child.kill('SIGWINCH'), 500);
-    await log.find(/survivors: \[\]/).finally(() => clearInterval(probing));
+    let survivors = '';
+    for (let attempt = 0; attempt < 5 && survivors !== 'survivors: []'; attempt++) {
+      const from = log.all.length;
+      child.kill('SIGWINCH');
+      survivors = await log.find(/survivors: /, from);
+    }
+    expect(survivors).to.equal('survivors: []');
   });
 
   it('keeps its node from being removed, and the others from beginning empty', async () => {

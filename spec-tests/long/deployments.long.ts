@@ -1,5 +1,5 @@
 // @busy
-// @minutes 4
+// @minutes 6
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

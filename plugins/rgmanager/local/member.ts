@@ -216,9 +216,15 @@ export class Member {
     this.checkLeft();
   }
 
+  stop(): void {
+    this.watched?.unwatch?.(this.fencingChanged);
+  }
+
+  private readonly fencingChanged = (): void => this.soon.schedule();
+
   private watchFencing(): void {
     const { fencing } = this;
-    if (fencing !== this.watched) fencing?.watch?.(() => this.soon.schedule());
+    if (fencing !== this.watched) fencing?.watch?.(this.fencingChanged);
     this.watched = fencing;
   }
 
