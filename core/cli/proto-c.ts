@@ -38,8 +38,13 @@ export interface CFiles {
  * Generates C structures for a .proto file, and the tables with which `native/ais/src/proto.c` encodes and decodes them. All names
  * start with `prefix`. Supports the same features as `generateCodec`. Throws a ProtoError.
  */
-export function generateC(proto: string, fileName: string, prefix: string): CFiles {
-  const { types, enums } = parseProto(proto, fileName, { keepCase: true });
+export function generateC(
+  proto: string,
+  fileName: string,
+  prefix: string,
+  directories: readonly string[] = [],
+): CFiles {
+  const { types, enums } = parseProto(proto, fileName, { keepCase: true, directories });
   const made = `/* Generated from ${fileName} by "chorale proto --c". Do not edit. */`;
   const guard = `${prefix.toUpperCase()}_MESSAGES_H`;
   const structures = types.map((type) => structure(type, prefix, fileName));

@@ -1,56 +1,116 @@
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import protobuf from 'protobufjs';
+import { decodeText } from '../base/text-encoding.js';
 
 /** The generator cannot use a .proto file. The message gives the location and the remedy. */
 export class ProtoError extends Error {
   override name = 'ProtoError';
 }
 
-/** The declarations of a .proto file, including nested ones. */
+/** The declarations of a .proto file, including nested ones, and the imported ones that they use. */
 export interface ProtoSource {
   readonly types: protobuf.Type[];
   readonly enums: protobuf.Enum[];
 }
 
-/** Throws a ProtoError for invalid syntax, imports, services and duplicate names. */
-export function parseProto(proto: string, fileName: string, { keepCase = false } = {}): ProtoSource {
-  let root: protobuf.Root;
+export interface ProtoOptions {
+  readonly keepCase?: boolean;
+  /** The file's own directory, and then any others in which to look for imports. */
+  readonly directories?: readonly string[];
+}
+
+type Declaration = protobuf.Type | protobuf.Enum;
+
+/** A map becomes a repeated entry message, as on the wire. Throws a ProtoError for invalid syntax, services and duplicate names. */
+export function parseProto(proto: string, fileName: string, options: ProtoOptions = {}): ProtoSource {
+  let used: Set<Declaration>;
   try {
-    const parsed = protobuf.parse(proto, { alternateCommentMode: true, keepCase });
-    if (parsed.imports?.length) {
-      throw new ProtoError(`${fileName}: imports ${parsed.imports.join(', ')}; put all messages into one file`);
-    }
-    ({ root } = parsed);
-    root.resolveAll();
+    const root = new protobuf.Root();
+    const imports = parseInto(root, proto, options);
+    const own = nestedIn(root);
+    const service = own.find((one) => one instanceof protobuf.Service);
+    if (service) throw new Error(`"service ${service.name}" is not supported; describe its messages only`);
+    const self = findFile(fileName, options.directories?.slice(0, 1) ?? []);
+    addImports(root, imports, options, new Set([self]));
+    used = withDependencies(own.filter((one) => one instanceof protobuf.Type || one instanceof protobuf.Enum));
   } catch (error) {
-    if (error instanceof ProtoError) throw error;
     throw new ProtoError(`${fileName}: ${(error as Error).message}`);
   }
-  const types: protobuf.Type[] = [];
-  const enums: protobuf.Enum[] = [];
-  const collect = (space: protobuf.NamespaceBase): void => {
-    for (const nested of space.nestedArray) {
-      if (nested instanceof protobuf.Service)
-        throw new ProtoError(`${fileName}: "service ${nested.name}" is not supported; describe its messages only`);
-      if (nested instanceof protobuf.Type) types.push(nested);
-      if (nested instanceof protobuf.Enum) enums.push(nested);
-      if (nested instanceof protobuf.Namespace) collect(nested);
-    }
-    const names = [...types, ...enums].map((one) => one.name);
-    const twice = names.find((name, index) => names.indexOf(name) !== index);
-    if (twice !== undefined)
-      throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
-  };
-  collect(root);
+  const twice = Array.from(used, ({ name }) => name).find((name, index, names) => names.indexOf(name) !== index);
+  if (twice !== undefined)
+    throw new ProtoError(`${fileName}: ${twice} is declared twice; names are global, rename one`);
+  const types = [...used].filter((one) => one instanceof protobuf.Type);
   if (types.length === 0) throw new ProtoError(`${fileName}: the file declares no message`);
-  return { types, enums };
+  return { types, enums: [...used].filter((one) => one instanceof protobuf.Enum) };
+}
+
+/** The message with the `key` and the `value`, if the field is a map. */
+export function mapEntryOf({ resolvedType }: protobuf.Field): protobuf.Type | undefined {
+  return resolvedType instanceof protobuf.Type && resolvedType.getOption('map_entry') ? resolvedType : undefined;
+}
+
+/** Returns the names of the file's imports. */
+function parseInto(root: protobuf.Root, proto: string, { keepCase = false }: ProtoOptions): string[] {
+  return protobuf.parse(proto, root, { alternateCommentMode: true, keepCase }).imports ?? [];
+}
+
+function findFile(name: string, directories: readonly string[]): string | undefined {
+  const file = directories.map((directory) => resolve(directory, name)).find((path) => existsSync(path));
+  return file && realpathSync(file);
+}
+
+function addImports(root: protobuf.Root, names: string[], options: ProtoOptions, seen: Set<string | undefined>): void {
+  const { directories = [] } = options;
+  for (const name of names) {
+    const wellKnown = name.startsWith('google/protobuf/') ? protobuf.common.get(name) : null;
+    const file = wellKnown ? name : findFile(name, directories);
+    if (file === undefined)
+      throw new Error(`imports ${name}, which is not found; put it beside the file, or name its directory with -I`);
+    if (seen.has(file)) continue;
+    seen.add(file);
+    try {
+      if (wellKnown) {
+        root.define('google.protobuf').addJSON(Object(wellKnown).nested.google.nested.protobuf.nested);
+        continue;
+      }
+      const imports = parseInto(root, decodeText(readFileSync(file)).text, options);
+      addImports(root, imports, { ...options, directories: [dirname(file), ...directories] }, seen);
+    } catch (cause) {
+      throw new Error(`${name}: ${(cause as Error).message}`, { cause });
+    }
+  }
+}
+
+function nestedIn(space: protobuf.NamespaceBase): protobuf.ReflectionObject[] {
+  return space.nestedArray.flatMap((one) => [one, ...(one instanceof protobuf.Namespace ? nestedIn(one) : [])]);
+}
+
+function withDependencies(own: readonly Declaration[]): Set<Declaration> {
+  const used = new Set(own);
+  for (const type of used) {
+    if (type instanceof protobuf.Enum) continue;
+    for (const field of type.fieldsArray) if (field instanceof protobuf.MapField) replaceMap(type, field);
+    for (const field of type.fieldsArray) if (field.resolve().resolvedType) used.add(field.resolvedType!);
+  }
+  own[0]?.root.resolveAll();
+  return used;
+}
+
+function replaceMap(owner: protobuf.Type, map: protobuf.MapField): void {
+  const title = map.name.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase());
+  const entry = new protobuf.Type(`${owner.name}${title}Entry`, { map_entry: true })
+    .add(new protobuf.Field('key', 1, map.keyType))
+    .add(new protobuf.Field('value', 2, map.type));
+  const entries = Object.assign(new protobuf.Field(map.name, map.id, entry.name, 'repeated'), { comment: map.comment });
+  owner.remove(map).add(entry).add(entries);
 }
 
 /** A message's fields, by number. Throws a ProtoError for one of a kind that no generator supports. */
 export function fieldsOf(type: protobuf.Type, fileName: string): protobuf.Field[] {
   const fields = type.fieldsArray.toSorted((a, b) => a.id - b.id);
-  for (const { name, map, required, resolvedType, type: kind } of fields) {
+  for (const { name, required, resolvedType, type: kind } of fields) {
     const where = `${fileName}: field ${type.name}.${name}`;
-    if (map) throw new ProtoError(`${where} is a map; use a repeated message with key and value`);
     if (required) throw new ProtoError(`${where} is required, which proto3 does not have; write syntax = "proto3"`);
     if (resolvedType === null && !(kind in protobuf.types.basic))
       throw new ProtoError(`${where} has the type ${kind}, which is not supported`);

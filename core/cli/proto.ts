@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { helpers } from './proto-helpers.js';
-import { fieldsOf, parseProto } from './proto-source.js';
+import { fieldsOf, mapEntryOf, parseProto } from './proto-source.js';
 
 interface Scalar {
   readonly wire: 0 | 1 | 2 | 5;
@@ -39,11 +39,11 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
  * The codec uses only protobufjs' reader and writer, without reflection or `eval`. Invalid input throws an error named
  * MalformedMessage, which the host attributes to the sender.
  *
- * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`. Throws a ProtoError for the rest (maps, groups,
- * services, imports).
+ * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`, maps and imports. Throws a ProtoError for the rest
+ * (groups, services).
  */
-export function generateCodec(proto: string, fileName: string): string {
-  const { types, enums } = parseProto(proto, fileName);
+export function generateCodec(proto: string, fileName: string, directories: readonly string[] = []): string {
+  const { types, enums } = parseProto(proto, fileName, { directories });
   const code = [
     `// Generated from ${fileName} by "chorale proto". Do not edit.`,
     "import protobuf from 'protobufjs/minimal.js';",
@@ -202,6 +202,21 @@ function describeField(field: protobuf.Field): FieldCode {
     `        ${action};`,
     '        break;',
   ];
+  const entry = mapEntryOf(field);
+  if (entry !== undefined) {
+    const [key, item] = entry.fieldsArray.map(kindOf) as [Kind, Kind];
+    // An entry may leave out an empty message.
+    const empty = item.missing === undefined ? ` = read${item.type}(reader, 0)` : '';
+    return {
+      ...common,
+      bytesTag: undefined,
+      // A message may have the name Map.
+      declaration: `${name}: globalThis.Map<${key.type}, ${item.type}>`,
+      initial: 'new globalThis.Map()',
+      write: [`  for (const [key, value] of ${value}) ${kind.write(tagged, '{ key, value }')};`],
+      read: reading(`{ const { key, value${empty} } = ${kind.read}; ${value}.set(key, value); }`, kind.wire),
+    };
+  }
   if (field.repeated) {
     const packable = kind.wire !== 2;
     const push = `${value}.push(${kind.read})`;

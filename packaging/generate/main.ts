@@ -17,7 +17,8 @@ for (const folder of FOLDERS) {
   for (const file of readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })) {
     if (file.includes('node_modules/')) continue;
     const path = join(ROOT, folder, file);
-    if (file.endsWith('.proto')) update(`${path}.ts`, generateCodec(readFileSync(path, 'utf8'), basename(file)));
+    if (file.endsWith('.proto'))
+      update(`${path}.ts`, generateCodec(readFileSync(path, 'utf8'), basename(file), [dirname(path)]));
     // Git leaves an ignored codec behind when its source moves, and stale imports would still compile.
     else if (file.endsWith('.proto.ts') && !existsSync(path.slice(0, -'.ts'.length))) rmSync(path);
   }

@@ -5,7 +5,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { generateC } from '../../core/cli/proto-c.js';
-import { ProtoError } from '../../core/cli/proto-source.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
 import { anything } from './fixtures/arbitrary.js';
 import { Everything } from './fixtures/everything.proto.js';
@@ -90,9 +89,9 @@ describe('codecs for C from .proto files', function () {
     ]);
   });
 
-  it('cannot be made from a map', () => {
+  it('have a list of entries for a map', () => {
     const proto = 'syntax = "proto3"; message A { map<string, int32> m = 1; }';
-    expect(() => generateC(proto, 'x.proto', 'x')).to.throw(ProtoError, /A\.m is a map; use a repeated message/);
+    expect(generateC(proto, 'x.proto', 'x').header).to.match(/const struct x_\w+entry \*items; size_t count; } m;/);
   });
 });
 

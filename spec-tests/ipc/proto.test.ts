@@ -7,6 +7,7 @@ import { generateCodec } from '../../core/cli/proto.js';
 import { ProtoError } from '../../core/cli/proto-source.js';
 import { Chunk } from '../../core/replication/messages.proto.js';
 import { Everything, Load } from './fixtures/everything.proto.js';
+import { Importing } from './fixtures/importing.proto.js';
 import { anything, bytes, uint32 } from './fixtures/arbitrary.js';
 
 const FIXTURE = resolve(import.meta.dirname, 'fixtures/everything.proto');
@@ -155,12 +156,26 @@ describe('codecs from .proto files', () => {
     });
   });
 
+  it('have maps and imported types, as protobufjs has them', () => {
+    const reference = protobuf.loadSync(resolve(FIXTURE, '../importing.proto')).lookupType('Importing');
+    const message: Importing = {
+      counts: new Map(Object.entries({ '': -1, zero: 0 })),
+      loads: new Map([[7, { kind: 1, data: Uint8Array.of(2) }]]),
+      at: { seconds: 1_800_000_000, nanos: 5 },
+      details: { fields: new Map([['a', { boolValue: false }]]) },
+    };
+    const theirs = reference.decode(Importing.encode(message));
+    expect(theirs.toJSON()).to.deep.include({ counts: { '': -1, zero: 0 }, loads: { 7: { kind: 1, data: 'Ag==' } } });
+    expect(Importing.decode(reference.encode(theirs).finish())).to.deep.equal(message);
+    const withoutValue = Importing.decode(Uint8Array.of(18, 2, 8, 7));
+    expect(withoutValue.loads.get(7)).to.deep.equal({ kind: 0, data: new Uint8Array(0) });
+  });
+
   const refusals: readonly [what: string, proto: string, text: RegExp][] = [
     ['a syntax error', 'message {', /x\.proto: /],
     ['a file without messages', '', /declares no message/],
-    ['a map', 'message A { map<string, int32> m = 1; }', /A\.m is a map; use a repeated message/],
     ['a service', 'message A {} service S {}', /"service S" is not supported/],
-    ['an import', 'import "other.proto"; message A {}', /imports other\.proto/],
+    ['a missing import', 'import "other.proto"; message A {}', /imports other\.proto/],
     ['a type that is not there', 'message A { Missing m = 1; }', /Missing/],
     ['a name twice', 'message A { message B {} } message C { message B {} }', /B is declared twice/],
   ];

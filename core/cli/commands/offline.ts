@@ -50,7 +50,12 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
       '--c <path>',
       'generate C structures and tables instead, in PATH.h and PATH.c, for the runtime in native/ais/src',
     )
-    .action(async (files: string[], options: { c?: string }) =>
+    .option(
+      '-I, --proto-path <directory>',
+      'also look for imports there; can be repeated',
+      (one, all: string[] = []) => [...all, one],
+    )
+    .action(async (files: string[], options: { c?: string; protoPath?: string[] }) =>
       (await import('./proto.js')).makeCodecs(files, options, io),
     );
 };

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { decodeText } from '../../base/text-encoding.js';
 import { generateC } from '../proto-c.js';
 import { generateCodec } from '../proto.js';
@@ -10,7 +10,11 @@ import type { Output } from '../../command/context.js';
  * Writes FILE.proto.ts beside each .proto file or, with `c`, PATH.h and PATH.c for a single file. Throws a ProtoError or a file system
  * error.
  */
-export function makeCodecs(files: readonly string[], { c }: { readonly c?: string }, output: Output): void {
+export function makeCodecs(
+  files: readonly string[],
+  { c, protoPath = [] }: { readonly c?: string; readonly protoPath?: readonly string[] },
+  output: Output,
+): void {
   const write = (target: string, text: string): void => {
     writeFileSync(target, text);
     output.out(`${target} written`);
@@ -21,11 +25,12 @@ export function makeCodecs(files: readonly string[], { c }: { readonly c?: strin
   if (c === '-') throw new ProtoError('--c writes two files, PATH.h and PATH.c: give it a path');
   for (const file of files) {
     const proto = decodeText(readFileSync(file)).text;
+    const directories = [dirname(file), ...protoPath, '.'];
     if (c === undefined) {
-      write(`${file}.ts`, generateCodec(proto, basename(file)));
+      write(`${file}.ts`, generateCodec(proto, basename(file), directories));
       continue;
     }
-    const { header, source } = generateC(proto, basename(file), basename(c));
+    const { header, source } = generateC(proto, basename(file), basename(c), directories);
     write(`${c}.h`, header);
     write(`${c}.c`, source);
   }
