@@ -22,9 +22,10 @@ import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
+import { PluginModule } from './plugin-module.js';
 import type { ServiceEngine } from './service-engine.js';
 import type { ServiceHostDependencies } from './service-host.js';
-import { capability, tokens } from './tokens.js';
+import { capability } from './tokens.js';
 import { Inbox } from './turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from './turns/scheduler.js';
 
@@ -133,8 +134,10 @@ export function createInstance(
         container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
     };
     node.watch.add(plugin);
+    const module = plugin.module && new PluginModule(container, plugin, context);
+    if (module !== undefined) ends.unshift(() => watched(node.watch, name, 'stop', () => module.destroy()));
     const engine = watched(node.watch, name, 'create', () =>
-      plugin.module === undefined ? plugin.create!(context) : inject(container, plugin.module, context),
+      module === undefined ? plugin.create!(context) : module.createEngine(),
     );
     checkEngine(plugin, engine, request.serviceVersion);
     const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed, inbox);
@@ -195,18 +198,6 @@ export function withdraw(node: Container, { capabilities }: PluginInstance): voi
 
 export function describePlugin(plugin: Plugin): string {
   return `${plugin.name} ${plugin.version}`;
-}
-
-function inject(container: Container, module: NonNullable<Plugin['module']>, context: PluginContext): ServiceEngine {
-  for (const name of ['NodeId', 'Clock', 'Entropy', 'Store', 'Machine', 'Settings', 'Quorum'] as const) {
-    const field = (name[0]!.toLowerCase() + name.slice(1)) as Uncapitalize<typeof name>;
-    container.bind<unknown>(tokens[name]).toConstantValue(context[field]);
-  }
-  container.bind(tokens.Logger).toConstantValue(context.log);
-  container.bind(tokens.ServiceRing).toConstantValue(context.ring);
-  container.bind(tokens.Context).toConstantValue(context);
-  container.load(module);
-  return container.get(tokens.ServiceEngine);
 }
 
 function capabilitiesOf(container: Container, plugin: Plugin, engine: ServiceEngine): Map<string, unknown> {

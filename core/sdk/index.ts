@@ -15,7 +15,7 @@
 
 export * from './engine/index.js';
 export * from '../client/library.js';
-export { ContainerModule, inject, injectable } from '../host/container.js';
+export { ContainerModule, inject, injectable, postConstruct, preDestroy } from '../host/container.js';
 
 export { defineEffect } from '../coordination/protocol/effect.js';
 export type { Effect, EffectContext, EffectLimits } from '../coordination/protocol/effect.js';

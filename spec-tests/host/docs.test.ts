@@ -11,7 +11,7 @@ import { importPlugin } from '../../core/host/import-plugin.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const ENGINES = ['low-level', 'replicated', 'durable', 'session'].map((kind) => `${kind}-engine`);
-const TEXT = ['plugin-tutorial', 'services', 'plugins', 'plugin-integration', ...ENGINES]
+const TEXT = ['service-files', 'services', 'plugins', 'plugin-integration', ...ENGINES]
   .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
   .join('\n');
 
@@ -71,7 +71,7 @@ function typescript(cwd: string, ...args: string[]): Promise<string> {
   });
 }
 
-describe('the plugin tutorial and reference', () => {
+describe('the plugin reference', () => {
   let directory: string;
 
   before(() => {

@@ -1,13 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { Lines } from '../cli/lines.js';
 import type { Finished, Running } from '../cli/processes.js';
 
+const CHECKOUT = resolve(import.meta.dirname, '../..');
 const ESBUILD_BINARY = createRequire(import.meta.url).resolve(`@esbuild/linux-${process.arch}/bin/esbuild`);
 
 /** The environment of a system that is not Linux. Only the program of esbuild has to be this machine's. */
@@ -34,6 +35,17 @@ export class Project {
   constructor() {
     this.write('package.json', '{ "private": true, "type": "module" }');
     mkdirSync(join(this.folder, 'tmp'));
+  }
+
+  /** Installs this checkout, and some of its packages, as symbolic links. */
+  link(...packages: string[]): void {
+    for (const name of ['chorale', ...packages]) {
+      const link = join(this.folder, 'node_modules', name);
+      mkdirSync(dirname(link), { recursive: true });
+      symlinkSync(name === 'chorale' ? CHECKOUT : join(CHECKOUT, 'node_modules', name), link);
+    }
+    this.programs['chorale'] = [process.execPath, join(CHECKOUT, 'dist/core/cli/chorale.js')];
+    this.programs['tsc'] = [process.execPath, join(CHECKOUT, 'node_modules/typescript-native/bin/tsc')];
   }
 
   /** As an editor saves a file. */

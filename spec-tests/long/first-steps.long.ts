@@ -2,37 +2,15 @@
 // @needs root unshare setpriv ip curl openssl
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { chownSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
+import { scriptsOf } from '../docs/page-scripts.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const NOBODY = 65534;
-
-/** A line of a page, with the check of what its comment promises. */
-function checked(line: string): string {
-  const [, command, output, isEndless] = /^(.*?) *# prints "(.*)"( until Ctrl-C)?$/.exec(line) ?? [];
-  // The node in the background must end without an error.
-  if (line.startsWith('npx chorale leave')) return `${line}\nwait $node`;
-  if (/ &( +#.*)?$/.test(line)) return `${line}\nnode=$!`;
-  if (command === undefined) return line.includes(' && ') ? `${line} || exit` : line;
-  return isEndless
-    ? `exec 3< <(exec ${command}); grep -qx '${output}' <&3; kill $!`
-    : `output=$(${command}); test "$output" = '${output}'`;
-}
-
-/** A page's files and commands as shell scripts. The first ends with the installation. */
-function scriptsOf(page: string): [installation: string, rest: string] {
-  const blocks = [...readFileSync(join(CHECKOUT, page), 'utf8').matchAll(/^```(js|ts|sh)\n([^]*?)^```/gm)];
-  const steps = blocks.flatMap(([, kind, code]) =>
-    kind === 'sh' ? code!.split('\n').map(checked) : `cat > ${/^\/\/ (\S+)/.exec(code!)![1]} <<'FILE'\n${code}FILE`,
-  );
-  const installed = 1 + steps.findLastIndex((step) => step.includes('npm install'));
-  expect(installed).to.be.within(1, steps.length - 2);
-  return [steps.slice(0, installed).join('\n'), steps.slice(installed).join('\n')];
-}
 
 describe("the manual's first steps, from the tarball, in an empty folder, as an ordinary user", () => {
   let home: string;
@@ -75,7 +53,8 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
 
   const projects = [
     ['README.md'],
-    ['docs/programming/plugin-tutorial.md', 'docs/programming/services.md'],
+    ['docs/programming/plugin-tutorial.md'],
+    ['docs/programming/service-files.md', 'docs/programming/services.md'],
     ['docs/programming/service-tutorial.md'],
   ];
   for (const [index, pages] of projects.entries()) {
