@@ -106,11 +106,14 @@ const programs = {
   'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
   // The HTTP routes check their input as the client library does.
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
+  // A test gets the bundle that the command deploys.
+  'sim/service-code.ts': [...level1, 'host', 'coordination/defined', 'coordination/cli'],
   // It takes only the types of the directives' names.
   'services/votequorum': [...buildingBlocks.services, 'services', 'config/directives'],
   // These files start or replay the daemon.
   'cli/choraled.ts': ['daemon'],
   'cli/chorale.ts': ['cli', 'daemon'],
+  'cli/commands/dev.ts': [...cli, 'coordination/cli'],
   'cli/commands/dev-service.ts': [...cli, 'coordination/cli', 'coordination/daemon'],
   'cli/commands/replay.ts': [...cli, 'roles/replay'],
   'daemon/loader/entries.ts': ['roles'],

@@ -31,6 +31,8 @@ export interface EmbeddedSettings {
   readonly instance?: string;
   /** For `chorale dev`: the node serves other programs like a daemon with this control socket. */
   readonly socketPath?: string;
+  /** For `chorale dev`: the services that it is about to deploy. */
+  readonly awaitedServices?: readonly string[];
   /** For `chorale dev`: the JSON routes on loopback, with a token for all names of these services. */
   readonly http?: { readonly port: number; readonly tokenFile: string; readonly services: readonly string[] };
   readonly logLevel: Severity;

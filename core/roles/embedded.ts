@@ -1,3 +1,4 @@
+import { CsError } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { deploymentPart, developmentDeploymentPart } from '../coordination/daemon/deployment/part.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
@@ -21,13 +22,23 @@ const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemo
 /** A node that gets a new directory at each start stays the same for its clients, like one whose disk was replaced. */
 const temporaryLabelPart = definePart(clusterLabelPart, (daemon) => clusterLabel(daemon, ''));
 
+/** A program that starts together with `chorale dev` waits for the first deployment, instead of finding no such service. */
+function awaitedServicesPart(names: readonly string[]): PartDefinition {
+  return definePart('awaited services', (daemon) => ({
+    start() {
+      for (const name of names)
+        daemon.node.host.reserve(name, new CsError('ERR_TRY_AGAIN', `service ${name} is not deployed yet`));
+    },
+  }));
+}
+
 /**
  * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no
  * transport, but if it has an address it listens there, so that nodes that are added find it.
  */
 export function embeddedNode(
   { nodes, system }: ClusterConfig,
-  { hasAddress, socketPath, isTemporary }: EmbeddedSettings,
+  { hasAddress, socketPath, isTemporary, awaitedServices = [] }: EmbeddedSettings,
 ): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
@@ -38,7 +49,7 @@ export function embeddedNode(
   ];
   return {
     ...ringNode,
-    parts: [...ringNode.parts, expectedVotesPart]
+    parts: [awaitedServicesPart(awaitedServices), ...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part))
       .map((part) => (part === deploymentPart && socketPath !== undefined ? developmentDeploymentPart : part))

@@ -88,6 +88,8 @@ export class SimulatedCluster {
     begin: (nodeId) => ({ index: this.incarnations++, nodeId, life: (this.simulated(nodeId).life?.life ?? -1) + 1 }),
     problem: (_property, text) => (this.firstProblem ??= text),
   };
+  /** @internal */
+  readonly serviceChecks = new ServiceChecks((problem) => this.observer.problem('services', problem));
   private readonly conditions: Conditions;
   /** @internal */
   protected readonly nodes = new Map<number, SimNode>();
@@ -100,6 +102,7 @@ export class SimulatedCluster {
   private readonly programs: Random;
   private programCount = 0;
   private ran = false;
+  private readonly realWork: Promise<unknown>[] = [];
   /** Capabilities answer from microtasks, so every step must yield to the event loop. */
   private readonly hasCapabilities: boolean;
 
@@ -112,11 +115,10 @@ export class SimulatedCluster {
     this.programs = new Random(options.seed ?? 1, 'programs');
     const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
     this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
-    const checks = new ServiceChecks((problem) => this.observer.problem('services', problem));
     const environment = new SimulatedEnvironment(options, (problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
       const given = (options.plugins?.(nodeId) ?? []).map((plugin) => withHandlerFaults(plugin, options.handlerFaults));
-      const own = options.checkServices === false ? given : given.map((plugin) => checks.watched(plugin));
+      const own = options.checkServices === false ? given : given.map((plugin) => this.serviceChecks.watched(plugin));
       const wanted =
         options.coreServices ??
         (options.plugins === undefined || own.some((plugin) => DEFINITION in plugin) || undefined);
@@ -233,11 +235,13 @@ export class SimulatedCluster {
     const end = scheduler.now + milliseconds;
     let second = scheduler.now;
     let stepsThen = scheduler.steps;
+    if (this.realWork.length > 0) await this.awaitRealWork();
     while (scheduler.next <= end) {
       this.ran = false;
       scheduler.step();
       // Lets pending promises settle before time advances.
       if (this.ran || this.hasCapabilities) await turn();
+      if (this.realWork.length > 0) await this.awaitRealWork();
       this.check();
       if (scheduler.now >= second + 1000) {
         second = scheduler.now;
@@ -282,6 +286,12 @@ export class SimulatedCluster {
     return work;
   }
 
+  /** @internal Stops the virtual time until the work ends, so that its real duration does not change the run. */
+  outsideTime<T>(work: Promise<T>): Promise<T> {
+    this.realWork.push(work);
+    return work;
+  }
+
   /** Stops all nodes. */
   close(): void {
     for (const node of this.nodes.values()) node.dispose();
@@ -304,6 +314,10 @@ export class SimulatedCluster {
     }
     if (this.cut !== undefined) this.conditions.end(this.cut);
     this.conditions.begin((this.cut = { kind: 'cut', links }));
+  }
+
+  private async awaitRealWork(): Promise<void> {
+    while (this.realWork.length > 0) await Promise.allSettled(this.realWork.splice(0)).then(turn);
   }
 
   /** Fails as a connection to a daemon does. */
@@ -347,7 +361,8 @@ export class SimulatedCluster {
     if (this.firstProblem !== undefined) throw this.failure(this.firstProblem);
   }
 
-  private failure(text: string): Error {
+  /** @internal With the last lines of the logs. */
+  failure(text: string): Error {
     return new Error(`${text}\n${this.lines.join('\n')}`);
   }
 }

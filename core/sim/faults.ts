@@ -1,106 +1,75 @@
-import { messageOf } from '../base/errors.js';
 import type { Cluster } from '../coordination/client/cluster.js';
-import { connect } from '../coordination/client/connect.js';
 import type { Plugin } from '../host/plugin.js';
-import { SimulatedCluster } from './cluster.js';
-import { Random } from './random.js';
+import { FaultRun } from './fault-run.js';
+import { ServiceCodes, isFile } from './service-code.js';
+import type { ServiceCode } from './service-code.js';
 import type { ServiceEnvironmentOptions } from './service-environment.js';
 
+export interface WorkloadTools {
+  seed: number;
+  /** Like `Math.random`, from the seed. */
+  random(): number;
+  /** Waits in virtual time, which does not count towards `timeoutMs`. */
+  sleep(ms: number): Promise<void>;
+  /**
+   * Deploys a file or a result of `defineService` under faults, and resolves when it serves. Rejects if the cluster refuses it, or
+   * its migration fails. All calls for the same code share one deployment, so every workload may make the call.
+   */
+  deploy(service: string | URL | Plugin): Promise<void>;
+}
+
 export interface FaultRunOptions<T> extends ServiceEnvironmentOptions {
-  readonly services?: readonly Plugin[];
+  /** A file is bundled and deployed as by `chorale service deploy`. A plugin is loaded as it is. */
+  readonly services?: readonly (string | URL | Plugin)[];
   /** The ids of the nodes. Default: 1, 2 and 3. */
   readonly nodes?: readonly number[];
   /** A number of runs, or their seeds. Default: 10. */
   readonly seeds?: number | readonly number[];
+  /** The virtual time for the workloads, apart from faults and `sleep`, and for each check. Default: 600,000. */
+  readonly timeoutMs?: number;
+  /** By default a handler that is not deterministic gets a warning. `true` makes it a failure, and `false` turns the checks off. */
+  readonly checkServices?: boolean;
   /** Gets each line of the nodes' logs, as in `SimulatedCluster`. */
   readonly log?: (line: string) => void;
-  /** Runs once for each node, all at the same time. Its calls wait through outages, and `sleep` takes virtual time. */
-  workload(cluster: Cluster, tools: { seed: number; random(): number; sleep(ms: number): Promise<void> }): Promise<T>;
+  /** Runs once for each node, all at the same time. Its calls wait through outages. */
+  workload(cluster: Cluster, tools: WorkloadTools): Promise<T>;
   /** Runs for each node after the workloads and a restart of all nodes, with the results of the workloads. */
   check?(cluster: Cluster, results: T[]): unknown;
 }
 
-const MAX_FAULTS = 12;
-const LIMIT_MS = 600_000;
+const OPTIONS = [
+  'workload',
+  'check',
+  'services',
+  'nodes',
+  'seeds',
+  'timeoutMs',
+  'checkServices',
+  'log',
+  'effects',
+  'settings',
+];
 
 /** Runs a workload on simulated clusters under crashes, partitions, pauses and packet loss. Rejects with the seed and its faults. */
 export async function runWithFaults<T>(options: FaultRunOptions<T>): Promise<void> {
-  const { services = [], nodes = [1, 2, 3], seeds = 10, workload, check, log, effects, settings, ...unknown } = options;
+  const { services = [], nodes = [1, 2, 3], seeds = 10, timeoutMs = 600_000, workload, check } = options;
   const all = typeof seeds === 'number' ? Array.from({ length: seeds }, (_, at) => at + 1) : seeds;
-  if (typeof workload !== 'function' || Object.keys(unknown).length > 0 || all.length === 0)
-    throw new TypeError(
-      'runWithFaults takes { workload, check, services, nodes, seeds, log, effects, settings }, and needs a workload and a seed',
-    );
-  for (const seed of all) {
-    const simulated = new SimulatedCluster({
-      nodes,
-      seed,
-      plugins: () => services,
-      effects,
-      settings,
-      coreServices: true,
-      ...(log && { log }),
-    });
-    const random = new Random(seed, 'faults');
-    const faults: string[] = [];
-    try {
-      simulated.start();
-      await simulated.formed(...nodes);
-      const programs = nodes.map((node) => simulated.program(node));
-      const clients = await simulated.settled(
-        Promise.all(programs.map((program) => connect(program, { timeoutMs: Infinity }))),
-      );
-      const work = Promise.all(
-        programs.map(({ clock, entropy }, at) =>
-          workload(clients[at]!, {
-            seed,
-            random: () => entropy.below(2 ** 32) / 2 ** 32,
-            sleep: (ms) => new Promise((resolve) => clock.timer(resolve).start(ms)),
-          }),
-        ),
-      );
-      let isOver = false;
-      void Promise.allSettled([work]).then(() => (isOver = true));
-      while (!isOver && faults.length < MAX_FAULTS) {
-        // The gaps grow, so that both a short and a long workload meet faults.
-        await simulated.run(random.uniform(0, 20 * 1.5 ** faults.length));
-        await inject(simulated, nodes, random, faults);
-        await simulated.until(() => isOver || clients.some(({ available }) => available), 'a node serves again');
-      }
-      await simulated.until(() => isOver, 'the end of the workloads', LIMIT_MS);
-      const results = await work;
-      for (const node of nodes) simulated.crash(node);
-      simulated.start();
-      await simulated.formed(...nodes);
-      for (const client of clients) await simulated.settled(Promise.resolve(check?.(client, results)));
-    } catch (cause) {
-      throw new Error(
-        `seed ${seed} fails (repeat it with seeds: [${seed}]; faults: ${faults.join(', ') || 'none'}): ${messageOf(cause)}`,
-        { cause },
-      );
-    } finally {
-      simulated.close();
-    }
-  }
-}
-
-async function inject(
-  simulated: SimulatedCluster,
-  nodes: readonly number[],
-  random: Random,
-  log: string[],
-): Promise<void> {
-  const node = random.pick(nodes);
-  const others = nodes.filter((other) => other !== node);
-  const [name, begin, end] = random.pick<[string, () => void, () => void]>([
-    [`crash of node ${node}`, () => simulated.crash(node), () => simulated.start()],
-    ['power loss', () => nodes.forEach((one) => simulated.crash(one)), () => simulated.start()],
-    [`isolation of node ${node}`, () => simulated.partition([node], others), () => simulated.partition()],
-    [`pause of node ${node}`, () => simulated.pause(node), () => simulated.resume(node)],
-    ['packet loss', () => simulated.lose(0.1), () => simulated.lose(0)],
-  ]);
-  log.push(name);
-  begin();
-  await simulated.run(random.logUniform(100, 15_000));
-  end();
+  if (
+    typeof workload !== 'function' ||
+    Object.keys(options).some((name) => !OPTIONS.includes(name)) ||
+    all.length === 0
+  )
+    throw new TypeError(`runWithFaults takes { ${OPTIONS.join(', ')} }, and needs a workload and a seed`);
+  if (!Array.isArray(services)) throw new TypeError('"services" must be an array of files or plugins');
+  if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) throw new TypeError('"timeoutMs" must be a positive number');
+  const codes = new ServiceCodes(nodes);
+  const initial: ServiceCode[] = [];
+  for (const file of services.filter(isFile)) initial.push(await codes.of(file));
+  const warned = new Set<string>();
+  const warn = (handler: string, text: string): void => {
+    if (!warned.has(handler)) process.emitWarning(`A seed may not repeat its run, because ${text}`);
+    warned.add(handler);
+  };
+  const setup = { ...options, workload, ...(check && { check }), nodes, timeoutMs, codes, warn };
+  for (const seed of all) await new FaultRun(setup, seed).run(initial);
 }

@@ -22,25 +22,34 @@ export class ServiceChecks {
   /** By service, revision and last piece. A node that replays its log meets its own earlier digests too. */
   private readonly digests = new Map<string, number>();
 
+  /** Gets each handler that is not deterministic, once. Without it that is a problem. */
+  warn: ((handler: string, text: string) => void) | undefined;
+  private readonly warned = new Set<string>();
+
   constructor(private readonly report: (problem: string) => void) {}
 
   watched(plugin: Plugin): Plugin {
     if (!(DEFINITION in plugin)) return plugin;
     const create: Plugin['create'] = (context) => {
       const engine = plugin.create!(context) as DefinedEngine;
-      this.engines.set(`${engine.name} ${context.nodeId}`, engine);
-      engine.observer = {
-        run: (handle) => {
-          const uuids = new SeededUuids(context.entropy);
-          const first = uuids.during(handle);
-          this.runAgain(engine, first, uuids);
-          return first;
-        },
-        applied: (revision) => this.compare(engine, revision),
-      };
+      this.watch(engine);
       return engine;
     };
     return { ...plugin, create };
+  }
+
+  watch(engine: DefinedEngine): void {
+    const { name, context } = engine;
+    this.engines.set(`${name} ${context.nodeId}`, engine);
+    engine.observer = {
+      run: (handle) => {
+        const uuids = new SeededUuids(context.entropy);
+        const first = uuids.during(handle);
+        if (!this.warned.has(first.name)) this.runAgain(engine, first, uuids);
+        return first;
+      },
+      applied: (revision) => this.compare(engine, revision),
+    };
   }
 
   private runAgain(engine: DefinedEngine, first: Transaction, uuids: SeededUuids): void {
@@ -48,14 +57,18 @@ export class ServiceChecks {
     const expected = outcomeOf(first);
     for (const { code, context } of this.engines.values()) {
       if ('open' in code || code.name !== engine.name || code.version !== engine.code.version) continue;
+      // A deployment may bring other code with the same version.
+      if (Reflect.get(code, 'source') !== Reflect.get(engine.code, 'source')) continue;
       if (kind !== 'migrate' && own<unknown>(code[kind], invocation.name) === undefined) continue;
       const host = { entropy: engine.context.entropy, warn: ignore, logOf: () => SILENT };
       const found = outcomeOf(later(() => uuids.during(() => new Transaction(code, first.input, host))));
       if (isDeepStrictEqual(found, expected)) continue;
-      return this.report(
+      const text =
         `${first.name}(${invocation.args.map(decodeOptional).map(shown).join(', ')}) is not deterministic: node ${engine.context.nodeId} got ${shown(expected)}, ` +
-          `but a replay on node ${context.nodeId} differs, with ${shown(found)}. Use the context's now, random and state instead of Date, Math.random and outer variables`,
-      );
+        `but a replay on node ${context.nodeId} differs, with ${shown(found)}. Use the context's now, random and state instead of Date, Math.random and outer variables`;
+      if (this.warn === undefined) return this.report(text);
+      this.warned.add(first.name);
+      return this.warn(first.name, text);
     }
   }
 

@@ -10,4 +10,4 @@ export { SimulatedProgram } from './program.js';
 export { SimulatedProcess, SimulatedProcesses } from './processes.js';
 export { SimulatedConnection, SimulatedSockets } from './sockets.js';
 export { runWithFaults } from './faults.js';
-export type { FaultRunOptions } from './faults.js';
+export type { FaultRunOptions, WorkloadTools } from './faults.js';

@@ -7,7 +7,7 @@ import orders from './orders.js';
 async function chargesOnce(seed: number): Promise<void> {
   const charged = new Map<string, string>();
   await runWithFaults({
-    services: [orders],
+    services: [new URL('./orders.ts', import.meta.url)],
     seeds: [seed],
     effects: {
       orders: {

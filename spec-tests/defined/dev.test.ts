@@ -44,12 +44,14 @@ describe('chorale dev', () => {
     const dev = start(CHORALE, ['dev', join(directory, 'sum.mjs')], env);
     const [out, err, closed] = [new Lines(dev.stdout), new Lines(dev.stderr), once(dev, 'close')];
     try {
-      await out.find(/ready, with sum/).catch(() => expect.fail(err.text));
       const cluster = await connecting;
       const sum = cluster.service(
         defineService({ name: 'sum', id: 51, changes: { add: () => 0 }, reads: { stray: () => 0 } }),
       );
       expect(await sum.add()).to.equal(1);
+      await out.find(/ready, with sum/);
+      const again = await run(CHORALE, ['service', 'deploy', join(directory, 'sum.mjs')], env);
+      expect(again.stdout).to.include('This code was deployed already');
       await sum.stray();
       await err.find(/sum.stray on node 1: about to stray/);
       expect(err.text).not.to.match(/^notice/m);
@@ -59,14 +61,14 @@ describe('chorale dev', () => {
       await err.find(/keeps its previous code/);
       expect(await sum.add()).to.equal(2);
       save('step.mjs', 'export default 10;');
-      await out.find(/restarted/);
+      await eventually('the second deployment', () => out.text.match(/sum serves version 1/g)?.length === 2);
       expect(await sum.add()).to.equal(12);
       save('sum.mjs', SERVICE.replace('id: 51', '$&, version: 2, migrate: () => missing'));
-      await err.find(/sum 2 does not serve: the migration .* has failed/);
+      await err.find(/keeps its previous code.*the migration .* has failed/);
       save('sum.mjs', SERVICE.replace('id: 51', '$&, version: 2'));
-      await out.find(/sum 2 serves/);
+      await out.find(/sum serves version 2/);
       save('sum.mjs', SERVICE);
-      await err.find(/is older than the state.* sum 2 is restored/);
+      await err.find(/keeps its previous code.*no migration leads back/);
       expect(await sum.add()).to.equal(22);
       expect((await run(CHORALE, ['dev'], env)).stderr).to.match(/another node already serves/);
       await cluster.close();

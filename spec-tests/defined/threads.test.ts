@@ -82,6 +82,21 @@ describe('the threads of a defined service in a daemon', () => {
     expect(await client.service(pinned).sum().finally(save)).to.equal(7);
   });
 
+  it('has one instance of a module with an id, whose changes survive reads that end the thread', async () => {
+    const text = `${SDK} let calls = 0; export default defineService({ name: 'shared', id: 60,
+      changes: { add: ({ state }) => state.set(String(state.count()), ++calls) },
+      reads: { calls: () => calls, keys: ({ state }) => state.count(), exit: () => process.exit(3) } });`;
+    expect(await load('shared.mjs', text)).to.include({ stderr: '', code: 0 });
+    const { add, calls, keys, exit } = client.service(
+      defineService({ name: 'shared', changes: { add() {} }, reads: { calls() {}, keys() {}, exit() {} } }),
+    );
+    await add();
+    expect(await calls()).to.equal(1);
+    await Promise.all([rejects(exit(), { code: 'HANDLER_FAILED' }), add(), add()]);
+    await add();
+    expect(await keys()).to.equal(4);
+  });
+
   it('refuses a module that exits in its import', async () => {
     const { stderr } = await load('exits.mjs', `${SDK} process.exit(4);`);
     expect(stderr).to.match(/exits.mjs cannot be imported: it has called process.exit\(4\)/);

@@ -14,6 +14,7 @@ const PAGES = [
   'programming/replicated-engine.md',
   'programming/durable-engine.md',
   'programming/session-engine.md',
+  'programming/testing-services.md',
 ];
 /** A file of a page, and the output that follows it if it is the program. */
 const FILE = /```js\n(\/\/ (\S+)\n[^]*?)```\n(?:\n```text\n([^]*?)```)?/g;

@@ -49,6 +49,7 @@ export async function develops(project: Project, platform: string): Promise<void
   project.write('sum.ts', SERVICE);
   project.write('step.ts', 'export const step: number = 1;');
   const dev = await project.develop('sum.ts', '--state-dir', 'state');
+  await dev.err.find(/sum is loaded from files.*sum.ts uses import.meta.url/);
   const where = [platform, false, 'sum.ts'];
   expect(JSON.parse(await project.script(CLIENT))).to.deep.equal([true, 'job', 'hello', true, 1, where]);
   project.write('step.ts', 'export const step: number = ;');
@@ -59,6 +60,8 @@ export async function develops(project: Project, platform: string): Promise<void
   process.kill(-dev.child.pid!, 'SIGKILL');
   await dev.finished;
 
+  // It can now be deployed, with the state that it has.
+  project.write('sum.ts', SERVICE.replace('import.meta.url', "''"));
   const again = await project.develop('sum.ts', '--state-dir', 'state');
   expect(await project.output('chorale', 'map', 'get', 'color')).to.include('red');
   expect(await project.output('chorale', 'service', 'call', 'sum', 'add')).to.equal('11');

@@ -34,8 +34,12 @@ const logged = (text: string): number =>
     .split(text).length - 1;
 const residentMb = ({ pid }: Daemon): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024;
+/** Without its id, the service has a second thread for reads. */
 const install = (expression: string): void =>
-  writeFileSync(lab.file('careless.mjs'), SOURCE.replace('default careless()', `default ${expression}`));
+  writeFileSync(
+    lab.file('careless.mjs'),
+    SOURCE.replace('id: 57,', '').replace('default careless()', `default ${expression}`),
+  );
 const shown = (node: number, text: RegExp) =>
   eventually(`${text} in the status`, async () => text.test((await command(node, 'status', '--json')).stdout));
 

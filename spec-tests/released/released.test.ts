@@ -57,9 +57,9 @@ const WIDER: Readonly<Record<string, string>> = {
 const HOST_CHECK =
   "(configuration: Pick<ConfigurationView, 'get' | 'keys'>) => Promise<{ readonly errors: readonly string[];";
 
-/** Generic types whose text says nothing about compatibility. programs.test.ts compiles the programs of each release with them. */
+/** Types whose text says nothing about compatibility. programs.test.ts compiles the programs of each release with them. */
 const COMPILED =
-  /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers)\b/;
+  /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers|FaultRunOptions (services|workload))\b/;
 
 /** Types of properties that were replaced by one that promises more. */
 const NARROWER: Readonly<Record<string, string>> = {

@@ -4,91 +4,143 @@ import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { attempt, messageOf } from '../../base/errors.js';
 import { failed } from '../../command/context.js';
-import { bundleService } from '../../coordination/cli/bundle.js';
-import { importContained } from '../../coordination/daemon/threads/import.js';
+import { bundleService, checkSize } from '../../coordination/cli/bundle.js';
+import type { Bundle } from '../../coordination/cli/bundle.js';
+import { importBundle } from '../../coordination/daemon/deployment/bundles.js';
+import { importContained, looksLikeEngine } from '../../coordination/daemon/threads/import.js';
+import { DEFINITION } from '../../protocol/sessions.js';
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['"]/g;
 
-/** The code of a service on the development node. */
-interface Code {
-  /** The file or bundled plugin that the node imports. */
-  readonly place: string;
-  /** Whether the code has changed since the last call. Rejects, once, if it does not compile. */
-  refresh(): Promise<boolean>;
+/** The development node, as its services use it. */
+export interface DevelopmentNode {
+  deploy(bundle: Bundle): Promise<void>;
+  restart(service: string): Promise<void>;
+  warn(text: string): void;
+  temporaryDirectory(): string;
 }
 
 export interface DevelopedService {
   readonly name: string;
-  readonly code: Code;
+  /** The file or bundled plugin that the node imports at its start. A deployed service has none. */
+  readonly place?: string;
+  readonly requires?: readonly string[] | undefined;
+  /** Gives the node the code that it lacks. Rejects, once, if that does not compile or serve. */
+  update(): Promise<void>;
 }
 
-/** @param scratch creates a temporary directory */
-export async function openService(place: string, scratch: () => string): Promise<DevelopedService> {
-  if (!/\.[cm]?ts$/.test(place)) return withName(new Modules(place));
-  const bundle = new Bundle(place, join(scratch(), basename(place).replace(/[cm]?ts$/, 'mjs')));
+/** A defined service is deployed, so that it runs as it will in a cluster. Everything else is loaded from files. */
+export async function openServices(places: readonly string[], node: DevelopmentNode): Promise<DevelopedService[]> {
+  const services: DevelopedService[] = [];
+  for (const place of places) {
+    if (!isAbsolute(place) || looksLikeEngine(place)) services.push(await fromFiles(place, node));
+    else services.push(await deployed(place, node).catch((error) => fromFiles(place, node, messageOf(error))));
+  }
+  for (const [at, { name, place }] of services.entries()) {
+    const first = services.findIndex((one) => one.name === name);
+    if (first < at) throw failed(`${places[first]} and ${places[at]} both define service ${name}: name only one`);
+    const user = services.find(({ requires }) => requires?.includes(name));
+    if (place === undefined && user) services[at] = await fromFiles(places[at]!, node, `${user.name} requires it`);
+  }
+  return services;
+}
+
+async function deployed(file: string, node: DevelopmentNode): Promise<DevelopedService> {
+  const bundler = new Bundler(file);
+  const first = (await bundler.next())!;
+  if (first.fileUses.length > 0) throw new Error(first.fileUses.join('\n'));
+  checkSize(first);
+  const { name } = await importBundle([first.code]);
+  const waiting = [first];
+  const update = async (): Promise<void> => {
+    const bundle = waiting.pop() ?? (await bundler.next());
+    if (bundle !== undefined) await node.deploy(bundle);
+  };
+  return { name, update };
+}
+
+async function fromFiles(
+  file: string,
+  node: DevelopmentNode,
+  reason = 'it is part of a plugin',
+): Promise<DevelopedService> {
+  const load = async ({ place, refresh }: Files): Promise<DevelopedService> => {
+    const plugin = await importContained(place, { directory: process.cwd() });
+    const { name } = plugin.service;
+    if (DEFINITION in plugin) node.warn(`service ${name} is loaded from files, and not deployed: ${reason}`);
+    const update = async (): Promise<void> => ((await refresh()) ? node.restart(name) : undefined);
+    return { name, place, requires: plugin.requires, update };
+  };
+  if (!/\.[cm]?ts$/.test(file)) return load(modules(file));
+  const output = compiled(file, node.temporaryDirectory());
   try {
-    await bundle.refresh();
+    await output.refresh();
   } catch (error) {
     // Newer versions of Node.js run most TypeScript themselves, without esbuild and also with native addons.
-    return withName(new Modules(place)).catch((second: unknown) => {
+    return load(modules(file)).catch((second: unknown) => {
       throw Reflect.get(process.features, 'typescript') ? failed(`${messageOf(error)}\n${messageOf(second)}`) : error;
     });
   }
-  return withName(bundle);
+  return load(output);
 }
 
-async function withName(code: Code): Promise<DevelopedService> {
-  return { code, name: (await importContained(code.place, { directory: process.cwd() })).service.name };
+interface Files {
+  readonly place: string;
+  /** Whether the code has changed since the last call. */
+  readonly refresh: () => Promise<boolean>;
 }
 
 /** Files that the node imports as they are. */
-class Modules implements Code {
-  private sources: Map<string, string>;
-
-  constructor(readonly place: string) {
-    this.sources = sourcesOf(place);
-  }
-
-  async refresh(): Promise<boolean> {
-    const before = this.sources;
-    this.sources = sourcesOf(this.place);
-    return !isDeepStrictEqual(before, this.sources);
-  }
+function modules(place: string): Files {
+  let sources = sourcesOf(place);
+  const refresh = async (): Promise<boolean> => {
+    const before = sources;
+    sources = sourcesOf(place);
+    return !isDeepStrictEqual(before, sources);
+  };
+  return { place, refresh };
 }
 
-/** TypeScript, compiled as for a deployment. */
-class Bundle implements Code {
-  private inputs: readonly string[] = [];
+/** TypeScript, as a bundle that still finds the files beside its source. */
+function compiled(entry: string, directory: string): Files {
+  const place = join(directory, basename(entry).replace(/[cm]?ts$/, 'mjs'));
+  const meta = JSON.stringify({ url: pathToFileURL(entry).href, filename: entry, dirname: dirname(entry) });
+  const bundler = new Bundler(entry);
+  const refresh = async (): Promise<boolean> => {
+    const bundle = await bundler.next();
+    if (bundle === undefined) return false;
+    const code = Buffer.from(bundle.code).toString().replace(/^#!/, '//');
+    writeFileSync(place, `Object.assign(import.meta, ${meta}); ${code}`);
+    return true;
+  };
+  return { place, refresh };
+}
+
+class Bundler {
+  private inputs: readonly string[];
   private texts: readonly string[] | undefined;
   private failure: string | undefined;
 
-  constructor(
-    private readonly entry: string,
-    readonly place: string,
-  ) {}
+  constructor(private readonly entry: string) {
+    this.inputs = [entry];
+  }
 
-  async refresh(): Promise<boolean> {
+  /** Undefined if no source has changed since the last call. Rejects, once, if they do not compile. */
+  async next(): Promise<Bundle | undefined> {
     // Read before the compiler does, so that no save is missed. After a failure, the missing piece may be any file.
     const known = new Map(this.inputs.map((file) => [file, textOf(file)]));
-    if (this.failure === undefined && isDeepStrictEqual([...known.values()], this.texts)) return false;
+    if (this.failure === undefined && isDeepStrictEqual([...known.values()], this.texts)) return undefined;
     try {
-      const { code, inputs } = await bundleService(this.entry);
-      this.inputs = inputs.filter((file) => file === this.entry || !file.includes('/node_modules/'));
+      const bundle = await bundleService(this.entry);
+      this.inputs = bundle.inputs.filter((file) => file === this.entry || !file.includes('/node_modules/'));
       this.texts = this.inputs.map((file) => known.get(file) ?? textOf(file));
       this.failure = undefined;
-      this.write(Buffer.from(code).toString());
-      return true;
+      return bundle;
     } catch (error) {
-      if (this.failure === messageOf(error)) return false;
+      if (this.failure === messageOf(error)) return undefined;
       this.failure = messageOf(error);
       throw error;
     }
-  }
-
-  /** The code still finds the files beside its source. */
-  private write(code: string): void {
-    const meta = { url: pathToFileURL(this.entry).href, filename: this.entry, dirname: dirname(this.entry) };
-    writeFileSync(this.place, `Object.assign(import.meta, ${JSON.stringify(meta)}); ${code.replace(/^#!/, '//')}`);
   }
 }
 

@@ -12,11 +12,12 @@ import { runsOwnDaemon } from '../../client/default-daemon.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
 import { answers } from '../../client/libqb/connect.js';
 import { reachStream } from '../../client/stream/connect.js';
+import { deploy } from '../../coordination/cli/deploy.js';
 import { locatePlugin } from '../../host/locate-plugin.js';
 import { optionalNative } from '../../platform/native.js';
 import { developmentPath, socketName } from '../../protocol/libqb/names.js';
 import { instancePath, prepareDirectory } from '../../protocol/socket-path.js';
-import { openService } from './dev-service.js';
+import { openServices } from './dev-service.js';
 import { restartService } from './plugin.js';
 
 /** Polling also notices a file that an editor replaces, or that a container shares with its host. */
@@ -37,7 +38,7 @@ export const devFamily: CommandFamily = (program, { io, daemon }) => {
     .summary('run a node for development, and reload its services')
     .description(
       'Runs a cluster of one node until Ctrl-C, without root, a configuration or a network. The programs and commands of this user ' +
-        'find it, and those of other users do not. A service is reloaded, and keeps its durable state, when its file or a file that it imports changes.',
+        'find it, and those of other users do not. A service is deployed again, and keeps its durable state, when its file or a file that it imports changes.',
     )
     .argument(
       '[file...]',
@@ -58,8 +59,17 @@ async function develop(
   const path = await ownPath(choice, io);
   const directory = process.cwd();
   const places = [...new Set(files.map((file) => locatePlugin(file, { directory })))];
-  const services = [];
-  for (const place of places) services.push(await openService(place, temporaryDirectory));
+  const own = { ...choice, socket: path };
+  const services = await openServices(places, {
+    deploy: (bundle) => deploy({ io, daemon: () => own }, bundle),
+    restart: async (name) => io.out(await restartService(own, name, true)),
+    warn: (text) => io.err(text),
+    temporaryDirectory,
+  });
+  const update = async (consequence: string): Promise<void> => {
+    for (const service of services)
+      await service.update().catch((error) => io.err(`service ${service.name} ${consequence}: ${messageOf(error)}`));
+  };
   const interrupted = io.untilInterrupted();
   const log = (line: string): void => void (ROUTINE_LINE.test(line) || io.err(line));
   const names = services.map(({ name }) => name);
@@ -67,27 +77,21 @@ async function develop(
   const http =
     port === undefined ? undefined : { port, tokenFile: tokenFileBeside(path), services: ['coordination', ...names] };
   const node = await EmbeddedNode.start(
-    { ...options, settings, services: services.map(({ code }) => code.place), log, logLevel: 'info' },
+    { ...options, settings, services: services.flatMap(({ place }) => place ?? []), log, logLevel: 'info' },
     path,
     http,
+    services.flatMap(({ name, place }) => (place === undefined ? name : [])),
   );
   let isRunning = true;
   void node.ended.then(() => (isRunning = false));
   process.once('SIGHUP', () => (isRunning = false));
+  await update('is not deployed');
   if (http) io.out(`The token for http://127.0.0.1:${port} is in ${http.tokenFile}.`);
   const loaded = names.join(', ');
   io.out(
     `The development node is ready${loaded && `, with ${loaded}`}. Ctrl-C stops it${options.stateDir ? '' : ', and deletes its state'}.`,
   );
-  for (; isRunning && !interrupted.aborted; await sleep(POLL_MS)) {
-    for (const { name, code } of services) {
-      try {
-        if (await code.refresh()) io.out(await restartService({ ...choice, socket: path }, name, true));
-      } catch (error) {
-        io.err(`service ${name} keeps its previous code: ${messageOf(error)}`);
-      }
-    }
-  }
+  for (; isRunning && !interrupted.aborted; await sleep(POLL_MS)) await update('keeps its previous code');
   await node.stop();
   const cause = await node.ended;
   if (cause !== undefined) throw cause;

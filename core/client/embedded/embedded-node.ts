@@ -106,6 +106,7 @@ export class EmbeddedNode implements LibraryBindings {
     options: EmbeddedOptions,
     socketPath?: string,
     http?: { port: number; tokenFile: string; services: string[] },
+    awaitedServices: readonly string[] = [],
   ): Promise<EmbeddedNode> {
     const settings = settingsOf(options);
     const file = threadFile();
@@ -129,6 +130,7 @@ export class EmbeddedNode implements LibraryBindings {
         ...(pipe && { logFd: pipe.fd }),
         ...(socketPath !== undefined && { socketPath }),
         ...(http && { http }),
+        awaitedServices,
       },
       log,
       cleanUp,

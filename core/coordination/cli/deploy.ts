@@ -7,17 +7,21 @@ import { ControlClient } from '../../client/control-client.js';
 import { askDeployments } from '../../client/deployments.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { confirm } from '../../command/input.js';
-import { CommandError, answerWithin, failed, followService, timeoutOf } from '../../command/context.js';
+import { CommandError, answerWithin, followService, timeoutOf } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
-import { CHUNK_BYTES, MAX_BUNDLE_BYTES, describeRelease } from '../../protocol/deployment.js';
+import { CHUNK_BYTES, describeRelease } from '../../protocol/deployment.js';
 import type { ChangeResult, DeploymentReply, DeploymentRequest } from '../../protocol/deployment.js';
+import { bundleService, checkSize } from './bundle.js';
+import type { Bundle } from './bundle.js';
 
 /** Without `--timeout`, a change may wait this long for one step. It is above the default limit of a migration. */
 const STEP_MS = 180_000;
 const UNKNOWN = 'The change may still take effect: see "chorale service list"';
 const RIGHTS = 'It needs root or the daemon\'s user, and "system.manage_config: yes" or a development node.';
+
+type Context = Pick<CommandContext, 'io' | 'daemon'>;
 
 /** `chorale service deploy`, `rollback` and `remove`. */
 export function addDeployment(service: Command, context: CommandContext): void {
@@ -31,14 +35,7 @@ export function addDeployment(service: Command, context: CommandContext): void {
     )
     .argument('<file>', 'a module whose default export is the result of defineService')
     .action(async (file: string, options: JsonOption) => {
-      const { code, warnings } = await (await import('./bundle.js')).bundleService(file);
-      for (const warning of warnings) io.err(`Warning: ${warning}`);
-      if (code.length > MAX_BUNDLE_BYTES)
-        throw failed(
-          `the bundle has ${code.length} bytes, and the limit is ${MAX_BUNDLE_BYTES}: import less, or load the service from files`,
-        );
-      const hash = createHash('sha256').update(code).digest('hex');
-      report(context, options, await change(context, { kind: 'deploy', hash }, code));
+      await deploy(context, await bundleService(file), options);
     });
   withJson(service.command('rollback'))
     .summary('return to the previous code of a deployed service')
@@ -63,7 +60,15 @@ export function addDeployment(service: Command, context: CommandContext): void {
     });
 }
 
-function change({ io, daemon }: CommandContext, request: DeploymentRequest, code?: Uint8Array): Promise<ChangeResult> {
+/** Resolves when the bundle serves on all members, and prints that. Rejects with the reason if it does not. */
+export async function deploy(context: Context, bundle: Bundle, options: JsonOption = {}): Promise<void> {
+  for (const warning of bundle.warnings) context.io.err(`Warning: ${warning}`);
+  checkSize(bundle);
+  const hash = createHash('sha256').update(bundle.code).digest('hex');
+  report(context, options, await change(context, { kind: 'deploy', hash }, bundle.code));
+}
+
+function change({ io, daemon }: Context, request: DeploymentRequest, code?: Uint8Array): Promise<ChangeResult> {
   const choice = daemon();
   const stepMs = choice.timeout === undefined ? STEP_MS : timeoutOf(choice);
   const connect = ControlClient.connect.bind(ControlClient);
@@ -90,7 +95,7 @@ function unknownIfLost(error: unknown): never {
   throw new CommandError(CommandExit.UNKNOWN, `the connection to the daemon has ended. ${UNKNOWN}`, error.spec);
 }
 
-function report({ io }: CommandContext, options: JsonOption, { service, release, nodes, notes }: ChangeResult): void {
+function report({ io }: Context, options: JsonOption, { service, release, nodes, notes }: ChangeResult): void {
   const text = release
     ? `Service ${service} serves ${describeRelease(release)} on ${nodeList(nodes)}.`
     : `Service ${service} and its state are deleted on ${nodeList(nodes)}.`;

@@ -183,6 +183,8 @@ export class Runner {
         return this.done(Outcome.view(event.outcome));
       case 'died':
         return this.died(event.task, event.cause);
+      case 'lost':
+        return this.lost();
       case 'slow':
         return this.slow(event.task);
       case 'stray':
@@ -211,6 +213,13 @@ export class Runner {
       return context.log.log('notice', `Service ${name} is still migrating its state on node ${context.nodeId}`);
     const handler = this.nameOf(this.tasks[task]!);
     incidents.report(handler, `${handler} has run for more than ${SLOW_MS} ms, while other calls had to wait`);
+  }
+
+  private lost(): void {
+    const { isBusy } = this;
+    this.dropCopy();
+    this.groups = undefined;
+    if (isBusy) this.ended({ groups: [] });
   }
 
   private died(task: number, cause: string): void {

@@ -16,6 +16,8 @@ export interface Outline extends Pick<Definition, 'name' | 'id' | 'version' | 'l
   readonly timers?: Names;
   /** Each has its `EffectLimits`. */
   readonly effects?: Readonly<Record<string, object>>;
+  /** Its reads run in the thread of its changes, because release 0.4.0 had one instance of the module on a node. */
+  readonly hasOneThread?: true;
 }
 
 /** A definition that worker threads import. */
@@ -43,6 +45,8 @@ export type ThreadEvent =
   | { readonly kind: 'done'; readonly outcome: Uint8Array }
   | { readonly kind: 'slow'; readonly task: number }
   | { readonly kind: 'died'; readonly task: number; readonly cause: string }
+  /** A shared thread has died in the job of another sender. */
+  | { readonly kind: 'lost' }
   | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }
   | { readonly kind: 'warning'; readonly text: string }
   | ({ readonly kind: 'effect-ended'; readonly run: number } & EffectEnd)

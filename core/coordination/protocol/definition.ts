@@ -144,8 +144,8 @@ export interface ServiceDescription<
 > {
   readonly name: string;
   /**
-   * Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. A deployment ignores it. As in that
-   * release, the compiler then checks less, and a service from a file has one instance of its module on each node.
+   * Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. As in that release, the compiler
+   * then checks less, and reads and changes share the variables of the module. A deployment ignores the number.
    */
   readonly id?: number;
   /** Each call is a transaction: if the handler throws, nothing changes. */

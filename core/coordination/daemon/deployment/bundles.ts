@@ -1,6 +1,7 @@
 import type { Release } from '../../../protocol/deployment.js';
 import type { Outline, Thread, ThreadedCode } from '../../defined/thread.js';
 import { firstImport, workerLimits } from '../threads/import.js';
+import { sharedIfWanted } from '../threads/shared-thread.js';
 import { BUNDLE_URL } from '../threads/source-hooks.js';
 import { ThreadedModule } from '../threads/threaded-module.js';
 
@@ -27,12 +28,12 @@ export function bundledCode({ id, outline }: Release, chunks: readonly Uint8Arra
   return {
     ...code,
     fingerprint: String(id),
-    open: (listener) => {
+    open: sharedIfWanted(code, (listener) => {
       let thread: Thread | undefined;
       const start = (): Thread =>
         (module ??= new ThreadedModule(moduleOf(chunks), workerLimits(code.limits))).open(listener);
       return { send: (job) => (thread ??= start()).send(job), close: () => thread?.close() };
-    },
+    }),
   };
 }
 

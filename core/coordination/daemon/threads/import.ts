@@ -10,11 +10,11 @@ import type { Plugin, PluginSettings } from '../../../host/plugin.js';
 import { ownFiles } from '../../../host/syntax-error-location.js';
 import { DEFINITION } from '../../../protocol/sessions.js';
 import { checkLimit, limitsOf } from '../../defined/thread.js';
-import type { ThreadListener } from '../../defined/thread.js';
 import type { ServiceLimits } from '../../protocol/definition.js';
 import type { ThreadData } from './messages.js';
 import { ServiceWorker } from './service-worker.js';
 import type { WorkerEvent, WorkerLimits } from './service-worker.js';
+import { sharedIfWanted } from './shared-thread.js';
 import { ThreadedModule } from './threaded-module.js';
 
 /** The keys of a `service` section that override a definition's limits. */
@@ -34,7 +34,7 @@ export async function importContained(named: string, options: ImportOptions): Pr
 }
 
 /** Only an import shows what a module exports. This guess saves other plugins a thread, and a second run of their modules. */
-function looksLikeEngine(file: string): boolean {
+export function looksLikeEngine(file: string): boolean {
   const text = attempt(() => Array.from(ownFiles(file), (one) => readFileSync(one, 'utf8')).join('\n')) ?? '';
   return !text.includes('defineService') && /\bdefinePlugin\b|\bsdk"?\s*:/.test(text);
 }
@@ -60,7 +60,11 @@ async function importInThread(place: string, { settings = {} }: ImportOptions): 
   );
   module.keep(worker, events);
   const fingerprint = JSON.stringify([result.hash, overrides]);
-  return pluginOf({ ...result.outline, fingerprint, open: (listener: ThreadListener) => module.open(listener) });
+  return pluginOf({
+    ...result.outline,
+    fingerprint,
+    open: sharedIfWanted(result.outline, (listener) => module.open(listener)),
+  });
 }
 
 export function workerLimits(own: ServiceLimits = {}): WorkerLimits {

@@ -7,18 +7,20 @@ import { defaultExport } from '../../../host/import-plugin.js';
 import { loadNative } from '../../../platform/native.js';
 import { NodeEntropy } from '../../../platform/node-entropy.js';
 import { DEFINITION } from '../../../protocol/sessions.js';
-import { effectsOutline } from '../../defined/effects/definition.js';
 import { EffectHost } from '../../defined/effects/host.js';
 import { HandlerLog } from '../../defined/handler-log.js';
 import { Interpreter } from '../../defined/interpreter.js';
+import type { InterpreterHost } from '../../defined/interpreter.js';
+import { outlineOf } from '../../defined/outline.js';
 import { ONLY_DEFINITION } from '../../defined/plugin.js';
 import { hideSecrets } from '../../defined/settings.js';
 import { NO_TASK } from '../../defined/thread.js';
-import type { Definition, Outline } from '../../defined/thread.js';
+import type { Definition } from '../../defined/thread.js';
 import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
 import { CONSOLE_TO_LOG, Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
 import type { FromThread, ImportResult, ThreadData } from './messages.js';
 import { importPinned } from './pinned-import.js';
+import { splitJob } from './shared-thread.js';
 
 /** Stray errors and warnings: this many at once, and then one for each idle step. */
 const MAX_REPORTS = 10;
@@ -66,7 +68,8 @@ function serve(code: Definition): void {
       (...args) =>
         origin.run(EFFECT_PREFIX + name, run, ...args),
   );
-  const interpreter = new Interpreter(code, {
+  const interpreters: Interpreter[] = [];
+  const host: InterpreterHost = {
     received(job, settings) {
       log.settings = settings;
       effects.take(job);
@@ -79,11 +82,12 @@ function serve(code: Definition): void {
       step(kind === 'migrate' ? Phase.MIGRATING : Phase.SERVING, task);
       return origin.run(invocation.name, run);
     },
-  });
+  };
   port.on('message', (job: ArrayBuffer) => {
     try {
       step(Phase.SERVING);
-      const outcome = interpreter.run(new Uint8Array(job));
+      const [sender, bytes] = splitJob(new Uint8Array(job));
+      const outcome = (interpreters[sender] ??= new Interpreter(code, host)).run(bytes);
       step(Phase.SERVING);
       postBytes(port, outcome);
     } catch (error) {
@@ -93,21 +97,6 @@ function serve(code: Definition): void {
     }
   });
   step(Phase.SERVING);
-}
-
-function outlineOf(code: Definition): Outline {
-  const { name, id, version, limits = {}, changes, reads, timers } = code;
-  const names = (handlers = {}) => Object.fromEntries(Object.keys(handlers).map((handler) => [handler, true]));
-  return {
-    name,
-    id,
-    version,
-    limits,
-    changes: names(changes),
-    reads: names(reads),
-    timers: names(timers),
-    ...effectsOutline(code),
-  };
 }
 
 async function load(): Promise<ImportResult> {
