@@ -1,3 +1,8 @@
+/**
+ * `readLog` reads the logs of daemons, black boxes and flight recordings, and merges them by time.
+ *
+ * @packageDocumentation
+ */
 import { stat } from 'node:fs/promises';
 import { SEVERITIES } from '../base/logger.js';
 import type { Severity } from '../base/logger.js';

@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Availability Management Framework, which starts programs and assigns them active or standby work.
+ * `runComponent` makes a program one of its components. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { problemsOfInitial } from './configuration/initial.js';
 import { nodeReferences } from './configuration/node-references.js';

@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Checkpoint Service: named sections of bytes in the memory of all nodes, from which a standby continues.
+ * Begin with `CkptLibrary`. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin } from 'chorale/sdk/engine';
 import { CkptEngine } from './engine.js';
 import { monitoring } from './monitoring.js';

@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Cluster Membership Service: the nodes of the cluster, and a callback for each change. Begin with
+ * `ClmLibrary`. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin } from 'chorale/sdk/engine';
 import { ClmEngine } from './engine.js';
 import { SERVICE } from './operations.js';

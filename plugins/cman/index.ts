@@ -1,3 +1,9 @@
+/**
+ * The cluster manager of the Red Hat cluster suite: membership, votes and quorum for programs that were written for cman.
+ * The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { CmanClient } from './client.js';
 import { SERVICE } from './engine.js';

@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Event Service: channels with publishers, filtered subscriptions and retained events. Begin with
+ * `EvtLibrary`. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin, withWarnings } from 'chorale/sdk/engine';
 import type { PluginMonitoring } from 'chorale/sdk/engine';
 import { EvtEngine } from './engine.js';

@@ -1,3 +1,9 @@
+/**
+ * Fencing, which cuts a failed node off before its work moves. `openFence` reports its state and events, and fences on
+ * request. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';

@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Lock Service: shared and exclusive locks on named resources. Begin with `LckLibrary`. The default export
+ * is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin } from 'chorale/sdk/engine';
 import { LckEngine } from './engine.js';
 import { monitoring } from './monitoring.js';

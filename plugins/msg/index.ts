@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Message Service: named queues with priorities, queue groups, and replies. Begin with `MsgLibrary`. The
+ * default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin } from 'chorale/sdk/engine';
 import { MsgEngine } from './engine.js';
 import { monitoring } from './monitoring.js';

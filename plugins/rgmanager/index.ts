@@ -1,3 +1,9 @@
+/**
+ * The resource manager, which runs the services of a cluster.conf. `openResourceManager` reports their state, and starts,
+ * stops and moves them. The default export is the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
 import { InstalledAgents } from './agents/installed.js';

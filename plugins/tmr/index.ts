@@ -1,3 +1,9 @@
+/**
+ * The SA Forum's Timer Service: single and periodic timers of one program. Begin with `TmrLibrary`. The default export is
+ * the plugin that the daemons load.
+ *
+ * @packageDocumentation
+ */
 import { definePlugin } from 'chorale/sdk/engine';
 import { TmrEngine } from './engine.js';
 import { SERVICE } from './operations.js';

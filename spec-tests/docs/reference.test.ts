@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { IMPORT_PATHS } from '../../packaging/docs/import-paths.js';
+import { introductionOf, readExamples } from '../../packaging/docs/texts.js';
 import { publicCalls } from './public-calls.js';
 
 describe('the API reference', () => {
@@ -28,6 +29,11 @@ describe('the API reference', () => {
     expect(calls).to.have.length.above(900);
     const missing = calls.filter(({ isDocumented }) => !isDocumented).map(({ name }) => name);
     expect(missing, `\n${missing.join('\n')}\n`).to.have.length(0);
+  });
+
+  it('has an introduction to each import path, and finds its examples in the manual', () => {
+    for (const path of IMPORT_PATHS.keys()) expect(introductionOf(path), path).to.have.length.above(40);
+    expect(readExamples().map(({ call }) => call)).to.include.members(['connect', 'defineService']);
   });
 
   it('has every import path in the table of docs/reference/api.md', () => {

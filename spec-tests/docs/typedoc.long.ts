@@ -18,6 +18,13 @@ describe('npm run docs', function () {
     expect(readdirSync(join(OUTPUT, 'modules'))).to.have.members(pages);
   });
 
+  it('begins with the table of import paths, and has introductions and examples', () => {
+    const page = (name: string): string => readFileSync(join(OUTPUT, `${name}.html`), 'utf8');
+    expect(page('index')).to.include('<table>').and.include('href="modules/chorale_sdk_engine.html"');
+    expect(page('modules/chorale_lck')).to.include('shared and exclusive locks');
+    expect(page('functions/chorale_sdk.defineService')).to.match(/Example[^]*seats[^]*Type Parameters/);
+  });
+
   it('has the calls with their names in C, and no internal member', () => {
     const page = readFileSync(join(OUTPUT, 'classes/chorale_ckpt.CkptCheckpoint.html'), 'utf8');
     expect(page).to.include('saCkptCheckpointWrite');

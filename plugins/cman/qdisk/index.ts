@@ -1,4 +1,8 @@
-/** The quorum disk of the Red Hat cluster suite: a shared disk that contributes votes. */
+/**
+ * The quorum disk of the Red Hat cluster suite: a shared disk that contributes votes. `makeDisk` initializes one.
+ *
+ * @packageDocumentation
+ */
 export { readClusterDocument } from './cluster-document.js';
 export { blocksOf, contentOf, labelOf, makeDisk } from './device.js';
 export type { Device } from './device.js';

@@ -1,0 +1,28 @@
+// @minutes 1
+import { expect } from 'chai';
+import { readExamples } from '../../packaging/docs/texts.js';
+import { Project } from '../install/project.js';
+
+/** The tests of their pages run the examples that name a file. */
+const EXAMPLES = readExamples().filter(({ code }) => !code.startsWith('// '));
+
+describe('the examples of the API reference', function () {
+  this.timeout(600_000);
+  let project: Project;
+  before('compile', async () => {
+    project = new Project();
+    project.link('@types/node');
+    for (const { call, code } of EXAMPLES) project.write(`${call}.ts`, code);
+    const compilerOptions = { target: 'es2022', module: 'nodenext', types: ['node'], skipLibCheck: true };
+    project.write('tsconfig.json', JSON.stringify({ compilerOptions }));
+    // Those that run may be JavaScript without type arguments. The others need a cluster with more than the development node has.
+    const { stdout } = await project.run('tsc');
+    for (const { call, output } of EXAMPLES) if (output === undefined) expect(stdout).not.to.include(`${call}.ts(`);
+    await project.develop();
+  });
+  after(() => project.close());
+
+  for (const { call, output } of EXAMPLES.filter(({ output }) => output !== undefined))
+    it(`${call} prints its output`, async () =>
+      expect(await project.output('node', `${call}.js`)).to.equal(output!.trim()));
+});
