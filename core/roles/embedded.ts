@@ -1,4 +1,3 @@
-import { CsError } from '../base/errors.js';
 import type { ClusterConfig } from '../config/model.js';
 import { deploymentPart, developmentDeploymentPart } from '../coordination/daemon/deployment/part.js';
 import { expectedVotesPart } from '../daemon/embedded/expected-votes.js';
@@ -22,16 +21,6 @@ const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemo
 /** A node that gets a new directory at each start stays the same for its clients, like one whose disk was replaced. */
 const temporaryLabelPart = definePart(clusterLabelPart, (daemon) => clusterLabel(daemon, ''));
 
-/** A program that starts together with `chorale dev` waits for the first deployment, instead of finding no such service. */
-function awaitedServicesPart(names: readonly string[]): PartDefinition {
-  return definePart('awaited services', (daemon) => ({
-    start() {
-      for (const name of names)
-        daemon.node.host.reserve(name, new CsError('ERR_TRY_AGAIN', `service ${name} is not deployed yet`));
-    },
-  }));
-}
-
 /**
  * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no
  * transport, but if it has an address it listens there, so that nodes that are added find it.
@@ -49,10 +38,12 @@ export function embeddedNode(
   ];
   return {
     ...ringNode,
-    parts: [awaitedServicesPart(awaitedServices), ...ringNode.parts, expectedVotesPart]
+    parts: [...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part))
-      .map((part) => (part === deploymentPart && socketPath !== undefined ? developmentDeploymentPart : part))
+      .map((part) =>
+        part === deploymentPart && socketPath !== undefined ? developmentDeploymentPart(awaitedServices) : part,
+      )
       .map((part) => (part === clusterLabelPart && isTemporary ? temporaryLabelPart : part)),
     ...(isAlone && { openTransport: openAloneTransport }),
     isLatencyCritical: false,

@@ -16,6 +16,8 @@ export interface DeploymentEffects {
 }
 
 export interface DeploymentNode {
+  /** The services that `chorale dev` has yet to deploy. A program that starts together with it waits for them. */
+  readonly awaited?: Set<string>;
   host(): PluginHost;
   /** Why a member does not run deployed code. Call it only on a synchronized ring. */
   refusalOf(member: number): string | undefined;

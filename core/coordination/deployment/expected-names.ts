@@ -17,7 +17,9 @@ export class ExpectedNames {
 
   update(doubt = this.engine.doubt): void {
     const { loader, context, node } = this.engine;
-    const names = this.deployed().filter((name) => loader.isExpected(name));
+    const deployed = this.deployed();
+    for (const name of deployed) node.awaited?.delete(name);
+    const names = [...deployed, ...(node.awaited ?? [])].filter((name) => loader.isExpected(name));
     node.host().expectServices({ names, doubt });
     // Over shared memory a missing service just has no socket, so the client's first connection has to tell it.
     const reason = doubt ?? (names.length > 0 ? 'a deployed service is starting' : undefined);

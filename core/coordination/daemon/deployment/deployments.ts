@@ -24,11 +24,13 @@ const UNOBSERVED: Progress = { waiting: '', end: () => undefined };
 /** Connects the deployment service to a daemon, or to its replay. */
 export class Deployments implements DeploymentNode {
   readonly requests: Requests;
+  readonly awaited: Set<string>;
 
   constructor(
     readonly daemon: Composition,
-    readonly mode: { readonly isDevelopment: boolean; readonly isReplay: boolean },
+    readonly mode: { readonly isDevelopment: boolean; readonly isReplay: boolean; readonly awaited: readonly string[] },
   ) {
+    this.awaited = new Set(mode.awaited);
     this.requests = new Requests(this);
   }
 

@@ -20,17 +20,19 @@ export interface DeploymentPart extends Part {
  */
 export const deploymentPart = partFor(false);
 /** A development node accepts deployments without `system.manage_config`. */
-export const developmentDeploymentPart = { ...partFor(true), token: deploymentPart.token };
+export function developmentDeploymentPart(awaited: readonly string[]): PartDefinition<DeploymentPart> {
+  return { ...partFor(true, awaited), token: deploymentPart.token };
+}
 
-function partFor(isDevelopment: boolean): PartDefinition<DeploymentPart> {
+function partFor(isDevelopment: boolean, awaited: readonly string[] = []): PartDefinition<DeploymentPart> {
   return definePart(
     'deployment',
-    (daemon) => partOf(daemon, { isDevelopment, isReplay: false }),
-    (daemon) => partOf(daemon, { isDevelopment, isReplay: true }),
+    (daemon) => partOf(daemon, { isDevelopment, isReplay: false, awaited }),
+    (daemon) => partOf(daemon, { isDevelopment, isReplay: true, awaited }),
   );
 }
 
-function partOf(daemon: Composition, mode: { isDevelopment: boolean; isReplay: boolean }): DeploymentPart {
+function partOf(daemon: Composition, mode: Deployments['mode']): DeploymentPart {
   let loaded: Deployments | undefined;
   const deployments = async (): Promise<Deployments> => {
     const { Deployments } = await import('./deployments.js');
@@ -51,7 +53,11 @@ function partOf(daemon: Composition, mode: { isDevelopment: boolean; isReplay: b
       const { node, config } = daemon;
       const hasFiles = existsSync(join(config.system.stateDir, diskDirectoryOf(DEPLOYMENTS, node.nodeId)));
       // A plugin for an earlier release may have the name.
-      if ((hasFiles || config.system.manageConfig) && node.host.service(DEPLOYMENTS) === undefined) await load();
+      if (
+        (hasFiles || config.system.manageConfig || mode.awaited.length > 0) &&
+        node.host.service(DEPLOYMENTS) === undefined
+      )
+        await load();
     },
   };
 }
