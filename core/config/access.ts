@@ -3,7 +3,7 @@ import { assignmentsIn } from './directive-tree.js';
 import type { Assignment, Section } from './directive-tree.js';
 import { ACCESS_DIRECTIVES } from './directives/access.js';
 import type { Environment } from './environment.js';
-import type { Report } from './errors.js';
+import type { Origin, Place, Report } from './errors.js';
 import type { AccessConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
@@ -11,6 +11,8 @@ import { nearest } from './text/words.js';
 import { resolveIds } from './users.js';
 
 const KEYS = ACCESS_DIRECTIVES.map(({ path }) => path.slice('access.'.length));
+/** It still counts as a section, so that the status page stays closed to applications. */
+const NO_GRANT: AccessConfig = { uids: [], gids: [], services: [], read: [], write: [] };
 const ALL_NAMES = '*';
 /** Any other name may be that of a service that is loaded or deployed later. */
 const COMMON_SERVICES = ['coordination', 'clustermap', 'votequorum', 'quorum'];
@@ -27,8 +29,8 @@ export async function accessOf(
   environment: Environment,
   report: Report,
 ): Promise<AccessConfig[]> {
-  const readers = sections.map((section) => new AccessReader(section, report));
-  const all = await Promise.all(readers.map((reader) => reader.read(environment)));
+  const readers = sections.map((section) => new AccessReader(section, environment, report));
+  const all = await Promise.all(readers.map((reader) => reader.read()));
   for (const [position, reader] of readers.entries()) {
     const { tokenFile } = all[position]!;
     if (tokenFile !== undefined && all.findIndex((other) => other.tokenFile === tokenFile) < position)
@@ -39,27 +41,32 @@ export async function accessOf(
       if (value.length > 0) store.set({ path, type: 'str', value: value.join(' ') }, reader.section.origin);
     }
   }
-  return all;
+  return all.map((one, position) => (readers[position]!.isFaulty ? NO_GRANT : one));
 }
 
 /** Anything doubtful is an error, because a guess would grant other rights than the operator meant. */
 class AccessReader {
+  isFaulty = false;
+
   constructor(
     readonly section: Section,
+    private readonly environment: Environment,
     private readonly report: Report,
   ) {}
 
-  async read(environment: Environment): Promise<AccessConfig> {
+  async read(): Promise<AccessConfig> {
+    const { environment } = this;
     this.checkKeys();
     const [services, read, write] = [this.services(), this.prefixes('read'), this.prefixes('write')];
     const tokenFile = this.tokenFile(environment);
     const ids = (['uid', 'gid'] as const).flatMap((kind) => this.words(kind).map((word) => ({ ...word, kind })));
-    const { uids, gids } = await resolveIds('access', ids, environment, this.report);
+    const { uids, gids, unknown } = await resolveIds('access', ids, environment, this.report);
     if (uids.includes(0)) {
       const at = { origin: this.lines('uid')[0]!.origin, key: 'access.uid' };
       this.report.warn(at, 'names root, who keeps all rights; run the application as another user');
     }
-    return { uids, gids, ...(tokenFile !== undefined && { tokenFile }), services, read, write };
+    const pending = unknown && { unknown, firstUser: this.words('uid')[0]?.value ?? '' };
+    return { uids, gids, ...pending, ...(tokenFile !== undefined && { tokenFile }), services, read, write };
   }
 
   lines(key: string): Assignment[] {
@@ -77,7 +84,12 @@ class AccessReader {
   }
 
   problem({ origin, key, value }: Assignment, text: string): void {
-    this.report.problem('parse', { origin, key: `access.${key}`, value }, text);
+    this.refuse({ origin, key: `access.${key}`, value }, text);
+  }
+
+  private refuse(at: Place, text: string): void {
+    this.isFaulty = true;
+    this.report.grantProblem(this.environment, at, text);
   }
 
   private checkKeys(): void {
@@ -92,10 +104,9 @@ class AccessReader {
       const meant = item.kind === 'assignment' ? nearest(key, KEYS, 2) : undefined;
       const advice = meant === undefined ? `it may hold ${KEYS.join(', ')}` : `did you mean "${meant}"?`;
       const at = { origin: item.origin, key: `access.${key}` };
-      this.report.problem('parse', at, `is not a key of an access section; ${advice}`);
+      this.refuse(at, `is not a key of an access section; ${advice}`);
     }
-    const needs = (what: string): void =>
-      this.report.problem('parse', { origin, key: 'access' }, `the section needs ${what}`);
+    const needs = (what: string): void => this.refuse({ origin, key: 'access' }, `the section needs ${what}`);
     if (['uid', 'gid', 'token_file'].every((key) => this.lines(key).length === 0))
       needs('"uid: USER", "gid: GROUP" or "token_file: FILE"');
     if (this.lines('services').length === 0) needs('"services: NAME ...", such as "services: coordination"');
@@ -114,12 +125,17 @@ class AccessReader {
     });
   }
 
+  /** A line counts up to its first mistake, which may begin a comment. */
   private prefixes(key: 'read' | 'write'): string[] {
-    return this.words(key).map((word) => {
-      if (word.value === ALL_NAMES) return '';
-      const problem = prefixProblem(word.value);
-      if (problem !== undefined) this.problem(word, problem);
-      return word.value;
+    let faulty: Origin | undefined;
+    return this.words(key).flatMap(({ origin, value }) => {
+      if (origin === faulty) return [];
+      if (value === ALL_NAMES) return '';
+      const problem = prefixProblem(value);
+      if (problem === undefined) return value;
+      faulty = origin;
+      this.report.grantProblem(this.environment, { origin, key: `access.${key}`, value }, problem);
+      return [];
     });
   }
 
@@ -135,6 +151,10 @@ function prefixProblem(prefix: string): string | undefined {
   if (invisible !== undefined) return `contains the invisible character ${codePoint(invisible)}; remove it`;
   if (prefix.includes('*')) return 'is a prefix, not a pattern; write "shop/" for all names that begin with it';
   if (prefix.startsWith('#')) return 'begins a comment, which needs a line of its own';
-  if (/^["']|["',;]$/.test(prefix)) return 'has quotes or punctuation around it; separate the prefixes by spaces only';
+  if (/^(\/\/|;|--$|<!--)|\/#/.test(prefix))
+    return 'looks like a comment, which needs a line of its own that begins with "#"';
+  if (/^["'`\u2018\u201c,]|^[[(][^\])]*$|^\[.*\/]$|["',;]$|^[|+&]+$/.test(prefix))
+    return 'has quotes or punctuation around it; separate the prefixes by spaces only';
+  if (/[/:._-][,;|]/.test(prefix)) return 'looks like a list; separate the prefixes by spaces only';
   return undefined;
 }

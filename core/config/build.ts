@@ -117,6 +117,7 @@ export async function buildConfig(
     system,
     uidgid,
     ...(access.length > 0 && { access }),
+    ...(report.grantFaults.length > 0 && { grantFaults: report.grantFaults }),
     services,
     ...(collected.serviceSettings.length > 0 && { serviceSettings }),
     ...(satellites && { satellites }),

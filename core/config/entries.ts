@@ -28,9 +28,13 @@ export function entriesOf(
       setIfAbsent({ path: 'totem.interface.0.mcastport', type: 'u16', value: totem.interface.mcastPort });
     }
   }
-  for (const uid of uidgid.uids) set({ path: `uidgid.config.uid.${uid}`, type: 'u8', value: 1 });
-  for (const gid of uidgid.gids) set({ path: `uidgid.config.gid.${gid}`, type: 'u8', value: 1 });
+  operatorEntries(uidgid).forEach(set);
   return [...entries.values()];
+}
+
+export function operatorEntries({ uids, gids }: UidGidConfig): CmapEntry[] {
+  const ids = [...uids.map((uid) => `uid.${uid}`), ...gids.map((gid) => `gid.${gid}`)];
+  return ids.map((id) => ({ path: `uidgid.config.${id}`, type: 'u8', value: 1 }));
 }
 
 /** The `runtime.config.` keys, as Corosync has them: the values in use, computed ones included. They change with every reload. */

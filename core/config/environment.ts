@@ -34,6 +34,8 @@ export interface Environment {
   readonly variables?: Readonly<Record<string, string | undefined>>;
   /** Whether another node with a `nodeid` counts as down while this name of it does not resolve. Otherwise that is an error. */
   mayBeUnresolved?(name: string): boolean;
+  /** @internal Whether this faulty line of an `access` or `uidgid` section only grants nothing. Otherwise it is an error. */
+  tolerates?(key: string, value: string | undefined): boolean;
   hasDirectory(path: string): boolean;
   /** All that are configured, those of working interfaces first. */
   localAddresses(): readonly LocalAddress[];

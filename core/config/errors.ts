@@ -1,4 +1,5 @@
-import type { ClusterConfig } from './model.js';
+import type { Environment } from './environment.js';
+import type { ClusterConfig, GrantFault } from './model.js';
 import { visible } from './text/invisible.js';
 
 /** Replaces a secret in messages. */
@@ -96,6 +97,8 @@ interface Warning {
 /** Collects problems and warnings while a configuration is read. */
 export class Report {
   readonly problems: ConfigProblem[] = [];
+  /** @internal */
+  readonly grantFaults: GrantFault[] = [];
   /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
   unmatched: UnmatchedNodes | undefined;
@@ -126,6 +129,14 @@ export class Report {
 
   problem(stage: ProblemStage, at: Place, text: string, mayPass = false): void {
     this.problems.push({ ...at, stage, text, ...(mayPass && { mayPass }) });
+  }
+
+  /** @internal The caller leaves the grant out. */
+  grantProblem(environment: Environment, at: Place, text: string): void {
+    const { key, value } = at;
+    if (environment.tolerates?.(key, value) !== true) return this.problem('parse', at, text);
+    this.grantFaults.push({ key, value, text: formatProblem({ ...at, text }) });
+    this.warn(at, text);
   }
 
   /** @param meant the suggested path; if that key turns out to be missing, this warning becomes the problem */

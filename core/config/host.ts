@@ -13,6 +13,8 @@ import { interfaceEntries } from '../platform/interfaces.js';
 import type { Environment, LocalAddress, NumericAddress } from './environment.js';
 
 const run = promisify(execFile);
+/** An LDAP server that does not answer must not hold up a start. */
+const NSS_TIMEOUT_MS = 10_000;
 
 /**
  * The real host.
@@ -83,7 +85,13 @@ async function reverseName(address: string): Promise<string | undefined> {
 async function lookUp(database: 'passwd' | 'group', name: string): Promise<number | undefined> {
   if (/[^A-Za-z0-9_.@\\$-]|^-/.test(name)) return undefined;
   const local = idIn(await readFile(`/etc/${database}`, 'utf8').catch(() => ''), name);
-  return local ?? idIn((await run('getent', [database, name]).catch(() => ({ stdout: '' }))).stdout, name);
+  return (
+    local ??
+    idIn(
+      (await run('getent', [database, name], { timeout: NSS_TIMEOUT_MS }).catch(() => ({ stdout: '' }))).stdout,
+      name,
+    )
+  );
 }
 
 /** The uid of a user in /etc/passwd, for a caller that cannot wait. */

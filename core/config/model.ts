@@ -29,6 +29,8 @@ export interface ClusterConfig {
   readonly uidgid: UidGidConfig;
   /** The grants of applications, in file order. Missing if there is none. */
   readonly access?: readonly AccessConfig[];
+  /** @internal The grants that are not in effect: see `Environment.tolerates`. Missing if there is none. */
+  readonly grantFaults?: readonly GrantFault[];
   /** Third-party service engines to load, in file order. */
   readonly services: readonly ServiceConfig[];
   /** Missing without the section. It has secrets. */
@@ -180,14 +182,26 @@ export interface FlightRecorderConfig {
 export interface UidGidConfig {
   readonly uids: readonly number[];
   readonly gids: readonly number[];
-  /** Names that this host does not know, in a file that is read for another one. */
+  /** Names that this host does not know, in a file that is read for another one or by a daemon. */
   readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
+}
+
+/** @internal A problem of an `access` or `uidgid` section. */
+export interface GrantFault {
+  readonly key: string;
+  readonly value: string | undefined;
+  /** The place, the cause and the remedy. */
+  readonly text: string;
 }
 
 /** One `access` section, names resolved: who gets the rule. */
 export interface AccessConfig extends AccessRule {
   readonly uids: readonly number[];
   readonly gids: readonly number[];
+  /** @internal Names that this host does not know. */
+  readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
+  /** @internal With `unknown`: the user as whom the token calls, as it is written. */
+  readonly firstUser?: string;
   /** Absolute path. */
   readonly tokenFile?: string;
   /** @internal The token also covers the services that are deployed later. Only the development node sets this. */

@@ -7,6 +7,11 @@ import type { ClusterConfig } from './model.js';
 /** Bounds the delay that an unresponsive DNS server adds to a reload. */
 const RESOLVE_TIMEOUT_MS = 1000;
 
+/** The host environment for a start, which neither another node's name nor a grant may prevent. */
+export function startingHost(host: Environment): Environment {
+  return { ...host, isStarting: true, mayBeUnresolved: () => true, tolerates: () => true };
+}
+
 /**
  * The host environment for a reload. Values in use survive outages: the node's address counts as local while its link is down, and a
  * name that no longer resolves keeps its address.
@@ -21,6 +26,7 @@ export function runningHost(host: Environment, current: ClusterConfig): Environm
     localAddresses: () => [...host.localAddresses(), ...own.map(numeric)],
     // A new name that does not resolve is more likely a mistake, and the reload can be repeated.
     mayBeUnresolved: (name) => named.some((one) => one.name === name),
+    tolerates: (key, value) => current.grantFaults?.some((one) => one.key === key && one.value === value) === true,
     resolve: async (name) => {
       const node = named.find((one) => one.name === name);
       if (node === undefined) return host.resolve(name);

@@ -74,7 +74,7 @@ export interface DaemonCommands {
   stopWorkloads: null;
   /** The same in releases up to 0.4.0, in which each service prepared on its own. */
   prepareStop: null;
-  drain: { readonly id: number; readonly nodeId: number };
+  drain: { readonly id: number; readonly nodeId: number; readonly skipsStartCheck?: boolean };
   cancelDrain: { readonly id: number };
   resume: { readonly nodeId: number };
   deployment: DeploymentCommand;

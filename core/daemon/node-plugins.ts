@@ -14,6 +14,8 @@ import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { repairState, skipEntry } from './durable-repair.js';
+import { isOptional, leftOut } from './optional-services.js';
+import type { LeftOutService } from './optional-services.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */
@@ -33,6 +35,8 @@ export interface PluginChanges {
   readonly added: ImportedServices;
   /** Services that an operator loaded and that the configuration now lists. They keep running. */
   readonly adopted: readonly NodePlugin[];
+  /** Services that were left out at the start, and still cannot be loaded. */
+  readonly failed: readonly LeftOutService[];
 }
 
 /** Maximum time that a command waits for its service to synchronize. The client gives up after 10 s. */
@@ -71,6 +75,28 @@ export async function importServices(
   return imported;
 }
 
+/** As `importServices`, for a daemon's start: an optional plugin that cannot be imported is left out. */
+export async function importAtStart(importPlugin: PluginImporter, config: ClusterConfig) {
+  const imported = [];
+  const failed: LeftOutService[] = [];
+  for (const section of config.services) {
+    try {
+      imported.push(...(await importServices(importPlugin, config, [section])));
+    } catch (error) {
+      if (!isOptional(section, config)) throw error;
+      failed.push(leftOut(section, error));
+    }
+  }
+  return { imported: markOptional(imported, config), failed };
+}
+
+export function markOptional(services: ImportedServices, config: ClusterConfig): ImportedServices {
+  return services.map((one) => ({
+    ...one,
+    request: { ...one.request, isOptional: isOptional(one.plugin.section!, config) },
+  }));
+}
+
 /** Reads a plugin from disk, with the settings of the section that names it, if there is one. */
 export function importAgain({ config, importPlugin }: Composition, place: string): Promise<Plugin> {
   const directory = dirname(config.file);
@@ -82,6 +108,7 @@ export function importAgain({ config, importPlugin }: Composition, place: string
 
 /** The plugins of a running daemon, both configured and loaded by an operator. */
 export class NodePlugins {
+  leftOut: readonly LeftOutService[] = [];
   private plugins: readonly NodePlugin[];
 
   constructor(
@@ -89,6 +116,24 @@ export class NodePlugins {
     private readonly command: NodeAccess['command'],
   ) {
     this.plugins = daemon.configured.map(({ plugin }) => plugin);
+  }
+
+  /** Of the configured plugins that are loaded. */
+  get runningSpecifiers(): string[] {
+    return this.plugins.flatMap(({ service, section }) =>
+      section && !this.isDeployed(service) ? section.specifier : [],
+    );
+  }
+
+  /** @param failed the services whose import has failed. Those that the node has refused are added */
+  startsWithout(failed: readonly LeftOutService[]): void {
+    const { configured, node } = this.daemon;
+    const refused = configured.filter(({ request }) => node.refusedPlugins.has(request));
+    this.plugins = this.plugins.filter((one) => !refused.some(({ plugin }) => plugin === one));
+    this.leftOut = [
+      ...failed,
+      ...refused.map(({ plugin, request }) => leftOut(plugin.section!, node.refusedPlugins.get(request))),
+    ];
   }
 
   /** Loads a plugin, given the operator's working directory `typedIn`. Resolves to a message for the operator once it serves. */
@@ -111,6 +156,7 @@ export class NodePlugins {
     const request: LoadRequest = { plugin, withAuxiliaries: true, ...(section && { serviceVersion: section.version }) };
     this.command('load', { specifier: place }, () => host.load([request]));
     this.plugins = [...this.plugins, { service: name, place, ...(section && { section }) }];
+    this.leftOut = this.leftOut.filter((one) => section === undefined || !sameService(one.section, section));
     const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
     const service = host.service(name);
     const conflict = service?.naming.conflicts[0]?.text;
@@ -210,11 +256,12 @@ export class NodePlugins {
     );
     const adopted: NodePlugin[] = [];
     const wanted: ServiceConfig[] = [];
+    const retried: ServiceConfig[] = [];
     for (const section of next.services) {
       if (this.plugins.some((one) => one.section !== undefined && sameService(one.section, section))) continue;
       const loaded = this.plugins.find((one) => one.section === undefined && one.place === this.placeOf(section));
       if (loaded !== undefined && this.versionOf(loaded) === section.version) adopted.push({ ...loaded, section });
-      else wanted.push(section);
+      else (this.leftOut.some((one) => sameService(one.section, section)) ? retried : wanted).push(section);
     }
     const imported = await importServices(this.daemon.importPlugin, next, wanted, true);
     const added = imported.filter(({ plugin }) => !this.isDeployed(plugin.service));
@@ -222,11 +269,25 @@ export class NodePlugins {
       const other = this.plugins.find((one) => one.section === undefined && one.service === plugin.service);
       if (other !== undefined) gone.push(other);
     }
-    host.rehearse(
-      gone.map(({ service }) => service),
-      added.map(({ request }) => request),
-    );
-    return { gone, added, adopted };
+    const rehearse = (more: ImportedServices = []): void =>
+      host.rehearse(
+        gone.map(({ service }) => service),
+        [...added, ...more].map(({ request }) => request),
+      );
+    // A known fault must not block the changes of others.
+    const failed: LeftOutService[] = [];
+    for (const section of retried) {
+      try {
+        const repaired = await importServices(this.daemon.importPlugin, next, [section], true);
+        if (this.isDeployed(repaired[0]!.plugin.service)) continue;
+        rehearse(repaired);
+        added.push(...repaired);
+      } catch (error) {
+        failed.push(leftOut(section, error));
+      }
+    }
+    rehearse();
+    return { gone, added, adopted, failed };
   }
 
   /** As `changesFor`, and lets the services that end hand their work over. `apply` or `abort` has to follow. */
@@ -243,7 +304,7 @@ export class NodePlugins {
   }
 
   /** Atomic; throws a PluginError. */
-  apply({ gone, added, adopted }: PluginChanges): void {
+  apply({ gone, added, adopted, failed }: PluginChanges): void {
     const { host } = this.daemon.node;
     const unloaded = gone.map(({ service }) => service);
     const sections = {
@@ -256,6 +317,7 @@ export class NodePlugins {
         added.map(({ request }) => request),
       ),
     );
+    this.leftOut = failed;
     const staying = this.plugins.filter(
       (one) => !gone.includes(one) && !adopted.some(({ service }) => service === one.service),
     );

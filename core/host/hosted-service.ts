@@ -1,3 +1,4 @@
+import type { Clock } from '../base/clock.js';
 import type { Condition } from '../base/conditions.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceState } from '../protocol/node-status.js';
@@ -21,6 +22,7 @@ import { refuseUnknownRequest } from './refusals.js';
 import { checkGrantable, guardedRequests } from './request-rights.js';
 import type { FunctionCounters, MessageTarget } from './router.js';
 import type { Client, RequestRoom, ServiceEngine } from './service-engine.js';
+import { SyncWait, needsSyncLimit } from './sync-wait.js';
 import type { Inbox } from './turns/inbox.js';
 
 const TRACE_LINES = 12;
@@ -67,6 +69,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** The engine has not been synchronized yet, even if the node was on an earlier ring. */
   private fresh = true;
   private synchronizing = false;
+  private syncWait: SyncWait | undefined;
   private refusalRemedy: string | undefined;
   /** For `watch`, by function number and by request id. */
   private readonly messageSites: Int32Array;
@@ -219,6 +222,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   deliver(fn: number, message: MessageView, sender: number): void {
     if (this.state !== 'running') return this.observe(fn, message);
+    this.syncWait?.delivered(message, sender);
     try {
       if (this.inbox.isBehind) this.inbox.defer(fn, message, sender);
       else if (this.defersMessages && !this.synchronizing) this.handleInTurn(fn, message, sender);
@@ -306,13 +310,26 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.synchronizing = true;
+    if (needsSyncLimit(this.id, this.name, this.durability !== undefined))
+      this.syncWait = new SyncWait(this.nodeId, this.counters.tx);
     const came = this.fresh ? transitional.filter((nodeId) => nodeId === this.nodeId) : transitional;
     this.afterMessages('syncInit', () => this.engine.sync!.syncInit(came, members, ringId));
   }
 
   syncProcess(): boolean {
     if (this.running && this.inbox.isBehind) return false;
-    return this.guarded('syncProcess', () => this.engine.sync!.syncProcess()) || !this.running;
+    const isDone = this.guarded('syncProcess', () => this.engine.sync!.syncProcess()) || !this.running;
+    if (isDone) this.syncWait = undefined;
+    else if (this.syncWait !== undefined) this.syncWait.isPending = true;
+    return isDone;
+  }
+
+  /** @internal Isolates an engine that will not finish its synchronization. */
+  checkSyncProgress(clock: Clock): void {
+    if (!this.running || this.syncWait?.isPending !== true) return;
+    const reason = this.syncWait.check(clock.now());
+    const remedy = 'it must return true once it has sent its own state';
+    if (reason !== undefined) this.isolate('syncProcess', `it has ${reason}, while all services waited; ${remedy}`);
   }
 
   syncActivate(): void {
@@ -325,6 +342,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   syncAbort(): void {
+    this.syncWait = undefined;
     this.afterMessages('syncAbort', () => this.engine.sync!.syncAbort());
     this.synchronizing = false;
   }

@@ -183,7 +183,7 @@ export class PluginHost {
     this.started = true;
     for (const service of this.services) {
       service.start();
-      if (service.state === 'failed') {
+      if (service.state === 'failed' && this.requestOf(service.name).isOptional !== true) {
         throw new PluginError(
           'PLUGIN_START_FAILED',
           `service ${service.name} of plugin ${describePlugin(service.plugin)} did not start: ${service.failure!}. ` +

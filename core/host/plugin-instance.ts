@@ -36,6 +36,8 @@ export interface LoadRequest {
   readonly settings?: PluginSettings;
   /** @internal The plugin's auxiliaries are loaded too. A simulated node lists the ones that it wants. */
   readonly withAuxiliaries?: true;
+  /** @internal A node starts without this plugin, if it cannot be loaded or started. */
+  readonly isOptional?: boolean;
   /** The plugin that this one replaced. */
   readonly before?: Plugin;
   /** @internal The deployment service manages the plugin. */

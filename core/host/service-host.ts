@@ -77,7 +77,8 @@ export class ServiceHost {
     const logger = loggerOf('SYNC');
     const names = new ServiceNames(ring.nodeId, () => this.plugins.services, loggerOf('SERV'));
     const isReady = (): boolean => !this.plugins.services.some((service) => service.delaysSynchronization);
-    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, names, isReady, onComplete });
+    const onPending = (): void => this.plugins.services.forEach((service) => service.checkSyncProgress(clock));
+    this.sync = new SyncEngine({ totem: ring, logger, clock, littleEndian, names, isReady, onPending, onComplete });
     const rules = (): QuorumRules => this.quorumRules(dependencies.nodes?.() ?? []);
     const scheduler = new TurnScheduler(clock, dependencies.simulatedSteps);
     const watch = callWatch(dependencies);

@@ -1,6 +1,7 @@
 import { close, constants, open, openSync, write } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { attempt } from '../base/errors.js';
 import type { LineDestination } from '../platform/native-calls.js';
 import type { Sink } from './sink.js';
 
@@ -13,6 +14,7 @@ const RETRY_MS = 20;
 /** O_NONBLOCK: opening a pipe must not wait for a reader. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK;
 const NEW_LINE = 10;
+const NOT_OPEN = -1;
 
 /**
  * Writes through the thread pool, so that a slow disk or a blocked reader never stalls the ring. `process.stderr` would write
@@ -40,7 +42,7 @@ export class DescriptorSink implements Sink {
     return done;
   }
 
-  private async writeAll(bytes: Buffer): Promise<void> {
+  protected async writeAll(bytes: Buffer): Promise<void> {
     for (let offset = 0; offset < bytes.length;) {
       try {
         const { bytesWritten } = await writeFile(this.descriptor, bytes, offset, bytes.length - offset, null);
@@ -57,9 +59,15 @@ export class DescriptorSink implements Sink {
 
 /** A log file; lines are appended. */
 export class FileSink extends DescriptorSink {
-  /** @throws the system's error if the file cannot be written */
-  constructor(private readonly path: string) {
-    super(openSync(path, APPEND));
+  /**
+   * @param mayOpenLater each write tries to open the file, if that fails now
+   * @throws the system's error if the file cannot be written
+   */
+  constructor(
+    private readonly path: string,
+    mayOpenLater = false,
+  ) {
+    super(mayOpenLater ? (attempt(() => openSync(path, APPEND)) ?? NOT_OPEN) : openSync(path, APPEND));
   }
 
   /** By name, because a rotation closes the descriptor. */
@@ -71,12 +79,17 @@ export class FileSink extends DescriptorSink {
     return this.inTurn(async () => {
       const old = this.descriptor;
       this.descriptor = await openFile(this.path, APPEND);
-      await closeFile(old);
+      if (old !== NOT_OPEN) await closeFile(old);
     });
   }
 
   close(): Promise<void> {
-    return this.inTurn(() => closeFile(this.descriptor));
+    return this.inTurn(async () => (this.descriptor === NOT_OPEN ? undefined : closeFile(this.descriptor)));
+  }
+
+  protected override async writeAll(bytes: Buffer): Promise<void> {
+    if (this.descriptor === NOT_OPEN) this.descriptor = await openFile(this.path, APPEND);
+    await super.writeAll(bytes);
   }
 }
 

@@ -66,11 +66,12 @@ export function createLogging(
   return new TargetedLogging(logging, identity, sinks, recent);
 }
 
-function hostSinks(identity: LogIdentity): SinkFactory {
+/** @internal While `isStarting`, a file that cannot be opened is no error, and is tried again. */
+export function hostSinks(identity: LogIdentity, isStarting = () => false): SinkFactory {
   return {
     stderr: () => new DescriptorSink(STDERR_FD),
     syslog: () => new SyslogSink(identity),
-    file: (path) => new FileSink(path),
+    file: (path) => new FileSink(path, isStarting()),
   };
 }
 

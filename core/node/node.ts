@@ -22,6 +22,7 @@ import type { ClientHub } from '../host/client-hub.js';
 import type { ClientGate, Credentials } from '../host/client-transport.js';
 import { ClockScope } from '../host/clock-scope.js';
 import { ExitCode, StartError } from '../host/errors.js';
+import { loadInitial } from '../host/initial-load.js';
 import { messageOf } from '../base/errors.js';
 import { connectLocally } from '../host/local-connection.js';
 import { DEFAULT_NETMTU } from './node-options.js';
@@ -88,6 +89,8 @@ export interface RingCounters {
  */
 export class ChoraleNode {
   readonly nodeId: number;
+  /** @internal The errors of the optional plugins that could not be loaded. */
+  readonly refusedPlugins: ReadonlyMap<LoadRequest, unknown>;
   /** Loads and unloads services, also while the node runs. */
   readonly host: PluginHost;
   readonly hub: ClientHub;
@@ -158,7 +161,7 @@ export class ChoraleNode {
       retransmitted: this.ring.statistics.retransmitted,
       tokens: this.ring.statistics.tokensReceived,
     }));
-    this.whileStarting(() => this.host.load(bindings.plugins));
+    this.refusedPlugins = this.whileStarting(() => loadInitial(this.host, bindings.plugins));
   }
 
   /**
@@ -401,9 +404,9 @@ export class ChoraleNode {
     });
   }
 
-  private whileStarting(step: () => void): void {
+  private whileStarting<T>(step: () => T): T {
     try {
-      step();
+      return step();
     } catch (error) {
       this.shutDown('crashed');
       throw new StartError(ExitCode.SERVICE_ENGINE, messageOf(error), { cause: error });

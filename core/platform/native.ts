@@ -255,7 +255,7 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /**
    * For a worker thread, once. When its heap is full, `flag[0]` changes from 0 to 1, and the thread waits until its parent has terminated
    * it and changed the flag. Node.js alone would abort the process if the last allocation was large. Returns false if V8 lacks the hook.
-   * After a fatal error of V8 the flag becomes 3, and the thread is suspended for good.
+   * After a fatal error of V8 or Node.js the flag becomes 3, and the thread is suspended for good.
    *
    * @internal
    */

@@ -2,6 +2,7 @@
 export interface MaintenanceRequest {
   readonly kind: 'drain' | 'resume';
   readonly nodeId: number;
+  readonly skipsStartCheck?: boolean;
 }
 
 export interface MaintenanceReply {

@@ -162,6 +162,22 @@ export const NODE = defineConditions({
     text: 'the HTTP listener is not bound: {cause}; correct system.http, or free the address',
     notes: 'The daemon retries by itself.',
   },
+  'grant-unresolved': {
+    severity: 'warning',
+    text: 'a grant is not in effect: {problem}',
+    notes:
+      'The node runs without it; see [a grant that cannot be resolved](access.md#a-grant-that-cannot-be-resolved).',
+  },
+  'token-file-changed': {
+    severity: 'warning',
+    text: 'a token is valid only until the next reload or start: {problem}',
+    notes: 'Its file was emptied, deleted or damaged. To revoke the token now, run `chorale reload`.',
+  },
+  'service-left-out': {
+    severity: 'critical',
+    text: 'this node runs without service "{name}": {cause}; when that is corrected, run: chorale reload',
+    notes: 'Its plugin could not be loaded at the [start](troubleshooting.md#the-daemon-does-not-start).',
+  },
   'service-bugs': {
     severity: 'warning',
     text: 'service {service} had {bugs} bugs: see the log',

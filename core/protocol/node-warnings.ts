@@ -38,6 +38,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     ...(overview.rings ? conditionsIn(overview.rings) : []),
     ...serviceWarnings(overview),
     ...configWarnings(overview),
+    ...conditionsIn({ ...overview, warnings: [] }),
     ...ofPlugins.filter(({ code }) => code !== 'workload-down'),
     ...clientWarnings(overview),
   ]);

@@ -1,11 +1,15 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { text as readAll } from 'node:stream/consumers';
-import { ConfigError } from '../config/errors.js';
+import { ConfigError, formatProblem } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
-import { textsOf } from '../config/validation/faults.js';
+import { startingHost } from '../config/running-host.js';
+import { Source, textsOf } from '../config/validation/faults.js';
+import type { Fault } from '../config/validation/faults.js';
 import { decodeCandidate, encodeFaults } from '../config/validation/validator-process.js';
+import type { Restart } from '../config/validation/validator-process.js';
+import { isOptional } from '../daemon/optional-services.js';
 import { pidFilePath } from '../daemon/process/requirements.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { roleOf } from './index.js';
@@ -29,7 +33,24 @@ export async function checkConfiguration(file: string, instance: string | undefi
 
 /** The output of the process that `validatorCommand` describes. */
 export async function checkStandardInput(): Promise<string> {
-  return encodeFaults(await validate(decodeCandidate(await readAll(process.stdin))));
+  const request = decodeCandidate(await readAll(process.stdin));
+  return encodeFaults(await ('config' in request ? validate(request) : restartFaults(request)));
+}
+
+/** The faults that would prevent a start, or cost the node a service that it has now. */
+async function restartFaults({ source, instance, workingDirectory, running }: Restart): Promise<Fault[]> {
+  try {
+    const { config } = await loadConfig(source, startingHost({ ...thisHost(instance), workingDirectory }));
+    const services = config.services.filter((one) => running.includes(one.specifier) || !isOptional(one, config));
+    const faults = await validate(
+      { config: { ...config, services } },
+      { instance, isRunning: true, isStartOnly: true },
+    );
+    return faults.filter(({ severity, code }) => severity === 'fatal' && code !== 'tolerated');
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return error.problems.map((problem) => ({ severity: 'fatal', source: Source.START, text: formatProblem(problem) }));
+  }
 }
 
 async function checkNode(file: string, instance: string | undefined): Promise<CheckResult> {

@@ -8,14 +8,14 @@ import type { ChoraleNode, NodeBindings } from '../node/node.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { KeyRing } from '../daemon/encryption/key-ring.js';
 import { checkClientSockets } from '../daemon/libqb-server.js';
-import { importServices } from '../daemon/node-plugins.js';
+import { importAtStart, importServices } from '../daemon/node-plugins.js';
 import type { ImportedServices } from '../daemon/node-plugins.js';
 import { openAloneTransport, readKeys } from '../daemon/node-transport.js';
 import { dependencies } from '../daemon/parts/dependencies.js';
 import type { DaemonOptions } from '../daemon/parts/dependencies.js';
 import { Composition } from '../daemon/parts/part.js';
 import { NO_RECORDER, recorderPart } from '../daemon/parts/recorder.js';
-import { reloadPart } from '../daemon/parts/reload.js';
+import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { roleOf } from './index.js';
 import type { Role } from '../daemon/parts/role.js';
 
@@ -50,8 +50,12 @@ export interface Daemon {
 export async function createDaemonNode(options: DaemonOptions): Promise<Daemon> {
   const { config } = options;
   checkStateDirectory(config.system.stateDir);
-  const daemon = new RunningDaemon(options, await importServices(importContained, config, config.services));
+  const { imported, failed } = options.invocation
+    ? await importAtStart(importContained, config)
+    : { imported: await importServices(importContained, config, config.services), failed: [] };
+  const daemon = new RunningDaemon(options, imported);
   await daemon.assemble(daemon.role.openTransport);
+  daemon.get(pluginsPart).plugins.startsWithout(failed);
   await daemon.start();
   return daemon;
 }

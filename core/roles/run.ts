@@ -9,14 +9,14 @@ import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
-import { runningHost } from '../config/running-host.js';
+import { runningHost, startingHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
 import { CONSOLE_TO_LOG } from '../coordination/daemon/threads/messages.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { socketPath } from '../protocol/socket-path.js';
-import { createLogging } from '../log/logging.js';
+import { createLogging, hostSinks } from '../log/logging.js';
 import type { Logging } from '../log/logging.js';
 import { RecentLines } from '../log/recent-lines.js';
 import { loadNative } from '../platform/native.js';
@@ -90,9 +90,9 @@ class DaemonProcess {
   /** Undefined if it is stopped while it waits for the network. Rejects with a StartError or a ConfigError. */
   async start(report: StartReport): Promise<DaemonLifecycle | undefined> {
     // Captured now, so that a reload resolves relative paths the same way after the daemon has changed to its state directory.
-    const environment = { ...thisHost(this.options.instance), mayBeUnresolved: () => true };
+    const environment = thisHost(this.options.instance);
     const loaded = await loadWhenNetworkIsUp({
-      load: () => loadConfig(this.options.config, { ...environment, isStarting: true }),
+      load: () => loadConfig(this.options.config, startingHost(environment)),
       prepare: (known) => this.prepareWait(known, report),
       report,
       stdin: this.options.withStdin ? process.stdin : undefined,
@@ -126,6 +126,11 @@ class DaemonProcess {
       recent: this.recent,
       socketPath: socket,
       stateLock: this.stateLock,
+      invocation: {
+        source: this.options.config,
+        instance: call.instance,
+        workingDirectory: environment.workingDirectory,
+      },
       loadSource: (source): Promise<LoadedConfig> => loadConfig(source, runningHost(environment, daemon.config)),
       readConfig: async () => {
         const next = await loadConfig(this.options.config, runningHost(environment, daemon.config));
@@ -160,7 +165,8 @@ class DaemonProcess {
     const identity = { program: 'choraled', hostname: hostname(), pid: process.pid };
     this.config = config;
     this.logging?.reconfigure(config.logging);
-    return (this.logging ??= createLogging(config.logging, identity, undefined, this.recent));
+    const sinks = hostSinks(identity, () => this.stateLock === undefined);
+    return (this.logging ??= createLogging(config.logging, identity, sinks, this.recent));
   }
 
   /** The default pid file is always locked: it guards the client sockets beside it. Its name may change during a wait. */

@@ -34,6 +34,8 @@ import { roleOf } from './index.js';
 export interface Installed {
   readonly instance: string | undefined;
   readonly isRunning: boolean;
+  /** Leaves out the plugins' own checks, which may run agents, and which no start depends on. */
+  readonly isStartOnly?: boolean;
 }
 
 /**
@@ -57,7 +59,7 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   if (hasAddon)
     faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
-  return [...faults, ...(await pluginFaults(candidate, imported))];
+  return installed?.isStartOnly ? faults : [...faults, ...(await pluginFaults(candidate, imported))];
 }
 
 /** Puts the candidate in place of its file, and remembers which files the plugins read from the disk. */

@@ -39,6 +39,8 @@ export interface SyncOptions {
   };
   /** While this is false the node keeps its service list back, so that no member begins with the first service. */
   readonly isReady?: () => boolean;
+  /** @internal Called after each token at which the present service has more to send. It may remove that service. */
+  readonly onPending?: () => void;
   /** Every service is synchronized. Called before the ring returns to ordinary messages. */
   readonly onComplete: (members: readonly number[], ringId: RingId) => void;
 }
@@ -226,7 +228,10 @@ export class SyncEngine {
     if (phase === undefined) return this.complete();
     this.enter('process');
     this.eachToken(() => {
-      if (phase.participant?.syncProcess() === false) return true;
+      if (phase.participant?.syncProcess() === false) {
+        this.options.onPending?.();
+        return true;
+      }
       this.state = 'barrier';
       this.sendBarrier();
       return false;

@@ -1,12 +1,23 @@
 import { expect } from 'chai';
 import { NO_USER, includes, parseGrant } from '../../core/base/grant.js';
+import { ConfigText } from '../../core/config/config-text.js';
 import { differentSettings, effectiveSettings } from '../../core/config/effective.js';
+import type { Environment } from '../../core/config/environment.js';
+import { thisHost } from '../../core/config/host.js';
+import { loadConfig } from '../../core/config/load.js';
+import { startingHost } from '../../core/config/running-host.js';
+import { resolveUnknownIds } from '../../core/config/users.js';
 import { authorize, tokenCredentials } from '../../core/ipc/authorization.js';
 import { FILE, failure, load } from '../config/host.js';
 import { rule } from './granted.js';
 
 const BASE = 'totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: 10.0.0.1\nnodeid: 1\n}\n}\n';
 const section = (...lines: string[]): string => `access {\n${lines.join('\n')}\n}\n`;
+const HOST: Environment = {
+  ...thisHost(),
+  localAddresses: () => [{ address: '10.0.0.1', family: 4 }],
+  userId: async () => undefined,
+};
 const SHOP = ['uid: 1001', 'services: coordination'];
 
 describe('access sections', () => {
@@ -34,6 +45,10 @@ describe('access sections', () => {
     [[...SHOP, 'write: shop/*'], 'is a prefix, not a pattern'],
     [[...SHOP, 'write: shop/, cart/'], 'separate the prefixes by spaces only'],
     [[...SHOP, 'read: shop/ # the shop'], 'needs a line of its own'],
+    [[...SHOP, 'write: shop/,cart/'], 'looks like a list'],
+    [[...SHOP, 'write: shop/;cart/'], 'looks like a list'],
+    [[...SHOP, 'write: [shop/ cart/]'], 'punctuation around it'],
+    [[...SHOP, 'write: shop/ // for the shop'], 'looks like a comment'],
     [[...SHOP, 'services: *'], 'list each by the name'],
     [[...SHOP, 'services: control'], "only for root and the daemon's user"],
   ] as const) {
@@ -43,6 +58,31 @@ describe('access sections', () => {
         .and.include(FILE);
     });
   }
+
+  const atStart = async (text: string) => {
+    const source = new ConfigText(Buffer.from(BASE + text), FILE).asSource(FILE);
+    return (await loadConfig(source, startingHost(HOST))).config;
+  };
+
+  it('grant nothing doubtful at a start', async () => {
+    const config = await atStart(
+      section(...SHOP, 'write: shop/ // for all', 'write: cart/') + section(...SHOP, 'deny: a/'),
+    );
+    expect(config.access!.map(({ uids, write }) => [uids, write])).to.deep.equal([
+      [[1001], ['shop/', 'cart/']],
+      [[], []],
+    ]);
+    expect(config.grantFaults).to.have.length(2);
+  });
+
+  it('get the users that appear after a start', async () => {
+    const config = await atStart(`${section('uid: late 1001 never', 'services: cpg')}uidgid {\nuid: late\n}\n`);
+    expect(await resolveUnknownIds(config, HOST)).to.equal(config);
+    const next = await resolveUnknownIds(config, { ...HOST, userId: async (name) => ({ late: 77 })[name] });
+    expect([config.access![0]!.uids, next.access![0]!.uids]).to.deep.equal([[1001], [77, 1001]]);
+    expect(next.entries.map(({ path }) => path)).to.include('uidgid.config.uid.77');
+    expect(next.grantFaults!.map(({ value }) => value)).to.deep.equal(['never']);
+  });
 
   it('warn of a misspelled service, and of root', async () => {
     const { warnings } = await load(BASE + section('uid: 0', 'services: cordination'));

@@ -44,13 +44,13 @@ describe('cli: choraled', function () {
     });
 
     it('ends with the same codes when started: 8 without a file, 7 for logging', async () => {
-      await make({ logging: ['to_logfile: yes', 'logfile: /nowhere/at/all.log'] });
+      await make({ logging: ['to_logfile: yes', 'syslog_facility: nowhere'] });
       const missing = await run(CHORALED, ['-f', '-c', join(cluster.directory, 'none.conf')], cluster.env);
       expect(missing.code).to.equal(8);
       expect(missing.stderr).to.match(/none\.conf: the configuration cannot be read: .*-c FILE/);
       const logging = await run(CHORALED, ['-f', ...cluster.daemonArguments(1)], cluster.env);
       expect(logging.code).to.equal(7);
-      expect(logging.stderr).to.contain('/nowhere/at/all.log');
+      expect(logging.stderr).to.contain('nowhere');
     });
   });
 
@@ -131,13 +131,13 @@ describe('cli: choraled', function () {
       }
     });
 
-    it('ends with 20 when a service cannot be loaded', async () => {
+    it('ends with 20 when a bundled service cannot be loaded', async () => {
       await make();
       const text = readFileSync(cluster.configFile(1), 'utf8');
-      writeFileSync(cluster.configFile(1), `${text}service {\nname: ./missing.js\nver: 0\n}\n`);
+      writeFileSync(cluster.configFile(1), `${text}service {\nname: chorale/missing\nver: 0\n}\n`);
       const { code, stderr } = await run(CHORALED, ['-f', ...cluster.daemonArguments(1)], cluster.env);
       expect(code).to.equal(20);
-      expect(stderr).to.contain('missing.js');
+      expect(stderr).to.contain('chorale/missing');
     });
 
     it('works in its state directory, and keeps the ring id there', async () => {

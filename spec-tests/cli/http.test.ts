@@ -39,14 +39,10 @@ describe('cli: system.http', function () {
 
   after(() => cluster.close());
 
-  it('is refused where the token is missing, by the check and at the start', async () => {
-    for (const words of [['-t'], ['-f']]) {
-      const { code, stdout, stderr } = await run(CHORALED, [...words, ...cluster.daemonArguments(1)], cluster.env);
-      expect(code).to.equal(8);
-      expect(stdout + stderr).to.match(
-        /system\.http_token_file: ENOENT.*: create the file and make it readable for the daemon/,
-      );
-    }
+  it('is refused where the token is missing, by the check', async () => {
+    const { code, stderr } = await run(CHORALED, ['-t', ...cluster.daemonArguments(1)], cluster.env);
+    expect(code).to.equal(8);
+    expect(stderr).to.match(/system\.http_token_file: ENOENT.*: create the file and make it readable for the daemon/);
   });
 
   it('is open to other machines with a token, and a warning where it is not encrypted', async () => {

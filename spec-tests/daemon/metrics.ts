@@ -1,6 +1,7 @@
 import { EXPORTER_METRICS } from '../../core/monitoring/http/metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
+import { REQUEST_METRICS } from '../../core/monitoring/http/metrics/request-metrics.js';
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { BUDGET_METRICS } from '../../core/coordination/budget/monitoring.js';
@@ -27,6 +28,7 @@ export const ALL_METRICS = [
   ...ofService('rgmanager', rgmanager.metrics!),
   ...EXPORTER_METRICS,
   ...PROCESS_METRICS,
+  ...REQUEST_METRICS.map((one) => ({ ...one, samples: () => [] })),
 ];
 
 /** The table of docs/reference/metrics.md. */

@@ -1,8 +1,11 @@
 // @slow
 // @needs curl openssl python3
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { connect } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
@@ -46,9 +49,9 @@ describe('JSON over HTTP on real daemons', function () {
   after(() => api.cluster.close());
 
   it('runs the programs of the manual', async () => {
-    const output = async (command: string, heading: string): Promise<string[]> => {
+    const output = async (command: string, heading: string, URL = api.url(1)): Promise<string[]> => {
       const code = /```\w+\n([^]*?)```/.exec(sectionOf('programming/http.md', heading))![1]!;
-      const env = { ...process.env, URL: api.url(1), TOKEN: TOKENS.shop, no_proxy: '*' };
+      const env = { ...process.env, URL, TOKEN: TOKENS.shop, no_proxy: '*' };
       return (await promisify(execFile)(command, ['-c', code], { env })).stdout.trimEnd().split('\n');
     };
     const entry = '{"key":"shop/hours","value":{"open":9,"close":17},"revision":1}';
@@ -56,7 +59,20 @@ describe('JSON over HTTP on real daemons', function () {
       ...['{"revision":1}', entry],
       ...[`{"entries":[${entry}],"revision":1,"more":false}`, '{"result":1}'],
     ]);
-    expect(await output('python3', 'With Python')).to.deep.equal(["{'open': True}", '2']);
+    const proxy = createServer((_request, response) => response.writeHead(502).end()).listen(0, '127.0.0.1');
+    await once(proxy, 'listening');
+    const urls = `http://127.0.0.1:${(proxy.address() as AddressInfo).port} ${api.url(1)}`;
+    const printed = await output('python3', 'With Python', urls).finally(() => proxy.close());
+    expect(printed).to.deep.equal(["{'open': True}", '2']);
+    expect((await send('GET /v1/map/shop/café')).body.value).to.deep.equal({ open: false });
+  });
+
+  it('reads JSON in commands as in requests', async () => {
+    const command = (line: string) => api.cluster.command(1, ...line.split(' '));
+    for (const line of ['service call tickets echo', 'map set -t json a', 'queue add -t json q'])
+      expect((await command(`${line} [9007199254740993]`)).stderr, line).to.include('would lose digits');
+    expect((await command('service call tickets echo \ufeff7')).stdout).to.equal('7\n');
+    expect((await command('service call tickets date')).code).to.equal(1);
   });
 
   for (const node of [2, SATELLITE]) {
@@ -98,6 +114,7 @@ describe('JSON over HTTP on real daemons', function () {
       const thrown = await call('tickets/refuse');
       expect([thrown.status, thrown.body.error.code]).to.deep.equal([422, 'THROWN']);
       expect(thrown.body.error.thrown).to.include({ name: 'RangeError', code: 'UNAVAILABLE' });
+      expect((await call('tickets/date')).status).to.equal(422);
       expect(await refusal(TAKE, [17], { node })).to.equal('400 INVALID_ARGUMENT');
       for (const name of [
         'tickets/none',
@@ -143,7 +160,8 @@ describe('JSON over HTTP on real daemons', function () {
       expect(second.body.revision).to.be.above(first.body.revision);
       const { entries } = (await send('GET /v1/map?prefix=billing/&after=a', undefined, billing)).body;
       expect(entries).to.deep.equal([{ key: 'billing/own', value: 1, revision: second.body.revision }]);
-      expect((await send('GET /lists.json', undefined, billing)).status).to.equal(403);
+      for (const route of ['lists', 'cluster'])
+        expect((await send(`GET /${route}.json`, undefined, billing)).status).to.equal(403);
     });
   }
 
@@ -151,6 +169,7 @@ describe('JSON over HTTP on real daemons', function () {
     expect((await api.cluster.command(1, 'queue', 'add', 'shop/mail', '1')).stderr).to.equal('');
     const metrics = await (await fetch(`${api.url(1)}/metrics`)).text();
     expect(metrics).to.contain('chorale_tickets_operation_calls_total').and.not.contain('shop/mail');
+    expect(metrics).to.contain('chorale_http_requests_total{code="200"}');
   });
 
   it('gives all requests with one key the first result', async () => {

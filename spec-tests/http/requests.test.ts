@@ -9,6 +9,7 @@ import openApi from '../../core/coordination/daemon/http/thread/api.js';
 import { MAX_BODY_BYTES } from '../../core/coordination/daemon/http/thread/body.js';
 import { errorReply } from '../../core/coordination/daemon/http/thread/errors.js';
 import { parseRequest } from '../../core/coordination/daemon/http/thread/parse.js';
+import { Quota } from '../../core/coordination/daemon/http/thread/quota.js';
 import { Action } from '../../core/coordination/protocol/map.proto.js';
 import { decodeValue } from '../../core/coordination/protocol/values.js';
 import { digestOf } from '../../core/monitoring/http/secrets.js';
@@ -113,7 +114,8 @@ describe('the parser of HTTP requests', () => {
       [400, 'PUT /v1/map/a', Uint8Array.of(0x22, 0xff, 0x22)],
       [400, 'PUT /v1/map/a', '["\\\\", 9007199254740993]'],
       [200, 'PUT /v1/map/a', '["\\"9007199254740993", 0.12345678901234567890, 9007199254740992]'],
-      [400, 'PUT /v1/map/a', '['.repeat(100_000) + ']'.repeat(100_000)],
+      [413, 'POST /v1/services/a/b', '['.repeat(202) + ']'.repeat(202)],
+      [413, 'PUT /v1/map/a', '['.repeat(100_000) + ']'.repeat(100_000)],
       [400, 'GET /v1/map/%ed%a0%80'],
       [400, 'GET /v1/map/'],
       [400, 'POST /v1/services/a/b', '{}'],
@@ -187,10 +189,38 @@ describe('the HTTP routes before the gateway', () => {
     expect(await put({ 'sec-fetch-site': 'cross-site' })).to.equal(403);
     for (const key of ['', 'k'.repeat(256), 'é']) expect(await put({ 'idempotency-key': key })).to.equal(400);
     expect(await put({ 'if-match': '"1"' })).to.equal(400);
+    expect(await put({ 'content-range': 'bytes 0-0/9' })).to.equal(400);
+    expect(await put({ 'if-unmodified-since': new Date(0).toUTCString() })).to.equal(400);
     expect(await put({ 'content-encoding': 'gzip' })).to.equal(415);
     const large = new Blob([new Uint8Array(MAX_BODY_BYTES + 1)]);
     expect([await put({}, large), await put({}, large.stream())]).to.deep.equal([413, 413]);
     expect(calls).to.deep.equal([]);
+  });
+
+  it('count a chunked body by what has arrived', async () => {
+    const { put, calls, answerAll } = await serve();
+    const statuses = range(0, 40).map(() => put({}, new Blob(['1']).stream()));
+    await eventually('40 calls', () => calls.length === 40);
+    answerAll();
+    expect(new Set(await Promise.all(statuses))).to.deep.equal(new Set([200]));
+    const quota = new Quota(1000);
+    for (let full = 0; full < 32; full++) quota.begin(0).reserve(MAX_BODY_BYTES);
+    expect(() => quota.begin(0).reserve(1)).to.throw('64 MiB');
+  });
+
+  it('take a target in absolute form, and an idempotency key in quotes', async () => {
+    const { port, calls } = await serve();
+    const socket = connect(port, '127.0.0.1');
+    cleanUps.push(() => socket.destroy());
+    for (const [origin, key] of [
+      ['', 'a"b'],
+      [`HTTP://127.0.0.1:${port}`, '"a\\"b"'],
+    ])
+      socket.write(
+        `DELETE ${origin}/v1/map/a/../b HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer one\r\nIdempotency-Key: ${key}\r\n\r\n`,
+      );
+    await eventually('2 calls', () => calls.length === 2);
+    expect(calls[1]!.body).to.deep.equal(calls[0]!.body);
   });
 
   it('limit the rate of each token, and that of wrong tokens apart', async () => {

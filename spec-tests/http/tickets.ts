@@ -23,6 +23,7 @@ export default defineService({
     },
     // eslint-disable-next-line chorale/no-lost-output -- it ends only the service's thread
     exit: (): never => process.exit(1),
+    date: ({ state }) => state.set('date', new Date() as never),
     echo: (_context, value: unknown) => value,
   },
   reads: { sold: ({ state }): number => state.get('sold') ?? 0 },

@@ -1,5 +1,5 @@
 // @slow
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { openCpg } from '../../core/client/cpg/index.js';
@@ -55,6 +55,29 @@ describe('chorale node drain', () => {
     expect(await third!.ended()).to.equal(0);
     const replay = await run(CHORALE, ['replay', recording, '--verify'], cluster.env);
     expect([replay.code, replay.stderr]).to.deep.equal([0, '']);
+  });
+
+  it('refuses for a node that could not start again, or would lose a service', async () => {
+    cluster = await TestCluster.make({ nodes: 2, quorum: [...quorum, 'two_node: 1'] });
+    const [file, plugin] = [cluster.configFile(1), join(cluster.directory, 'own.mjs')];
+    const engine = "({ id: 57, name: 'own', priority: 10, version: 0, messages: [] })";
+    writeFileSync(
+      plugin,
+      `export default { name: 'own', version: '1', sdk: 1, service: { id: 57, name: 'own' }, create: () => ${engine} };`,
+    );
+    const sound = `${readFileSync(file, 'utf8')}service {\nname: ./own.mjs\n}\n`;
+    writeFileSync(file, sound);
+    await cluster.formed();
+    const drain = (added: string, ...options: string[]) => {
+      writeFileSync(file, sound + added);
+      return cluster.command(2, 'node', 'drain', 'n1', ...options);
+    };
+    expect((await drain('totem {\ntoken: soon\n}\n')).stderr).to.match(/could not start again.*"soon"/);
+    expect((await drain('access {\nuid: retired-user\nservices: cpg\n}\n')).code).to.equal(0);
+    rmSync(plugin);
+    const keyless = 'totem {\ncrypto_cipher: aes256-gcm\nkeyfile: /nowhere/key\n}\n';
+    expect((await drain(keyless)).stderr).to.match(/could not start again.*nowhere.key.*own.mjs/);
+    expect((await drain(keyless, '--no-start-check')).code).to.equal(0);
   });
 
   it('refuses for the only node, and for an unknown one', async () => {

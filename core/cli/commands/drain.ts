@@ -19,6 +19,7 @@ const NODE_ARGUMENT = ['[node]', 'its name, id or address (default: this node)']
 
 interface DrainOptions extends JsonOption {
   readonly wait?: number;
+  readonly startCheck: boolean;
 }
 
 /** `chorale node drain` and `chorale node resume`. */
@@ -28,12 +29,13 @@ export const drainFamily: CommandFamily = (node, context) => {
       .command('drain')
       .summary('wait until a node may be stopped, and move its workloads')
       .description(
-        'Waits until quorum and every service can go on without the node, and moves the workloads that the services ' +
+        'Checks that the daemon could start again, waits until quorum and every service can go on without the node, and moves the workloads that the services ' +
           'run there. Drained nodes count as gone, so the command may run on all hosts at once. The drain ends when the daemon ' +
           'restarts. The command refuses if waiting cannot help, and interrupting it cancels the drain. It does not move ' +
           "Pacemaker's resources.",
       )
       .argument(...NODE_ARGUMENT)
+      .option('--no-start-check', 'also drain a node that could not start again, as one with a broken disk')
       .option('--wait <seconds>', 'give up after this time (default: no limit)', seconds),
   ).action((name: string | undefined, options: DrainOptions) => drain(name, options, context));
   withExamples(command, [['A rolling reboot, started on all hosts:', ['chorale node drain && reboot']]]);
@@ -81,14 +83,14 @@ async function drain(name: string | undefined, options: DrainOptions, context: C
 async function untilDrained(
   control: ControlClient,
   nodeId: number,
-  { wait = Infinity }: DrainOptions,
+  { wait = Infinity, startCheck }: DrainOptions,
   { io, daemon }: CommandContext,
 ): Promise<MaintenanceReply> {
   const start = performance.now();
   for (let shown = { text: '', atMs: 0 }; ;) {
     const reply = await answerWithin(
       timeoutOf(daemon()) + REPLY_MS,
-      control.maintain({ kind: 'drain', nodeId }),
+      control.maintain({ kind: 'drain', nodeId, skipsStartCheck: !startCheck }),
       NO_ANSWER,
     );
     if (reply.waiting === undefined) return reply;

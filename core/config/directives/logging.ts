@@ -40,7 +40,7 @@ export const LOG_TARGETS = directivesOf('logging', {
   },
   logfile: {
     meaning:
-      'Path of the log file, which must be writable at startup. SIGHUP or `chorale cfg reopen-logs` reopens it after log rotation.',
+      'Path of the log file. If it cannot be opened, a starting node warns and keeps trying. SIGHUP or `chorale cfg reopen-logs` reopens it after log rotation.',
   },
   logfile_priority: {
     values: PRIORITIES,

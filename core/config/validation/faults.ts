@@ -1,7 +1,7 @@
 /** One result of the validator (core/roles/validate.ts). */
 export interface Fault {
   /**
-   * - `fatal`: the daemon would not start.
+   * - `fatal`: the daemon would not start, or without a grant, a log file or a plugin. A push is refused.
    * - `error`: it starts, but a service cannot do its work. `choraled -t` fails, and a push needs `--force`.
    * - `hazard`: the file allows two quorums, fences the wrong node or leaves a service idle. `choraled -t` only warns, because Corosync
    *   accepts such files, and a push needs `--force`.
@@ -9,8 +9,8 @@ export interface Fault {
   readonly severity: 'fatal' | 'error' | 'hazard' | 'warning';
   /** The directive, the service, or one of `Source`. */
   readonly source: string;
-  /** For the faults that some commands treat specially. */
-  readonly code?: 'key-file' | 'address';
+  /** For the faults that some commands treat specially. A `tolerated` one does not prevent a start. */
+  readonly code?: 'key-file' | 'address' | 'tolerated';
   /** The cause and the remedy. */
   readonly text: string;
   /** That of `choraled -t`, for the first two severities. */

@@ -15,11 +15,29 @@ export interface Candidate {
   readonly text?: string | undefined;
 }
 
+/** The arguments of a daemon's process. */
+export interface Invocation {
+  /** The name of its configuration. */
+  readonly source: string;
+  readonly instance: string | undefined;
+  readonly workingDirectory: string;
+}
+
+/** Asks whether a running daemon could start again. After an upgrade of the package a later release answers, so keep this form. */
+export interface Restart extends Invocation {
+  /** The specifiers of the plugins that run now, and have to load again. */
+  readonly running: readonly string[];
+}
+
 /** Separates the result from whatever the plugins print. */
 const MARK = '\nchorale faults: ';
 
 /** The candidate goes to standard input, because it may have passwords. */
-export function validatorCommand(candidate: Candidate): { program: string; arguments: string[]; input: string } {
+export function validatorCommand(candidate: Candidate | Restart): {
+  program: string;
+  arguments: string[];
+  input: string;
+} {
   return {
     program: process.execPath,
     arguments: [join(packageFolder(), 'dist/core/cli/choraled.js'), '--validate'],
@@ -27,7 +45,7 @@ export function validatorCommand(candidate: Candidate): { program: string; argum
   };
 }
 
-export const decodeCandidate = (input: string): Candidate => deserialize(Buffer.from(input, 'base64')) as Candidate;
+export const decodeCandidate = (input: string) => deserialize(Buffer.from(input, 'base64')) as Candidate | Restart;
 export const encodeFaults = (faults: readonly Fault[]): string => `${MARK}${JSON.stringify(faults)}\n`;
 
 /** @param ending how the process has ended, for an output without a result */

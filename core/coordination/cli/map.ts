@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
@@ -7,6 +8,7 @@ import type { CommandContext, CommandFamily, CommandIo } from '../../command/com
 import { failed, usage } from '../../command/context.js';
 import { countOption, done, revision, show, withExamples, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
+import { jsonArgument } from './json-argument.js';
 import { withCluster } from './with-cluster.js';
 
 type ReadOptions = JsonOption & { readonly stale?: true };
@@ -137,14 +139,14 @@ export async function readInput({ stdin }: CommandIo): Promise<Uint8Array> {
 
 function valueOf(bytes: Uint8Array, type: InputType): unknown {
   if (type === 'bytes') return bytes;
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: type === 'string' }).decode(bytes);
-    return type === 'json' ? JSON.parse(text) : text;
-  } catch (error) {
-    const [what, remedy] =
-      error instanceof SyntaxError ? ['JSON', 'leave out --type for a string'] : ['UTF-8', 'use --type bytes'];
-    throw usage(`the value is not valid ${what}: correct it, or ${remedy}`);
-  }
+  const text = utf8Of(bytes, 'the value is not valid UTF-8: correct it, or use --type bytes');
+  if (type === 'string') return text;
+  return jsonArgument(text, 'the value is not valid JSON: correct it, or leave out --type for a string');
+}
+
+export function utf8Of(bytes: Uint8Array, notUtf8: string): string {
+  if (!isUtf8(bytes)) throw usage(notUtf8);
+  return Buffer.from(bytes).toString();
 }
 
 function entryJson({ key, value, revision }: MapEntry<Value | undefined>): unknown {

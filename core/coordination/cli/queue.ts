@@ -6,11 +6,12 @@ import { plainJson } from '../../base/plain-json.js';
 import { printable } from '../../base/printable.js';
 import type { Job, QueueStats, Value } from '../client/index.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
-import { failed, usage } from '../../command/context.js';
+import { failed } from '../../command/context.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
 import { countOption, done, positive, show, withExamples, withJson } from '../../command/options.js';
 import type { CountOption, JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
+import { jsonArgument } from './json-argument.js';
 import { withCluster } from './with-cluster.js';
 
 /** The jobs that `add` has in flight. */
@@ -217,12 +218,12 @@ async function* linesAs({ stdin }: CommandIo, type: AddOptions['type']): AsyncIt
 }
 
 function parse(text: string, type: AddOptions['type']): Value {
-  try {
-    return type === 'json' ? (JSON.parse(text) as Value) : text;
-  } catch {
-    const shown = printable(text.slice(0, 60));
-    throw usage(`a job is not valid JSON (${shown}): correct it, or leave out --type for a string`);
-  }
+  if (type !== 'json') return text;
+  const shown = printable(text.slice(0, 60));
+  return jsonArgument(
+    text,
+    `a job is not valid JSON (${shown}): correct it, or leave out --type for a string`,
+  ) as Value;
 }
 
 function dataText(data: Value): string {

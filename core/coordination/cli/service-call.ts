@@ -7,8 +7,10 @@ import { CommandExit } from '../../command/exit-codes.js';
 import { show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { ClusterError } from '../client/index.js';
+import { thrownByHandlers } from '../client/services.js';
 import { THROWN } from '../protocol/defined.js';
-import { readInput, valueText } from './map.js';
+import { jsonArgument } from './json-argument.js';
+import { readInput, utf8Of, valueText } from './map.js';
 import { withDefinedService } from './with-service.js';
 
 /** `chorale service call`. */
@@ -37,19 +39,16 @@ export function addCall(service: Command, { io, daemon }: CommandContext): void 
 
 async function argumentsOf(texts: string[], io: CommandIo): Promise<unknown[]> {
   if (texts.indexOf('-') !== texts.lastIndexOf('-')) throw usage('only one argument can come from standard input');
-  const input = texts.includes('-') ? Buffer.from(await readInput(io)).toString() : '';
+  const input = texts.includes('-') ? utf8Of(await readInput(io), 'standard input is not valid UTF-8: convert it') : '';
   return texts.map((text, at) => {
-    try {
-      return JSON.parse(text === '-' ? input : text) as unknown;
-    } catch {
-      const example = /^[\w ./:@-]{1,40}$/.test(text) && text !== '-' ? text : 'text';
-      throw usage(`argument ${at + 1} is not valid JSON: correct it, or quote a string as in '"${example}"'`);
-    }
+    const example = /^[\w ./:@-]{1,40}$/.test(text) && text !== '-' ? text : 'text';
+    const remedy = `correct it, or quote a string as in '"${example}"'`;
+    return jsonArgument(text === '-' ? input : text, `argument ${at + 1} is not valid JSON: ${remedy}`);
   });
 }
 
 function commandError(error: Error, handler: string): Error {
-  if (error instanceof ClusterError) {
+  if (error instanceof ClusterError && !(error.code === 'INVALID_ARGUMENT' && thrownByHandlers.has(error))) {
     const { code, message } = error;
     const exitCode = code === 'OUTCOME_UNKNOWN' ? CommandExit.UNKNOWN : CommandExit.FAILED;
     return new CommandError(code === 'INVALID_ARGUMENT' ? CommandExit.USAGE : exitCode, printable(message), code);

@@ -35,6 +35,9 @@ export type ServiceClient<Changes, Reads> = {
   };
 };
 
+/** @internal Such an error may have the code of a validator's, although the caller is not at fault. */
+export const thrownByHandlers = new WeakSet<Error>();
+
 const ERROR_CLASSES = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
 
 /** The clients of defined services. */
@@ -164,7 +167,7 @@ async function read(
 /** The error that a handler has thrown, with its place on top of the caller's stack. */
 function rebuilt(error: unknown, service: string, operation: string): unknown {
   if (!(error instanceof ClusterError) || error.code !== THROWN) return error;
-  const { name, message, code, at, fields = {} } = JSON.parse(error.message) as Thrown;
+  const { name, message, code, at, origin, fields = {} } = JSON.parse(error.message) as Thrown;
   const Class = ERROR_CLASSES.find((one) => one.name === name) ?? Error;
   const copy: Error = name === 'ClusterError' ? new ClusterError(String(code), message) : new Class(message);
   // An assignment to "__proto__" would replace the prototype.
@@ -174,5 +177,6 @@ function rebuilt(error: unknown, service: string, operation: string): unknown {
     /\n +at .*/,
     () => `\n    at ${service}.${operation} (${at ?? 'in the node'})`,
   );
+  if (origin === 'handler') thrownByHandlers.add(copy);
   return copy;
 }

@@ -182,7 +182,7 @@ export class Runner {
       case 'done':
         return this.done(Outcome.view(event.outcome));
       case 'died':
-        return this.died(event.task, event.cause);
+        return this.died(event.task, event.cause, event.isPlanned);
       case 'lost':
         return this.lost();
       case 'slow':
@@ -222,12 +222,12 @@ export class Runner {
     if (isBusy) this.ended({ groups: [] });
   }
 
-  private died(task: number, cause: string): void {
+  private died(task: number, cause: string, isPlanned = false): void {
     const { tasks, isBusy, previous } = this;
     const culprit = task === NO_TASK ? undefined : tasks[task];
     const subject = culprit ? this.nameOf(culprit) : `code of service ${this.host.name} outside its handlers`;
     const text = `${subject}${!culprit && previous ? `, after ${this.nameOf(previous)},` : ''} ${cause}`;
-    this.host.incidents.report(subject, text);
+    if (!isPlanned) this.host.incidents.report(subject, text);
     if (culprit !== undefined) this.countDeath(culprit);
     this.dropCopy();
     this.groups = this.previous = undefined;

@@ -44,7 +44,8 @@ export interface Thread {
 export type ThreadEvent =
   | { readonly kind: 'done'; readonly outcome: Uint8Array }
   | { readonly kind: 'slow'; readonly task: number }
-  | { readonly kind: 'died'; readonly task: number; readonly cause: string }
+  /** A planned end is no mistake of the code. */
+  | { readonly kind: 'died'; readonly task: number; readonly cause: string; readonly isPlanned?: true }
   /** A shared thread has died in the job of another sender. */
   | { readonly kind: 'lost' }
   | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }

@@ -75,6 +75,7 @@ export class Transaction {
   readonly readPrefixes: string[] = [];
   usesTime = false;
   private writtenBytes = 0;
+  private origin: Thrown['origin'] = 'arguments';
   private draws = 0;
   private isOver = false;
 
@@ -89,7 +90,7 @@ export class Transaction {
       this.result = this.run();
     } catch (thrown) {
       this.writes = new Layer(input.keys);
-      this.result = attempt(() => errorOf(thrown, input.settings)) ?? errorOf(UNREADABLE);
+      this.result = attempt(() => errorOf(thrown, input.settings, this.origin)) ?? errorOf(UNREADABLE);
     }
     this.isOver = true;
   }
@@ -112,6 +113,7 @@ export class Transaction {
     if (handler === undefined) throw new ClusterError('NOT_SUPPORTED', `there is no handler ${this.name}`);
     const args = invocation.args.map(decodeOptional);
     if (code.validate !== undefined && input.caller !== undefined) this.validate(args);
+    this.origin = 'handler';
     const returned = handler.call(table, this.context(), ...(args as never[]));
     if (isAbandoned(returned)) throw invalid(`${this.name} has returned a promise, but ${SYNCHRONOUS}`);
     return input.caller === undefined ? NO_BYTES : encodeOptional(returned, `the result of ${this.name}`);
@@ -261,7 +263,11 @@ function isAbandoned(value: unknown): value is PromiseLike<unknown> {
   return isThenable(value);
 }
 
-function errorOf(thrown: unknown, settings: Input['settings'] = {}): ClusterError {
+function errorOf(
+  thrown: unknown,
+  settings: Input['settings'] = {},
+  origin: Thrown['origin'] = 'handler',
+): ClusterError {
   const { name, message, code, stack } = Object(thrown) as Record<string, unknown>;
   const text = typeof message === 'string' ? message : typeof thrown === 'string' ? thrown : describe(thrown);
   const place = typeof stack === 'string' && /\n +at .*\/([^/?\n]+)(?:\?\S*)?(:\d+:\d+)/.exec(stack);
@@ -269,6 +275,7 @@ function errorOf(thrown: unknown, settings: Input['settings'] = {}): ClusterErro
     name: typeof name === 'string' ? name : 'Error',
     message: hideSecrets(text, settings).slice(0, MAX_MESSAGE_LENGTH),
     code: typeof code === 'string' || typeof code === 'number' ? code : undefined,
+    origin,
     at: place && name !== 'ClusterError' ? place[1]! + place[2]! : undefined,
     ...(typeof message === 'string' && { fields: fieldsOf(thrown as object) }),
   };

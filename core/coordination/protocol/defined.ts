@@ -27,6 +27,8 @@ export interface Thrown {
   readonly code: string | number | undefined;
   /** The file, line and column. */
   readonly at: string | undefined;
+  /** Whether the arguments were refused, or the handler has failed. Earlier releases do not send it. */
+  readonly origin?: 'arguments' | 'handler';
   /** The error's other own properties that are JSON values. Release 0.4.0 does not send them. */
   readonly fields?: Readonly<Record<string, unknown>>;
 }

@@ -60,6 +60,9 @@ function allocate(tag: number, length: number, what: string): Buffer {
 export const invalid = (message: string): ClusterError => new ClusterError('INVALID_ARGUMENT', message);
 export const limitExceeded = (message: string): ClusterError => new ClusterError('LIMIT_EXCEEDED', message);
 
+/** @internal HTTP reports it as an exceeded limit, because parsed JSON has no cycle. */
+export class TooDeep extends ClusterError {}
+
 function tooLarge(what: string, size: string): ClusterError {
   const limit = `the limit is ${MAX_VALUE_BYTES} bytes (1 MiB)`;
   return limitExceeded(`${what} has ${size}, and ${limit}: split it, or store it elsewhere`);
@@ -69,10 +72,13 @@ function tooLarge(what: string, size: string): ClusterError {
 function checkJson(root: unknown, what: string): void {
   const path: (string | number)[] = [];
   let visited = 0;
-  const refuse = (found: string): ClusterError => {
+  const refuse = (found: string, Class = ClusterError): ClusterError => {
     const keys = path.slice(0, 8).map((key) => `[${JSON.stringify(key)}]`);
     const where = path.length === 0 ? '' : ` at ${keys.join('')}`;
-    return invalid(`${what} must be a JSON value, a string or bytes, but has ${found}${where}: convert it first`);
+    return new Class(
+      'INVALID_ARGUMENT',
+      `${what} must be a JSON value, a string or bytes, but has ${found}${where}: convert it first`,
+    );
   };
   const visit = (key: string | number, value: unknown): void => {
     path.push(key);
@@ -83,7 +89,7 @@ function checkJson(root: unknown, what: string): void {
     if (++visited > MAX_VALUE_BYTES) throw tooLarge(what, 'too many elements');
     if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return;
     if (typeof value !== 'object') throw refuse(typeof value === 'number' ? String(value) : `the type ${typeof value}`);
-    if (path.length >= MAX_DEPTH) throw refuse(`a cycle, or more than ${MAX_DEPTH} levels`);
+    if (path.length >= MAX_DEPTH) throw refuse(`a cycle, or more than ${MAX_DEPTH} levels`, TooDeep);
     if (Array.isArray(value)) {
       for (let at = 0; at < value.length; at++) visit(at, value[at]);
       return;

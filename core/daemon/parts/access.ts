@@ -1,18 +1,23 @@
 import { attempt, CsError } from '../../base/errors.js';
 import { includes } from '../../base/grant.js';
+import { thisHost } from '../../config/host.js';
+import { resolveUnknownIds } from '../../config/users.js';
 import { rulesOf } from '../../host/client-session.js';
 import type { ClientSession } from '../../host/client-session.js';
 import { describeClient } from '../../host/request-rights.js';
 import { authorize } from '../../ipc/authorization.js';
 import type { AuthorizationRules } from '../../ipc/authorization.js';
+import { NODE } from '../../protocol/node-conditions.js';
 import type { DaemonCommands } from '../flight-recorder.js';
 import { ProgramGrants } from '../program-grants.js';
 import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
 import { recorderPart } from './recorder.js';
+import { reloadPart } from './reload.js';
 
 type Changes = DaemonCommands['accessChanged'];
 
+const LOOKUP_MS = 5000;
 const REVOKED = 'a reload has changed the rights of its user';
 
 /** The rules for local clients, which follow cmap and reloads. */
@@ -26,15 +31,39 @@ export function accessRules(daemon: Composition): AuthorizationRules {
   };
 }
 
-/** Applies a reload to the clients that are connected. It follows `reloadPart` in a role's list. */
-export const accessPart = definePart('access', (daemon): Part => ({
-  commitReload: () => {
+/**
+ * Applies a reload to the clients that are connected, and keeps looking for the users and groups that the host did not know. It follows
+ * `reloadPart` in a role's list.
+ */
+export const accessPart = definePart('access', (daemon): Part => {
+  let timer: NodeJS.Timeout | undefined;
+  const applyToClients = (): void => {
     const rules = accessRules(daemon);
     const changes = [...daemon.node.hub.clients].flatMap((client) => changeOf(client, rules));
     if (changes.length > 0)
       daemon.get(recorderPart).command('accessChanged', changes, () => changeAccess(daemon, changes));
-  },
-}));
+  };
+  const lookUp = async (): Promise<void> => {
+    const [before, reloader] = [daemon.config, daemon.get(reloadPart)];
+    const next = await resolveUnknownIds(before, thisHost());
+    if (timer !== undefined && next !== before && daemon.config === before && !reloader.isRunning) {
+      daemon.log.log('notice', 'A user or group that was unknown exists now, and has its grant');
+      reloader.commitReload(next);
+      for (const part of daemon.parts) part.usersResolved?.();
+    }
+    if (daemon.config.grantFaults?.length) timer?.refresh();
+  };
+  return {
+    conditions: () =>
+      daemon.config.grantFaults?.map(({ text }) => NODE.raise('grant-unresolved', { problem: text })) ?? [],
+    start: () => {
+      if (daemon.config.grantFaults !== undefined) timer = setTimeout(() => void lookUp(), LOOKUP_MS).unref();
+    },
+    commitReload: applyToClients,
+    usersResolved: applyToClients,
+    stop: () => (timer = void clearTimeout(timer)),
+  };
+});
 
 export function changeAccess({ node: { hub }, log }: Composition, changes: Changes): void {
   const byId = new Map(changes.map(({ client, grant }) => [client, grant]));

@@ -47,6 +47,10 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
   let overview: NodeOverview;
   return {
     overview: () => overview,
+    extendOverview: (base) => {
+      const active = daemon.parts.flatMap((part) => part.conditions?.() ?? []);
+      return active.length === 0 ? base : { ...base, conditions: { active } };
+    },
     attach: (node) => {
       const own = { node, machine: new LocalMachine(), config: () => daemon.config, now: () => nodeClock.now() };
       const extend = (base: Overview) => daemon.parts.reduce((all, part) => part.extendOverview?.(all) ?? all, base);

@@ -2,6 +2,7 @@ import type { Disk } from '../../base/disk.js';
 import type { Encryption } from '../../config/encryption.js';
 import type { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
+import type { Invocation } from '../../config/validation/validator-process.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
 import type { CfgEffects } from '../../services/cfg/index.js';
@@ -25,6 +26,8 @@ export interface DaemonOptions {
   readonly loadSource?: typeof loadConfig;
   /** Reads the encryption settings again; missing: from the file of `config`. */
   readonly readEncryption?: () => Promise<Encryption>;
+  /** @internal Set by choraled, whose node starts without a faulty plugin. A program that embeds a node gets the error instead. */
+  readonly invocation?: Invocation;
   /** Missing: the role that the configuration describes. */
   readonly role?: Role;
   readonly transport?: TransportExtras;

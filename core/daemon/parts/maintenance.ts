@@ -1,13 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../base/errors.js';
+import type { CapabilityUser } from '../../host/capabilities.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
 import { Refusal } from '../../protocol/refusals.js';
-import { maintenanceOf } from '../../services/maintenance/contract.js';
+import { START_CHECK, maintenanceOf } from '../../services/maintenance/contract.js';
+import type { StartCheck } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';
 import { unlessDisplaced } from './displaceable.js';
+import { portsPart } from './machine.js';
 import { definePurePart } from './part.js';
 import type { Part } from './part.js';
 import { recorderPart } from './recorder.js';
+import { validationPart } from './validation.js';
 
 /** A waiting command gets a reply this often, so that it notices a daemon that hangs. */
 const REPLY_MS = 500;
@@ -21,15 +26,19 @@ interface RunningDrain {
 export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
   const drains = new WeakMap<AbortSignal, RunningDrain>();
   const { command } = daemon.get(recorderPart);
-  const plugin = maintenancePlugin(() => daemon.node.host);
+  const plugin = maintenancePlugin(() => daemon.node.host, true);
   const services = unlessDisplaced(daemon, plugin, 'this node cannot be drained. Give it another id and name');
   let lastId = 0;
 
-  const begin = (engine: MaintenanceEngine, nodeId: number, closed: AbortSignal): RunningDrain => {
+  const begin = (
+    engine: MaintenanceEngine,
+    { nodeId, skipsStartCheck = false }: MaintenanceRequest,
+    closed: AbortSignal,
+  ): RunningDrain => {
     const id = ++lastId;
     const refusal = new Promise<string | undefined>((done) =>
-      command('drain', { id, nodeId }, () => {
-        const cancel = engine.drain(nodeId, 'stop', { done, waiting: (text) => (drain.text = text) });
+      command('drain', { id, nodeId, skipsStartCheck }, () => {
+        const cancel = engine.drain(nodeId, 'stop', { done, waiting: (text) => (drain.text = text) }, skipsStartCheck);
         // The connection closes inside a call of the node.
         closed.addEventListener('abort', () => setImmediate(() => command('cancelDrain', { id }, cancel)));
       }),
@@ -39,7 +48,8 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
     return drain;
   };
 
-  const maintain = async ({ kind, nodeId }: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply> => {
+  const maintain = async (request: MaintenanceRequest, closed: AbortSignal): Promise<MaintenanceReply> => {
+    const { kind, nodeId } = request;
     const { node, config } = daemon;
     const engine = services.length > 0 && (maintenanceOf(node.host) as MaintenanceEngine | undefined);
     if (!engine) throw new Error('the maintenance service does not run on this node: see its log');
@@ -52,12 +62,24 @@ export const maintenancePart = definePurePart('maintenance', (daemon): Part => {
       if (refusal !== undefined) throw new Error(`node ${nodeId} cannot be resumed: ${refusal}`);
       return {};
     }
-    const drain = drains.get(closed) ?? begin(engine, nodeId, closed);
+    const drain = drains.get(closed) ?? begin(engine, request, closed);
     const refusal = await Promise.race([drain.refusal, sleep(REPLY_MS, null, { ref: false })]);
     if (refusal === null) return { waiting: drain.text };
     drains.delete(closed);
     if (refusal !== undefined) throw new Error(`node ${nodeId} cannot be drained: ${refusal}`);
     return { keepsWorkloads: !engine.members.states.has(nodeId) };
   };
-  return { services, control: { maintain } };
+
+  const startCheck =
+    (user: CapabilityUser): StartCheck =>
+    (done) => {
+      const port = daemon.get(portsPart).ports.once(user, 'the check of a start', done);
+      // A replay has no validator, and gets the result from its recording.
+      void daemon
+        .find(validationPart)
+        ?.restartProblem()
+        .catch(messageOf)
+        .then((problem) => port.emit(problem));
+    };
+  return { services, capabilities: { [START_CHECK]: startCheck }, control: { maintain } };
 });

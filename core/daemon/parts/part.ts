@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import type { Condition } from '../../base/conditions.js';
 import type { Logger, LoggerOf } from '../../base/logger.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Capabilities } from '../../host/capabilities.js';
@@ -27,6 +28,8 @@ export interface Part<Prepared = unknown> {
   readonly status?: Partial<OverviewDependencies>;
   /** Adds the part's section to the node's status. */
   extendOverview?(overview: Overview): Overview;
+  /** The part's present warnings. */
+  conditions?(): readonly Condition[];
   readonly metrics?: readonly OverviewMetric[];
   /** The part's routes on the HTTP server. */
   readonly httpMount?: HttpMount;
@@ -44,6 +47,8 @@ export interface Part<Prepared = unknown> {
   abortReload?(prepared: Prepared, committed: boolean): void;
   /** A reload has changed `Composition.config`. A replay repeats this call, but none of the reload steps. */
   configChanged?(config: ClusterConfig): void;
+  /** `Composition.config` has users or groups that the host did not know before. */
+  usersResolved?(): void;
   /** `chorale key rotate` has changed the files of a key other than the ring's. */
   keyFilesChanged?(): void;
   /** A client has changed a Totem parameter through cmap. */

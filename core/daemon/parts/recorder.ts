@@ -26,7 +26,15 @@ export const NO_RECORDER: RecorderPart = {
 export const recorderPart = definePart<RecorderPart>(recorderKey, (daemon) => {
   const { keys, bindings } = daemon.get(networkPart);
   const { options, transport } = bindings;
-  const recorder = openFlightRecorder(daemon.config, keys.wanted, options, transport.frames, daemon.log);
+  // A replay must not import the plugins that this node has started without.
+  const services = daemon.configured.map(({ plugin }) => plugin.section!);
+  const recorder = openFlightRecorder(
+    { ...daemon.config, services },
+    keys.wanted,
+    options,
+    transport.frames,
+    daemon.log,
+  );
   if (recorder === undefined) return NO_RECORDER;
   return {
     isRecording: true,

@@ -3,6 +3,7 @@ import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
+import { NODE } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
 import { withoutKey } from '../flight-recorder.js';
@@ -18,8 +19,12 @@ import { recorderPart } from './recorder.js';
 /** The services that the configuration names or an operator loads. */
 export const pluginsPart = definePart('plugins', (daemon): Part<PluginChanges> & { plugins: NodePlugins } => {
   const plugins = new NodePlugins(daemon, (...command) => daemon.get(recorderPart).command(...command));
+  const conditions = () =>
+    plugins.leftOut.map(({ section: { name }, cause }) => NODE.raise('service-left-out', { name, cause }));
   return {
     plugins,
+    conditions,
+    start: () => conditions().forEach(({ text }) => daemon.log.log('error', text)),
     checkReload: (next) => plugins.changesFor(next),
     prepareReload: (next) => plugins.prepare(next),
     abortReload: (changes, isCommitted) => void (isCommitted || plugins.abort(changes)),
@@ -101,6 +106,7 @@ export class Reloader implements Part {
       for (const line of notApplied) daemon.log.log('warning', line);
       const waiting = notApplied.length > 0 ? `; ${notApplied.length} require a restart of the node (see the log)` : '';
       this.outcome = `configuration reloaded from ${config.file}: ${changes.length} keys changed${waiting}`;
+      for (const { text } of daemon.parts.flatMap((part) => part.conditions?.() ?? [])) this.outcome += `; ${text}`;
       daemon.log.log('notice', this.outcome);
       finish(CsErrorCode.OK);
     } catch (error) {

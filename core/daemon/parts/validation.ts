@@ -3,13 +3,15 @@ import { isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
-import type { Candidate } from '../../config/validation/validator-process.js';
+import type { Candidate, Restart } from '../../config/validation/validator-process.js';
 import { runsDrbd } from '../../platform/drbd.js';
 import type { Overview } from '../../protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
+import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';
 import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
+import { pluginsPart } from './reload.js';
 
 const MAX_RUN_MS = 60_000;
 const RELAY_BESIDE_DRBD =
@@ -43,8 +45,17 @@ export class Validation implements Part {
     return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
   }
 
+  /** Why the daemon would not start again with its present services; empty if it would. An embedded node has no files to check. */
+  async restartProblem(): Promise<string> {
+    const { daemon } = this;
+    const { invocation } = daemon.get(dependencies.options);
+    if (invocation === undefined) return '';
+    const running = daemon.get(pluginsPart).plugins.runningSpecifiers;
+    return textsOf(await this.allFaults({ ...invocation, running })).join('; ');
+  }
+
   /** Runs the whole validator at ordinary priority. One that hangs is killed, with the agents that it has started. */
-  allFaults(candidate: Candidate): Promise<Fault[]> {
+  allFaults(candidate: Candidate | Restart): Promise<Fault[]> {
     const { helper } = this.daemon.get(helperPart);
     const mark = `${helper.mark}/ validator/${++this.runs}/`;
     const command = { ...validatorCommand(candidate), output: true };

@@ -6,7 +6,7 @@ import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import type { StartError } from '../../host/errors.js';
 import { KeyFileError } from '../encryption/secret.js';
 import { DaemonExit } from './exit-codes.js';
-import { hostWarnings, missingOnHost } from './requirements.js';
+import { hostWarnings, missingOnHost, toleratedOnHost } from './requirements.js';
 import type { Call } from './requirements.js';
 
 export function fatal(source: string, errors: readonly StartError[]): Fault[] {
@@ -33,6 +33,7 @@ export function basicFaults(config: ClusterConfig, call: Call): Fault[] {
   const missing = fatal(Source.HOST, missingOnHost(config, call));
   const warnings = lacksAddon(missing) ? [] : hostWarnings(config, call);
   return [
+    ...fatal(Source.HOST, toleratedOnHost(config)).map((fault): Fault => ({ ...fault, code: 'tolerated' })),
     ...missing,
     ...warnings.map((text): Fault => ({ severity: 'warning', source: Source.HOST, text })),
     ...quorumFaults(config),

@@ -9,7 +9,8 @@ import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { checkHttpFiles, readAccessTokens } from '../../monitoring/http/secrets.js';
+import { emptyFileWarnings, readAccessTokens, throwTokenFaults } from '../../monitoring/http/access-tokens.js';
+import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { StateDirectoryInUse } from '../../state/lock.js';
 import { ForeignState } from '../../state/ownership.js';
 import type { Role } from '../parts/role.js';
@@ -33,15 +34,28 @@ export interface Call {
  */
 export function missingOnHost(config: ClusterConfig, call: Call): StartError[] {
   const { stateDir } = config.system;
-  const exitWith = (exitCode: number) => (cause: unknown) => new StartError(exitCode, messageOf(cause), { cause });
-  const requirements: [check: () => unknown, errorOf: (cause: unknown) => StartError][] = [
+  return errorsOf([
     [() => instanceName(config, call), exitWith(DaemonExit.CONFIGURATION)],
-    [() => logFiles(config), exitWith(DaemonExit.LOGGING)],
     [loadNative, exitWith(DaemonExit.TRANSPORT)],
     [() => runDirectory(config), (cause) => pidFileError(pidFilePath(config), cause)],
     [() => stateDirectory(config), (cause) => stateDirectoryError(stateDir, cause)],
-    [() => httpFiles(config), exitWith(DaemonExit.CONFIGURATION)],
-  ];
+  ]);
+}
+
+/** The faults that the validator refuses, but with which a node starts, because the ring is safe without these things. */
+export function toleratedOnHost(config: ClusterConfig): StartError[] {
+  const { http } = config.system;
+  const errors = errorsOf([
+    [() => logFiles(config), exitWith(DaemonExit.LOGGING)],
+    [() => http && checkHttpFiles(http), exitWith(DaemonExit.CONFIGURATION)],
+    [() => throwTokenFaults(readAccessTokens(config)), exitWith(DaemonExit.CONFIGURATION)],
+  ]);
+  return [...errors, ...(config.grantFaults ?? []).map(({ text }) => new StartError(DaemonExit.CONFIGURATION, text))];
+}
+
+const exitWith = (exitCode: number) => (cause: unknown) => new StartError(exitCode, messageOf(cause), { cause });
+
+function errorsOf(requirements: [check: () => unknown, errorOf: (cause: unknown) => StartError][]): StartError[] {
   return requirements.flatMap(([check, errorOf]) => failureOf(check).map(errorOf));
 }
 
@@ -90,6 +104,7 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   if (http === undefined && config.access?.some(({ tokenFile }) => tokenFile !== undefined)) {
     warnings.push('access.token_file has no effect on this node, which does not serve HTTP: set system.http');
   }
+  warnings.push(...emptyFileWarnings(readAccessTokens(config)));
   const { slotBytes, slots, largeSlots } = framePoolOf(totem);
   const frameBytes = slotBytes * slots + LARGE_FRAME_BYTES * largeSlots;
   if (totem.transport === 'iba' && !mayLockMemory(frameBytes)) {
@@ -175,11 +190,6 @@ function instanceName({ nodes, file }: ClusterConfig, call: Call): void {
     `${file}: no node of the nodelist has the name "${instance}" that -i gives (${namesOf(nodes)}): correct it, or write "name: ${instance}" ` +
       'into the section of this node.',
   );
-}
-
-function httpFiles(config: ClusterConfig): void {
-  if (config.system.http !== undefined) checkHttpFiles(config.system.http);
-  readAccessTokens(config);
 }
 
 function logFiles({ logging }: ClusterConfig): void {

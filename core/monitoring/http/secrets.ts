@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
-import { isLoopback } from '../../config/http.js';
-import type { ClusterConfig, HttpConfig, HttpTlsConfig } from '../../config/model.js';
+import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 
 const MIN_TOKEN_LENGTH = 16;
 
@@ -12,9 +11,23 @@ export interface TlsFiles {
   readonly ca?: Buffer;
 }
 
-/** Reads a bearer token. Throws an Error that gives the remedy. */
+/** Reads a file with one bearer token. Throws an Error that gives the remedy. */
 export function readToken(file: string, directive = 'http_token_file'): string {
-  return checkedToken(read(`system.${directive}`, file).toString('utf8').trim(), `system.${directive}`, file);
+  const [token, second] = readTokens(`system.${directive}`, file);
+  if (token === undefined) throw notAToken(`system.${directive}`, file);
+  if (second !== undefined) throw new Error(`system.${directive}: ${file} has several tokens: keep only one`);
+  return token;
+}
+
+/** One on each line, apart from comments and rules such as "-----". Throws an Error that gives the remedy. */
+export function readTokens(directive: string, file: string): string[] {
+  const lines = read(directive, file)
+    .toString('utf8')
+    .split(/[\r\n]/)
+    .map((line) => line.trim());
+  const tokens = lines.filter((line) => !/^#|^[-=_*~+/.; ]*$/.test(line));
+  if (tokens.every((token) => token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token))) return tokens;
+  throw notAToken(directive, file);
 }
 
 /** Tokens are compared by their hashes, which have one length. */
@@ -22,43 +35,8 @@ export function digestOf(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
-/**
- * The hashes of the tokens of the `access` sections. A file has one on each line, so that a new token can overlap with the old one.
- * Throws an Error if a file is unusable, if a token has two meanings, or if tokens would cross the network unencrypted.
- */
-export function readAccessTokens({
-  access = [],
-  system: { http },
-}: ClusterConfig): { file: string; digests: Buffer[] }[] {
-  const files = access.flatMap(({ tokenFile }) => tokenFile ?? []);
-  if (http === undefined || files.length === 0) return [];
-  if (http.tls === undefined && !isLoopback(http.host)) {
-    throw new Error(
-      `access.token_file: other hosts can reach system.http at ${http.host}, so tokens and data need TLS: set system.http_cert_file and http_key_file, or use 127.0.0.1, and restart the node`,
-    );
-  }
-  const fileOf = new Map<string, string>();
-  if (http.tokenFile) fileOf.set(readToken(http.tokenFile), http.tokenFile);
-  if (http.adminTokenFile) fileOf.set(readToken(http.adminTokenFile, 'http_admin_token_file'), http.adminTokenFile);
-  return files.map((file) => {
-    const lines = read('access.token_file', file).toString('utf8').trim().split('\n');
-    const tokens = new Set(lines.map((line) => line.trim()).filter((line, at) => line !== '' || at === 0));
-    for (const token of tokens) {
-      const other = fileOf.get(checkedToken(token, 'access.token_file', file));
-      if (other !== undefined) {
-        throw new Error(
-          `access.token_file: ${file} has a token of ${other}: generate another one with "openssl rand -hex 32"`,
-        );
-      }
-      fileOf.set(token, file);
-    }
-    return { file, digests: Array.from(tokens, digestOf) };
-  });
-}
-
-function checkedToken(token: string, directive: string, file: string): string {
-  if (token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token)) return token;
-  throw new Error(
+function notAToken(directive: string, file: string): Error {
+  return new Error(
     `${directive}: ${file} does not contain a token of ${MIN_TOKEN_LENGTH} or more printable ASCII characters: generate one with "openssl rand -hex 32"`,
   );
 }
@@ -71,14 +49,19 @@ export function readTls({ certFile, keyFile, caFile }: HttpTlsConfig): TlsFiles 
   };
 }
 
-/** Throws an Error if a configured token or certificate file is unusable. */
-export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): void {
+export function checkMonitoringTokens({ tokenFile, adminTokenFile }: HttpConfig): void {
   const token = tokenFile && readToken(tokenFile);
   if (adminTokenFile !== undefined && readToken(adminTokenFile, 'http_admin_token_file') === token) {
     throw new Error(
       'system.http_admin_token_file has the same token as http_token_file: generate another one with "openssl rand -hex 32"',
     );
   }
+}
+
+/** Throws an Error if a configured token or certificate file is unusable. */
+export function checkHttpFiles(http: HttpConfig): void {
+  const { tls } = http;
+  checkMonitoringTokens(http);
   if (tls === undefined) return;
   const files = readTls(tls);
   try {
@@ -93,6 +76,8 @@ export function checkHttpFiles({ tokenFile, adminTokenFile, tls }: HttpConfig): 
 
 function read(directive: string, file: string): Buffer {
   try {
+    // A pipe would block the ring.
+    if (statSync(file).isFIFO()) throw new Error(`${file} is a pipe`);
     return readFileSync(file);
   } catch (error) {
     throw new Error(`${directive}: ${messageOf(error)}: create the file and make it readable for the daemon`, {

@@ -16,7 +16,7 @@ import type { Configuration } from '../../base/ring.js';
 import { repairState, skipEntry } from '../../daemon/durable-repair.js';
 import { currentIndices } from '../../daemon/durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
-import { importAgain, importServices, sameService } from '../../daemon/node-plugins.js';
+import { importAgain, importServices, markOptional, sameService } from '../../daemon/node-plugins.js';
 import type { ImportedServices } from '../../daemon/node-plugins.js';
 import { changeAccess } from '../../daemon/parts/access.js';
 import { portsPart } from '../../daemon/parts/machine.js';
@@ -77,7 +77,7 @@ export class ReplayedDaemon {
 
   private async begin(): Promise<void> {
     const { replay, options, config } = this;
-    this.configured = await this.importServices(config.services);
+    this.configured = markOptional(await this.importServices(config.services), config);
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured, importContained));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
     const { asksPeers, hasMaintenance } = this.recording.header.composition as DaemonComposition;
@@ -152,9 +152,9 @@ export class ReplayedDaemon {
     stopWorkloads: () => void this.replay.node.host.stopWorkloads(),
     plannedStop: () => void this.replay.node.host.prepareStop(),
     prepareStop: () => this.replay.node.host.services.forEach((service) => service.prepareStop(() => undefined)),
-    drain: ({ id, nodeId }) => {
+    drain: ({ id, nodeId, skipsStartCheck }) => {
       const observer = { waiting: () => undefined, done: () => undefined };
-      this.drains.set(id, maintenanceOf(this.replay.node.host)!.drain(nodeId, 'stop', observer));
+      this.drains.set(id, maintenanceOf(this.replay.node.host)!.drain(nodeId, 'stop', observer, skipsStartCheck));
     },
     cancelDrain: ({ id }) => this.drains.get(id)?.(),
     resume: ({ nodeId }) => maintenanceOf(this.replay.node.host)!.resume(nodeId, () => undefined),

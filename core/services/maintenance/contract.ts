@@ -22,7 +22,7 @@ export interface Maintenance {
    * Waits for the node's turn and until the others can go on without it, and then moves its workloads. It only waits for a node of an
    * earlier release, and for the removal of an absent one. The result cancels a drain that is not done.
    */
-  drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver): () => void;
+  drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver, skipsStartCheck?: boolean): () => void;
   resume(nodeId: number, done: (refusal?: string) => void): void;
 }
 
@@ -33,3 +33,7 @@ export function maintenanceOf(host: PluginHost): Maintenance | undefined {
     ? (service.engine as unknown as Maintenance)
     : undefined;
 }
+
+/** The capability that finds out why this node could not start again. It calls `done` in a later turn, with '' if it could. */
+export const START_CHECK = 'startCheck';
+export type StartCheck = (done: (problem: string) => void) => void;

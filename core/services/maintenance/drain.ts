@@ -3,11 +3,14 @@ import { nodeList } from '../../base/node-list.js';
 import { CatchUpWatch } from '../../host/catch-up-watch.js';
 import { describeObstacles } from '../../host/departure.js';
 import type { ServiceAnswer } from '../../host/departure.js';
+import type { StartCheck } from './contract.js';
 import type { Members } from './members.js';
 import { DrainPhase } from './messages.proto.js';
 import type { DrainState } from './messages.proto.js';
 import type { Queries } from './queries.js';
 import type { Workloads } from './workloads.js';
+
+const MAX_PROBLEM_LENGTH = 2000;
 
 export interface DrainDependencies {
   readonly clock: Clock;
@@ -31,6 +34,8 @@ export class Drain {
   private catchUps = new CatchUpWatch();
   /** The members when the workloads began to move. */
   private successors: readonly number[] = [];
+  /** The check whether the node could start again, if a request needs one. It has no `problem` while it runs. */
+  private start: { problem?: string } | undefined;
 
   constructor(
     private readonly node: number,
@@ -57,6 +62,17 @@ export class Drain {
     });
   }
 
+  requireStart(check: StartCheck): void {
+    if (this.start !== undefined) return;
+    const start: Drain['start'] = (this.start = {});
+    check((problem) => (start.problem = problem.slice(0, MAX_PROBLEM_LENGTH)));
+  }
+
+  /** The files may change before the next request. */
+  forgetStart(): void {
+    this.start = undefined;
+  }
+
   end(): void {
     this.hasEnded = true;
     this.dependencies.workloads?.resume();
@@ -74,6 +90,11 @@ export class Drain {
     const { clock, answered, workloads } = this.dependencies;
     const refusal = describeObstacles(answers.filter(({ isPermanent }) => isPermanent));
     if (refusal !== '') return answered(isRemoval, refusal);
+    if (this.start !== undefined && this.start.problem !== '' && !isRemoval) {
+      const { problem } = this.start;
+      if (problem === undefined) return this.enter(this.phase, `node ${this.node} checks that it could start again`);
+      return answered(false, `it could not start again with its services (--no-start-check skips this): ${problem}`);
+    }
     if (!answers.some(({ catchingUp }) => catchingUp?.length)) this.catchUps = new CatchUpWatch();
     const wait =
       this.catchUps.running(answers, (node) => node !== this.node, clock.now()) || describeObstacles(answers);

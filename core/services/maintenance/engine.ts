@@ -11,7 +11,7 @@ import type { ServiceEngine } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import { MAINTENANCE } from './contract.js';
-import type { DrainObserver, Maintenance } from './contract.js';
+import type { DrainObserver, Maintenance, StartCheck } from './contract.js';
 import { Drain } from './drain.js';
 import { Members } from './members.js';
 import { DrainPhase, MemberState, Outcome, Query, Reply, Resume, StopPhase } from './messages.proto.js';
@@ -51,6 +51,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   constructor(
     readonly context: PluginContext,
     readonly host: () => PluginHost,
+    private readonly checkStart?: StartCheck,
   ) {
     const { ring, clock, nodeId } = context;
     this.outbox = new Outbox(ring, true);
@@ -83,8 +84,14 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     this.queries.ask(departure, done);
   }
 
-  drain(node: number, kind: 'stop' | 'removal', observer: DrainObserver): () => void {
-    const waiter = { node, isRemoval: kind === 'removal', observer, text: '' };
+  drain(node: number, kind: 'stop' | 'removal', observer: DrainObserver, skipsStartCheck = false): () => void {
+    const waiter = {
+      node,
+      isRemoval: kind === 'removal',
+      ...(skipsStartCheck && { skipsStartCheck }),
+      observer,
+      text: '',
+    };
     this.waiters.add(waiter);
     this.announce();
     this.timer.start(0);
@@ -216,7 +223,11 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
       if (!isKept && !requests.some((request) => request.node === node)) this.endDrain(node);
       else if (node === nodeId && state.phase >= DrainPhase.MOVING) this.workloads.drain();
     }
-    for (const { node, isRemoval } of requests) (drains.get(node) ?? this.beginDrain(node)).proceed(isRemoval);
+    for (const { node, isRemoval, skipsStartCheck } of requests) {
+      const drain = drains.get(node) ?? this.beginDrain(node);
+      if (this.checkStart && node === nodeId && !isRemoval && !skipsStartCheck) drain.requireStart(this.checkStart);
+      drain.proceed(isRemoval);
+    }
   }
 
   private beginDrain(node: number): Drain {
@@ -257,6 +268,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
       `Node ${node} ${refusal === undefined ? 'is drained' : `is not drained: ${refusal}`}`,
     );
     if (refusal !== undefined && this.drains.get(node)?.state.phase !== DrainPhase.DRAINED) this.endDrain(node);
+    if (!isRemoval) this.drains.get(node)?.forgetStart();
     this.endRequests(matches, refusal);
   }
 

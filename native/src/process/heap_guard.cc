@@ -29,14 +29,16 @@ size_t OnFullHeap(void*, size_t limit, size_t) {
 }
 
 struct sigaction previousTrap;
+struct sigaction previousAbort;
 
 /**
- * V8 traps after a fatal error, such as an array that is too long. That would end the daemon, and then each node that repeats the call.
- * The thread cannot be unwound, so it stays here.
+ * V8 traps after a fatal error, such as an array that is too long, and Node.js aborts after a failed assertion. That would end the
+ * daemon, and then each node that repeats the call. The thread cannot be unwound, so it stays here.
  */
-void OnTrap(int number) {
-  if (flag == nullptr) {
-    sigaction(number, &previousTrap, nullptr);
+void OnTrap(int number, siginfo_t* info, void*) {
+  // A signal from kill(), as from systemd's watchdog, is meant for the process.
+  if (flag == nullptr || info->si_code == SI_USER || info->si_code == SI_QUEUE) {
+    sigaction(number, number == SIGTRAP ? &previousTrap : &previousAbort, nullptr);
     raise(number);
     return;
   }
@@ -46,9 +48,10 @@ void OnTrap(int number) {
 
 bool CatchTraps() {
   struct sigaction action {};
-  action.sa_handler = OnTrap;
+  action.sa_sigaction = OnTrap;
+  action.sa_flags = SA_SIGINFO;
   sigfillset(&action.sa_mask);
-  return sigaction(SIGTRAP, &action, &previousTrap) == 0;
+  return sigaction(SIGTRAP, &action, &previousTrap) == 0 && sigaction(SIGABRT, &action, &previousAbort) == 0;
 }
 
 /** `guardHeap(flag)`. Node-API has no such hook. V8's functions are looked up, so that one addon loads in every Node.js. */

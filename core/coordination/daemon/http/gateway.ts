@@ -55,7 +55,7 @@ export class Gateway {
       const file = section.tokenFile;
       if (file !== undefined && !callers.has(file)) callers.set(file, { section, links: new Map() });
     }
-    this.grants = { tokens, hasSections: sections.length > 0 };
+    this.grants = { tokens, hasSections: sections.some(({ coversDeployments }) => !coversDeployments) };
     this.port?.postMessage(this.grants satisfies GatewayMessage);
   }
 

@@ -12,7 +12,7 @@ import { DEFINITION } from '../../../protocol/sessions.js';
 import { checkLimit, limitsOf } from '../../defined/thread.js';
 import type { ServiceLimits } from '../../protocol/definition.js';
 import type { ThreadData } from './messages.js';
-import { ServiceWorker } from './service-worker.js';
+import { NEEDS_LOADER, ServiceWorker } from './service-worker.js';
 import type { WorkerEvent, WorkerLimits } from './service-worker.js';
 import { sharedIfWanted } from './shared-thread.js';
 import { ThreadedModule } from './threaded-module.js';
@@ -21,8 +21,6 @@ import { ThreadedModule } from './threaded-module.js';
 const SETTINGS = { handler_timeout: 'timeoutMs', migrate_timeout: 'migrateTimeoutMs', heap_limit: 'heapMb' } as const;
 /** The time for a module's import, unless handlers have more. */
 const IMPORT_MS = 30_000;
-/** The errors of a module that may work on the node's own thread: it calls `process.chdir`, or needs an old addon or a loader. */
-const NEEDS_OWN_THREAD = /^ERR_(WORKER_UNSUPPORTED_OPERATION|DLOPEN_FAILED|UNKNOWN_FILE_EXTENSION)$/;
 
 /** As `importPlugin`, but the module of a defined service is imported only by worker threads. */
 export async function importContained(named: string, options: ImportOptions): Promise<Plugin> {
@@ -47,7 +45,8 @@ async function importInThread(place: string, { settings = {} }: ImportOptions): 
   const { worker, events, result } = await firstImport({ url, sources: undefined }, workerLimits(overrides));
   if (result.kind !== 'imported' || problem !== undefined) worker.close();
   if (result.kind === 'died') throw await importError(place, new Error(`it ${result.cause}`));
-  if (result.kind === 'threw' && !NEEDS_OWN_THREAD.test(result.code))
+  // A loader that an embedding program has registered works only on its own threads.
+  if (result.kind === 'threw' && result.code !== NEEDS_LOADER)
     throw await importError(
       place,
       Object.assign(result.name === 'SyntaxError' ? new SyntaxError() : new Error(), result),

@@ -1,10 +1,8 @@
-// The thread that runs a defined service's code.
+// The thread or process that runs a defined service's code.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { format } from 'node:util';
-import { getEnvironmentData, parentPort, workerData } from 'node:worker_threads';
 import { attempt, messageOf } from '../../../base/errors.js';
 import { defaultExport } from '../../../host/import-plugin.js';
-import { loadNative } from '../../../platform/native.js';
 import { NodeEntropy } from '../../../platform/node-entropy.js';
 import { DEFINITION } from '../../../protocol/sessions.js';
 import { EffectHost } from '../../defined/effects/host.js';
@@ -17,8 +15,9 @@ import { hideSecrets } from '../../defined/settings.js';
 import { NO_TASK } from '../../defined/thread.js';
 import type { Definition } from '../../defined/thread.js';
 import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
-import { CONSOLE_TO_LOG, Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
-import type { FromThread, ImportResult, ThreadData } from './messages.js';
+import { Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
+import type { FromThread, ImportResult } from './messages.js';
+import { connectToParent } from './parent.js';
 import { importPinned } from './pinned-import.js';
 import { splitJob } from './shared-thread.js';
 
@@ -27,8 +26,7 @@ const MAX_REPORTS = 10;
 const MAX_STACK_LENGTH = 4096;
 const CONSOLE = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', error: 'error' } as const;
 
-const { progress, ...module } = workerData as ThreadData;
-const port = parentPort!;
+const { module, port, progress, stepped, logsConsole } = connectToParent();
 /** The handler that has started the running code. */
 const origin = new AsyncLocalStorage<string>();
 /** Each line leaves at once, so that it arrives even if the handler then hangs. */
@@ -42,6 +40,7 @@ function step(phase: number, task = NO_TASK): void {
   Atomics.add(progress, Field.STEP, 1);
   Atomics.store(progress, Field.PHASE, phase);
   Atomics.store(progress, Field.TASK, task);
+  stepped();
 }
 
 function report(message: FromThread): void {
@@ -112,8 +111,7 @@ function failureOf(error: unknown): ImportResult {
   return { kind: 'threw', name: String(name), message: messageOf(error), stack: String(stack), code: String(code) };
 }
 
-attempt(() => loadNative().guardHeap(new Uint8Array(progress.buffer, 4 * Field.HEAP, 1)));
-if (getEnvironmentData(CONSOLE_TO_LOG) === true) {
+if (logsConsole) {
   for (const [method, severity] of Object.entries(CONSOLE))
     console[method as 'log'] = (...values) => log.write(severity, origin.getStore() ?? '', () => format(...values));
 }

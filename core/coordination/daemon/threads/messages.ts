@@ -30,6 +30,17 @@ export interface ThreadData {
   readonly progress: Int32Array;
 }
 
+/** A service's process reads this from its standard input. */
+export interface ProcessData {
+  readonly module: Omit<ThreadData, 'progress'>;
+  readonly daemonPid: number;
+  readonly logsConsole: boolean;
+}
+
+/** A process shares no memory, so it writes the fields before `HEAP` to this descriptor at each step. */
+export const PROGRESS_FD = 4;
+export const PROGRESS_BYTES = 4 * Field.HEAP;
+
 export type ImportResult =
   | {
       readonly kind: 'imported';
@@ -50,6 +61,7 @@ export type ImportResult =
 /** A buffer is an encoded `Outcome`. */
 export type FromThread =
   | ArrayBuffer
+  | { readonly kind: 'needs-process' }
   | ImportResult
   | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' | 'effect-ended' }>;
 

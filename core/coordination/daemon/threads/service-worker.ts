@@ -1,16 +1,12 @@
-import { Worker } from 'node:worker_threads';
 import { attempt, messageOf } from '../../../base/errors.js';
-import { withLargerNewSpace } from '../../../daemon/process/v8-flags.js';
-import { optionalNative } from '../../../platform/native.js';
-import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
-import { packageFolder } from '../../../platform/package-folder.js';
 import { NO_TASK, SLOW_MS, timeoutCause } from '../../defined/thread.js';
 import type { ThreadEvent } from '../../defined/thread.js';
 import type { ServiceLimits } from '../../protocol/definition.js';
-import { Field, Heap, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
+import { Field, Heap, IDLE_STEP_MS, Phase } from './messages.js';
 import type { FromThread, ImportResult, ThreadData } from './messages.js';
+import { fullHeap, hasLoader, startProcess, startThread } from './runtime.js';
+import type { Runtime } from './runtime.js';
 
-const MAIN = 'dist/core/coordination/daemon/threads/start.cjs';
 /** The interval at which a thread with work is looked at. */
 const CHECK_MS = 50;
 /** The time for Chorale's own code to load, which may be long on a busy machine. */
@@ -18,7 +14,14 @@ const START_MS = 60_000;
 /** The heap limit does not cover buffers. So the process may grow only by twice that limit, plus this, during one step of a thread. */
 const GROWTH_MB = 512;
 const FATAL =
-  'has caused a fatal error of V8, such as an array that is too long: correct it, and restart the node to free its memory';
+  'has caused a fatal error of V8 or Node.js, such as an array that is too long: correct it, and restart the node to free its memory';
+
+export const NEEDS_LOADER = 'ERR_UNKNOWN_FILE_EXTENSION';
+
+type Module = Omit<ThreadData, 'progress'>;
+
+/** The modules that have shown that they could end the daemon, or do not work in a thread. They run in child processes. */
+const inProcess = new WeakSet<Module>();
 
 export type WorkerEvent = ThreadEvent | ImportResult;
 
@@ -26,10 +29,12 @@ export interface WorkerLimits extends Required<ServiceLimits> {
   readonly importMs: number;
 }
 
-/** One life of a worker thread, and the watch on its deadlines. */
+/** One life of a service's thread or process, and the watch on its deadlines. */
 export class ServiceWorker {
-  private readonly progress = new Int32Array(new SharedArrayBuffer(4 * Object.keys(Field).length));
-  private readonly worker: Worker | undefined;
+  private progress!: Int32Array;
+  private runtime: Runtime | undefined;
+  /** The jobs that wait for the import; undefined after it. */
+  private early: Uint8Array[] | undefined = [];
   private timer: NodeJS.Timeout | undefined;
   private intervalMs = 0;
   private checkedAt = 0;
@@ -41,32 +46,30 @@ export class ServiceWorker {
   private residentMb: number | undefined;
 
   constructor(
-    module: Omit<ThreadData, 'progress'>,
+    private module: Module,
     public limits: WorkerLimits,
     public listener: (event: WorkerEvent) => void,
   ) {
-    this.progress[Field.TASK] = NO_TASK;
-    try {
-      this.worker = this.start({ ...module, progress: this.progress });
-      this.checkAfter(CHECK_MS);
-    } catch (error) {
-      setImmediate(() => this.die(`has no thread, because ${messageOf(error)}`));
-    }
+    this.start();
+  }
+
+  /** Its first import has pinned the sources, from which the later lives start. */
+  belongsTo(module: Module): void {
+    if (inProcess.has(this.module)) inProcess.add(module);
+    this.module = module;
   }
 
   send(job: Uint8Array): void {
     this.hasJob = true;
-    if (this.worker !== undefined) postBytes(this.worker, job);
+    this.early?.push(new Uint8Array(job));
+    this.runtime?.send(job);
     if (this.intervalMs > CHECK_MS) this.checkAfter(CHECK_MS);
   }
 
-  /** It does not wait, because a thread in a system call ends only when that returns. */
   close(): void {
     this.isOver = true;
     clearTimeout(this.timer);
-    void this.worker?.terminate();
-    this.worker?.unref();
-    Atomics.store(this.progress, Field.HEAP, Heap.TERMINATED);
+    this.runtime?.terminate();
   }
 
   die(cause: string, task = Atomics.load(this.progress, Field.TASK)): void {
@@ -75,24 +78,35 @@ export class ServiceWorker {
     this.listener({ kind: 'died', task, cause });
   }
 
-  private get fullHeap(): string {
-    return `has exceeded the memory limit of ${this.limits.heapMb} MiB: correct it, or raise limits.heapMb`;
+  private start(): void {
+    const progress = (this.progress = new Int32Array(new SharedArrayBuffer(4 * Object.keys(Field).length)));
+    progress[Field.TASK] = NO_TASK;
+    const isThread = !inProcess.has(this.module);
+    const isCurrent = (): boolean => progress === this.progress;
+    try {
+      this.runtime = (isThread ? startThread : startProcess)({ ...this.module, progress }, this.limits.heapMb, {
+        message: (message) =>
+          isCurrent() && (isThread && needsProcess(message) ? this.moveToProcess() : this.onMessage(message)),
+        ended: (cause) => isCurrent() && this.die(cause),
+      });
+      this.checkAfter(CHECK_MS);
+    } catch (error) {
+      setImmediate(() => this.die(`has no thread, because ${messageOf(error)}`));
+    }
   }
 
-  private start(workerData: ThreadData): Worker {
-    const resourceLimits = { maxOldGenerationSizeMb: this.limits.heapMb };
-    const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
-    const worker = atOrdinaryPriority(optionalNative(), () => withLargerNewSpace(create));
-    let failure: string | undefined;
-    worker.on('message', (message: FromThread) => this.onMessage(message));
-    worker.on('error', (error: NodeJS.ErrnoException) => {
-      failure =
-        error?.code === 'ERR_WORKER_OUT_OF_MEMORY' ? this.fullHeap : `has ended its thread with ${messageOf(error)}`;
-    });
-    worker.on('exit', (code) => this.die(failure ?? `has called process.exit(${code}): throw an error instead`));
-    // The C heap would keep the memory of the thread's buffers. The trim holds locks of that heap, and so keeps this priority.
-    worker.on('exit', () => optionalNative()?.trimHeap());
-    return worker;
+  private moveToProcess(): void {
+    inProcess.add(this.module);
+    if (this.isOver) return;
+    if (this.early === undefined) {
+      // The thread's copy of the keys is lost, so the engine has to give its job again.
+      this.close();
+      return this.listener({ kind: 'died', task: NO_TASK, cause: 'moves to a process of its own', isPlanned: true });
+    }
+    this.runtime!.terminate();
+    this.step = -1;
+    this.start();
+    for (const job of this.early) this.runtime!.send(job);
   }
 
   private onMessage(message: FromThread): void {
@@ -102,8 +116,11 @@ export class ServiceWorker {
       this.hasJob = false;
       return this.listener({ kind: 'done', outcome: new Uint8Array(message) });
     }
-    if (message.kind === 'imported') this.worker!.unref();
-    this.listener(message);
+    if (message.kind === 'imported') {
+      this.early = undefined;
+      this.runtime!.unref();
+    }
+    if (message.kind !== 'needs-process') this.listener(message);
   }
 
   private checkAfter(intervalMs: number): void {
@@ -124,8 +141,12 @@ export class ServiceWorker {
     this.stepMs = step === this.step ? before + passedMs : 0;
     this.step = step;
     this.checkAfter(this.hasJob || phase !== Phase.SERVING ? CHECK_MS : IDLE_STEP_MS);
-    if (progress[Field.HEAP] === Heap.FATAL) return this.die(FATAL);
-    if (progress[Field.HEAP] === Heap.FULL || this.hasGrownTooMuch()) return this.die(this.fullHeap);
+    if (progress[Field.HEAP] === Heap.FATAL) {
+      // Each repetition would leave another suspended thread behind.
+      inProcess.add(this.module);
+      return this.die(FATAL);
+    }
+    if (progress[Field.HEAP] === Heap.FULL || this.hasGrownTooMuch()) return this.die(fullHeap(this.limits.heapMb));
     const limitMs = this.limitOf(phase, task);
     if (this.stepMs >= limitMs) {
       const slowImport = `has not finished its import within ${limitMs} ms`;
@@ -142,8 +163,15 @@ export class ServiceWorker {
   }
 
   private hasGrownTooMuch(): boolean {
-    const residentMb = this.stepMs === 0 ? undefined : attempt(() => process.memoryUsage.rss() / 2 ** 20);
+    const residentMb = this.stepMs === 0 ? undefined : attempt(() => this.runtime!.residentMb());
     this.residentMb = residentMb && (this.residentMb ?? residentMb);
     return residentMb !== undefined && residentMb - this.residentMb! > 2 * this.limits.heapMb + GROWTH_MB;
   }
+}
+
+/** An import fails in a thread if it calls `process.chdir`, for example, or needs a loader. */
+function needsProcess(message: FromThread): boolean {
+  if (message instanceof ArrayBuffer) return false;
+  if (message?.kind !== 'threw') return message?.kind === 'needs-process';
+  return message.code === 'ERR_WORKER_UNSUPPORTED_OPERATION' || (message.code === NEEDS_LOADER && hasLoader());
 }

@@ -22,6 +22,7 @@ export class ThreadedModule {
       this.spare = undefined;
     };
     this.spare = { worker, events };
+    worker.belongsTo(this.module);
     if (worker.limits.heapMb !== this.limits.heapMb || events.some(({ kind }) => kind === 'died')) return drop();
     worker.limits = this.limits;
     worker.listener = (event) => (event.kind === 'died' ? drop() : events.push(event));

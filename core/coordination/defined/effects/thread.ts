@@ -96,6 +96,7 @@ export class EffectThread {
 
   private onEvent(event: ThreadEvent): void {
     if (event.kind === 'done') this.started();
+    else if (event.kind === 'died' && event.isPlanned) this.startAgain();
     else if (event.kind === 'died') this.died(event.cause);
     else if (event.kind === 'handler-line') this.host.writeLine(event);
     else if (event.kind === 'stray') this.host.incidents.stray(event.origin, event.stack);
@@ -106,6 +107,17 @@ export class EffectThread {
   private started(): void {
     for (const { run, name, timeout } of this.sent ?? [])
       if (this.runs.has(run)) timeout.start(effectLimitsOf(this.code, name).timeoutMs);
+    this.sent = undefined;
+    this.flush();
+  }
+
+  /** The move to a process costs no effect an attempt. */
+  private startAgain(): void {
+    for (const run of this.runs.values()) {
+      run.timeout.stop();
+      this.unsent.add(run);
+    }
+    this.aborts.length = 0;
     this.sent = undefined;
     this.flush();
   }

@@ -32,6 +32,11 @@ async function poll() {
   try {
     const answer = await ask('cluster.json');
     if (answer.status === 401) return askForToken();
+    if (answer.status === 403) {
+      document.body.classList.add('stale');
+      show(at('freshness'), `refused: ${await answer.text()}`);
+      return PAUSE_AFTER_FAILURE_MS;
+    }
     if (!answer.ok) throw new Error((await answer.text()).trimEnd());
     snapshot = await answer.json();
   } catch (error) {

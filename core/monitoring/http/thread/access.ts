@@ -31,7 +31,7 @@ export class Access {
   /** Undefined if the request may read the names of keys, locks and queues while applications have tokens. */
   checkNames(): Reply | undefined {
     if (this.config.tokenFile !== undefined || this.config.tls?.caFile !== undefined) return undefined;
-    return textReply(403, "the lists would show the applications each other's names: set system.http_token_file");
+    return textReply(403, "this would show the applications each other's names and data: set system.http_token_file");
   }
 
   checkWrite(request: IncomingMessage): Reply | undefined {

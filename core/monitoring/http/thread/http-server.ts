@@ -58,6 +58,7 @@ export class HttpServer {
   );
   private readonly access: Access;
   private readonly rateLimiter = new RateLimiter();
+  private readonly answers = new Map<number, number>();
   private readonly routeOf: RouteOf;
   private readonly times: typeof TIMES;
   private server: Server | undefined;
@@ -70,7 +71,7 @@ export class HttpServer {
   ) {
     this.times = { ...TIMES, ...times };
     this.access = new Access(config);
-    this.routeOf = routesTo(daemon, () => this.secrecy !== undefined);
+    this.routeOf = routesTo(daemon, () => this.secrecy !== undefined, this.answers);
   }
 
   /** Resolves when the server listens. Retries while the address is in use or a file is invalid. */
@@ -127,6 +128,7 @@ export class HttpServer {
   private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     // A request whose body is abandoned loses this property.
     const { socket } = request;
+    useOriginForm(request);
     const routes = [...this.mounts].find(([prefix]) => request.url!.startsWith(prefix))?.[1];
     if (routes === undefined) {
       const reply = await this.replyTo(request).catch((error: unknown) => textReply(503, messageOf(error)));
@@ -135,6 +137,7 @@ export class HttpServer {
     let markSent!: () => void;
     const sent = new Promise<void>((resolve) => (markSent = resolve));
     const reply = await this.connections.awaiting(socket, routes.reply(request, sent));
+    this.answers.set(reply.status, (this.answers.get(reply.status) ?? 0) + 1);
     await this.send(socket, response, reply);
     markSent();
   }
@@ -165,7 +168,7 @@ export class HttpServer {
     const from = request.socket.remoteAddress ?? '';
     const refusal = route.isOpen ? undefined : this.refusalOf(request, from);
     if (refusal !== undefined) return refusal;
-    const secrecy = route.showsNames ? this.secrecy : undefined;
+    const secrecy = route.isOpen || route.hidesNames ? undefined : this.secrecy;
     if (secrecy !== undefined) return secrecy;
     const body = method === 'POST' ? await bodyOf(request) : '';
     return body === undefined
@@ -178,6 +181,14 @@ export class HttpServer {
     if (limitStatus !== undefined) return textReply(limitStatus, 'too many requests: poll once per second');
     return request.method === 'POST' ? this.access.checkWrite(request) : this.access.checkRead(request);
   }
+}
+
+/** The host of a target in absolute form replaces the header (RFC 9112, 3.2.2). `URL` would remove the dots from a key. */
+function useOriginForm(request: IncomingMessage): void {
+  const [, host, rest] = /^https?:\/\/([^/?]*)\/?(.*)/is.exec(request.url!) ?? [];
+  if (host === undefined) return;
+  request.headers.host = host;
+  request.url = `/${rest!}`;
 }
 
 /** Undefined if the body is too long; the rest is not read. */

@@ -8,6 +8,8 @@ import type { Sample } from '../metrics/exposition.js';
 import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
+import { REQUEST_METRICS } from '../metrics/request-metrics.js';
+import type { AnswerCounts } from '../metrics/request-metrics.js';
 import type { Daemon } from './daemon-port.js';
 import { sharedAnswer, sharedSearches } from './shared-answer.js';
 
@@ -15,6 +17,8 @@ import { sharedAnswer, sharedSearches } from './shared-answer.js';
 const METRICS_MS = 250;
 const CLUSTER_MS = 900;
 const HEALTH_MS = 100;
+/** The labels whose values come from applications: a queue's name, and the output of a workload. */
+const PRIVATE_LABELS = ['queue', 'error'];
 
 export interface Reply {
   readonly status: number;
@@ -27,8 +31,8 @@ export interface Route {
   readonly method: 'GET' | 'POST';
   /** Exempt from authorization and rate limits, because it reveals next to nothing about the cluster. */
   readonly isOpen: boolean;
-  /** It shows names that applications have chosen. */
-  readonly showsNames?: boolean;
+  /** Applications may read it without a token, because it can leave out their names and data. */
+  readonly hidesNames?: true;
   /** Rejects if the daemon does not answer. */
   reply(body: string, from: string, query: URLSearchParams): Promise<Reply>;
 }
@@ -54,12 +58,18 @@ export type RouteOf = (path: string) => Promise<Route | undefined>;
  *
  * @param hidesNames whether readers must not learn the names that applications have chosen
  */
-export function routesTo(daemon: Daemon, hidesNames: () => boolean): RouteOf {
+export function routesTo(daemon: Daemon, hidesNames: () => boolean, answers: AnswerCounts): RouteOf {
   const metrics = sharedAnswer(METRICS_MS, async () => {
     const snapshot = await daemon.ask('node', null);
-    const isShown = (sample: Sample): boolean => typeof sample === 'number' || !('queue' in sample[0] && hidesNames());
-    const ofPlugins = snapshot.pluginMetrics.map((one) => ({ ...one, samples: () => one.samples.filter(isShown) }));
-    const text = exposition([...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...ofPlugins], snapshot);
+    const isShown = (sample: Sample): boolean =>
+      typeof sample === 'number' || !(PRIVATE_LABELS.some((label) => label in sample[0]) && hidesNames());
+    const own = [...NODE_METRICS, ...EXPORTER_METRICS, ...PROCESS_METRICS, ...REQUEST_METRICS];
+    const sampled = own.map((one) => ({ ...one, samples: one.samples({ ...snapshot, answers }) }));
+    const all = [...sampled, ...snapshot.pluginMetrics];
+    const text = exposition(
+      all.map((one) => ({ ...one, samples: () => one.samples.filter(isShown) })),
+      null,
+    );
     return { answer: reply(200, EXPOSITION_TYPE, text), costMs: snapshot.costMs };
   });
   const cluster = sharedAnswer(CLUSTER_MS, async () => {
@@ -82,9 +92,9 @@ export function routesTo(daemon: Daemon, hidesNames: () => boolean): RouteOf {
   });
   const plugins = sharedAnswer(METRICS_MS, async () => ({ answer: await pluginRoutes(daemon) }));
   const own = new Map<string, Route>([
-    ['/metrics', get(false, metrics)],
+    ['/metrics', { ...get(false, metrics), hidesNames: true }],
     ['/cluster.json', get(false, cluster)],
-    ['/lists.json', { ...get(false, (_body, _from, query) => lists(query.get('search') ?? '')), showsNames: true }],
+    ['/lists.json', get(false, (_body, _from, query) => lists(query.get('search') ?? ''))],
     ['/healthz', get(true, alive)],
     ['/readyz', get(true, ready)],
     ...FILES.map(([path, file, type]): [string, Route] => {

@@ -17,8 +17,10 @@ import type { Caller } from './execute.js';
 import { GatewayPort } from './gateway-port.js';
 import { parseRequest } from './parse.js';
 import { Quota } from './quota.js';
+import type { OpenRequest } from './quota.js';
 
 const IDEMPOTENCY_KEY = /^[\x20-\x7e]{1,255}$/;
+const CONDITIONS = ['if-match', 'if-none-match', 'if-unmodified-since'];
 
 /** The sender of a request. */
 interface Holder {
@@ -47,7 +49,7 @@ class Api implements MountedRoutes {
       const holder = this.authenticate(request);
       const open = this.quotaOf(holder).begin(announcedBytes(request));
       void sent.then(open.end);
-      const reply = await this.answer(request, holder).catch(errorReply);
+      const reply = await this.answer(request, holder, open).catch(errorReply);
       open.hold(reply.body.length);
       return reply;
     } catch (error) {
@@ -82,11 +84,16 @@ class Api implements MountedRoutes {
     return this.quotas.get(file)!;
   }
 
-  private async answer(request: IncomingMessage, holder: Holder): Promise<Reply> {
+  private async answer(request: IncomingMessage, holder: Holder, { reserve }: OpenRequest): Promise<Reply> {
     const { method = '', url = '', headers } = request;
     checkHeaders(request);
-    const caller = this.callerOf(holder, headers['idempotency-key'] as string | undefined);
-    const command = parseRequest({ method, url, contentType: headers['content-type'], body: await readBody(request) });
+    const caller = this.callerOf(holder, idempotencyKeyOf(request));
+    const command = parseRequest({
+      method,
+      url,
+      contentType: headers['content-type'],
+      body: await readBody(request, reserve),
+    });
     return jsonReply(200, await execute(command, caller));
   }
 
@@ -100,13 +107,22 @@ class Api implements MountedRoutes {
   }
 }
 
+/** The IETF's draft writes the key as a string of RFC 8941, in quotes, and most clients write it without them. */
+function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | undefined {
+  const [written, second] = headersDistinct['idempotency-key'] ?? [];
+  if (written === undefined) return undefined;
+  const key = /^"((?:[^"\\]|\\["\\])*)"$/.exec(written)?.[1]!.replace(/\\(.)/g, '$1') ?? written;
+  if (second === undefined && IDEMPOTENCY_KEY.test(key)) return key;
+  throw invalid('give one Idempotency-Key of 1 to 255 printable ASCII characters, such as a UUID');
+}
+
 /** Refuses the headers whose sender would rely on something that does not happen. */
-function checkHeaders({ method, headers, headersDistinct }: IncomingMessage): void {
-  const [key, second] = headersDistinct['idempotency-key'] ?? [];
-  if (key !== undefined && (second !== undefined || !IDEMPOTENCY_KEY.test(key)))
-    throw invalid('give one Idempotency-Key of 1 to 255 printable ASCII characters, such as a UUID');
-  if (method !== 'GET' && (headers['if-match'] ?? headers['if-none-match']) !== undefined)
-    throw invalid('If-Match and If-None-Match are not supported: use the parameter ifRevision');
+function checkHeaders({ method, headers }: IncomingMessage): void {
+  if (headers['content-range'] !== undefined) throw invalid('Content-Range is not supported: send the whole body');
+  if ((headers['transfer-encoding'] ?? 'chunked').toLowerCase() !== 'chunked')
+    throw new ClusterError('NOT_SUPPORTED', 'the only Transfer-Encoding is "chunked": send the body uncompressed');
+  if (method !== 'GET' && method !== 'HEAD' && CONDITIONS.some((name) => name in headers))
+    throw invalid('If-Match, If-None-Match and If-Unmodified-Since are not supported: use the parameter ifRevision');
   if ((headers['content-encoding'] ?? 'identity') !== 'identity')
     throw new ClusterError('UNSUPPORTED_MEDIA_TYPE', 'the body has a Content-Encoding: send it uncompressed');
 }

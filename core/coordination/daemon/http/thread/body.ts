@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../../../../base/errors.js';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
+import { parseJsonInput } from '../../../protocol/json-input.js';
 import { invalid } from '../../../protocol/values.js';
 import type { JsonValue } from '../../../protocol/values.js';
 
@@ -10,24 +11,32 @@ export const MAX_BODY_BYTES = 2 * 1024 * 1024;
 const JSON_TYPES = ['application/json', 'application/x-www-form-urlencoded', ''];
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** The most bytes that the body can have. Throws if it announces too many. */
+/** It is 0 for a chunked body. Throws if it announces too many. */
 export function announcedBytes({ headers }: IncomingMessage): number {
-  const bytes = headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : MAX_BODY_BYTES;
+  const bytes = Number(headers['content-length'] ?? 0);
   if (bytes > MAX_BODY_BYTES) throw tooLarge();
   return bytes;
 }
 
-/** The rest of a body that is too long is discarded, since closing the connection could destroy the reply. */
-export function readBody(request: IncomingMessage): Promise<Buffer> {
+/**
+ * The rest of a refused body is discarded, since closing the connection could destroy the reply.
+ * @param reserve gets the length so far, and throws if there is no room for it
+ */
+export function readBody(request: IncomingMessage, reserve: (bytes: number) => void): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;
     request.on('data', (chunk: Buffer) => {
       length += chunk.length;
-      if (length <= MAX_BODY_BYTES) return void chunks.push(chunk);
-      request.removeAllListeners('data').removeAllListeners('end');
-      chunks.length = 0;
-      reject(tooLarge());
+      try {
+        if (length > MAX_BODY_BYTES) throw tooLarge();
+        reserve(length);
+        chunks.push(chunk);
+      } catch (error) {
+        request.removeAllListeners('data').removeAllListeners('end');
+        chunks.length = 0;
+        reject(error);
+      }
     });
     request.on('end', () => resolve(Buffer.concat(chunks)));
     request.on('error', () => reject(invalid('the body is incomplete')));
@@ -45,25 +54,10 @@ export function decodeBody(body: Uint8Array, contentType = ''): JsonValue | Uint
 }
 
 function parseJson(body: Uint8Array): JsonValue {
-  let text: string;
-  let value: JsonValue;
   try {
-    text = utf8.decode(body);
-    value = JSON.parse(text) as JsonValue;
+    return parseJsonInput(utf8.decode(body)) as JsonValue;
   } catch (error) {
-    throw invalid(`the body is not JSON in UTF-8: ${messageOf(error)}`);
-  }
-  if (/\d{16}/.test(text)) checkIntegers(text);
-  return value;
-}
-
-/** Callers in other languages have integers of 64 bits, which JSON.parse would silently round. */
-function checkIntegers(json: string): void {
-  let isInString = false;
-  for (const [token] of json.matchAll(/\\.|"|\d[\d.eE+-]*/g)) {
-    if (token === '"') isInString = !isInString;
-    else if (!isInString && /^\d{16,}$/.test(token) && String(Number(token)) !== token)
-      throw invalid(`the integer ${token.slice(0, 40)} would lose digits as a JavaScript number: send it as a string`);
+    throw error instanceof ClusterError ? error : invalid(`the body is not JSON in UTF-8: ${messageOf(error)}`);
   }
 }
 

@@ -51,8 +51,8 @@ export function errorReply(error: unknown): Reply {
 }
 
 /** A handler's own code must not choose the status, or it could pass for an outage. Validators throw INVALID_ARGUMENT. */
-function thrownReply({ name, message, code, fields }: Thrown): Reply {
-  if (name === 'ClusterError' && code === 'INVALID_ARGUMENT') return replyOf({ code, message });
+function thrownReply({ name, message, code, fields, origin }: Thrown): Reply {
+  if (origin !== 'handler' && name === 'ClusterError' && code === 'INVALID_ARGUMENT') return replyOf({ code, message });
   return replyOf({ code: THROWN, message, thrown: { name, code, fields } });
 }
 

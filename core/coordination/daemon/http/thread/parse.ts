@@ -8,7 +8,7 @@ import type { Invocation } from '../../../protocol/defined.proto.js';
 import { MAX_KEY_BYTES, MAX_STEPS, quoted } from '../../../protocol/map.js';
 import type { Range, Step } from '../../../protocol/map.proto.js';
 import { COORDINATION_SERVICE } from '../../../protocol/service.js';
-import { invalid, limitExceeded } from '../../../protocol/values.js';
+import { TooDeep, invalid, limitExceeded } from '../../../protocol/values.js';
 import { decodeBody } from './body.js';
 import { HttpError } from './errors.js';
 
@@ -35,7 +35,7 @@ export function parseRequest(request: RawRequest): Command {
     return commandOf(request);
   } catch (error) {
     // In an answer, LIMIT_EXCEEDED means that the cluster is full.
-    const isTooLarge = error instanceof ClusterError && error.code === 'LIMIT_EXCEEDED';
+    const isTooLarge = error instanceof ClusterError && (error.code === 'LIMIT_EXCEEDED' || error instanceof TooDeep);
     throw isTooLarge ? new ClusterError('TOO_LARGE', error.message) : error;
   }
 }

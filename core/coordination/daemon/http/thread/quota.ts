@@ -19,7 +19,7 @@ export class Quota {
   /** Counts a request until `end`. Throws TOO_MANY_REQUESTS. */
   begin(bodyBytes: number): OpenRequest {
     if (this.requests >= MAX_OPEN_REQUESTS) throw tooMany(`${MAX_OPEN_REQUESTS} requests at a time`);
-    if (this.bytes + bodyBytes > MAX_OPEN_BYTES) throw tooMany('64 MiB of requests and answers at a time');
+    this.checkRoom(bodyBytes);
     if (!this.bucket.take(performance.now()))
       throw tooMany(`${this.rate} requests per second (system.http_request_rate)`);
     let held = 0;
@@ -33,11 +33,22 @@ export class Quota {
       this.requests--;
       hold(0);
     };
-    return { hold, end };
+    const reserve = (bytes: number): void => {
+      if (bytes <= held) return;
+      this.checkRoom(bytes - held);
+      hold(bytes);
+    };
+    return { reserve, hold, end };
+  }
+
+  private checkRoom(bytes: number): void {
+    if (this.bytes + bytes > MAX_OPEN_BYTES) throw tooMany('64 MiB of requests and answers at a time');
   }
 }
 
 export interface OpenRequest {
+  /** The body has at least this many bytes. Throws TOO_MANY_REQUESTS. */
+  reserve(bytes: number): void;
   /** The request now occupies this many bytes. */
   hold(bytes: number): void;
   end(): void;

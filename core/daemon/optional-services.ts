@@ -1,0 +1,20 @@
+import { dirname } from 'node:path';
+import { attempt, messageOf } from '../base/errors.js';
+import type { ClusterConfig, ServiceConfig } from '../config/model.js';
+import { locatePlugin } from '../host/locate-plugin.js';
+
+/** A configured service without which the node has started. */
+export interface LeftOutService {
+  readonly section: ServiceConfig;
+  readonly cause: string;
+}
+
+/** The bundled plugins are not optional, because quorum, fencing and the supervision of workloads are among them. */
+export function isOptional({ specifier }: ServiceConfig, { file }: ClusterConfig): boolean {
+  return attempt(() => locatePlugin(specifier, { directory: dirname(file) }))?.startsWith('chorale/') !== true;
+}
+
+export function leftOut(section: ServiceConfig, error: unknown): LeftOutService {
+  const cause = messageOf(error).replace(`service "${section.name}": `, '');
+  return { section, cause: cause.replace(/\s*\n\s*/g, ' ').replace(/\.$/, '') };
+}

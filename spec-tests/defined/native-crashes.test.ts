@@ -1,0 +1,110 @@
+// @slow
+// @needs cc
+import { rejects } from 'node:assert/strict';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { connect } from 'chorale';
+import type { Cluster } from 'chorale';
+import { attempt } from '../../core/base/errors.js';
+import { TestCluster } from '../cli/processes.js';
+import type { TestDaemon } from '../cli/processes.js';
+import { socketIn } from '../coordination/satellite-daemon.js';
+import { execFileSync } from '../support/commands.js';
+import { eventually } from '../support/wait.js';
+
+describe('a native crash in a defined service', function () {
+  this.timeout(120_000);
+  let cluster: TestCluster;
+  let daemon: TestDaemon;
+  let client: Cluster;
+  const path = (file: string): string => join(cluster.directory, file);
+
+  function load(name: string, atImport = '') {
+    const source = `import { writeFileSync } from 'node:fs';
+      import { defineService } from 'chorale/sdk';
+      function crash(_, how) {
+        if (how === 'signal') process.kill(process.pid, 'SIGKILL');
+        if (how === 'assertion') process.binding('tcp_wrap').TCP();
+        if (how === 'loop') for (writeFileSync('${path('loops')}', '');;);
+        process.env.CRASH = how;
+        process.dlopen({ exports: {} }, '${path('crashing.node')}');
+      }
+      ${atImport}
+      export default defineService({
+        name: '${name}',
+        limits: { timerAttempts: 1 },
+        changes: {
+          crash,
+          pid: () => process.pid,
+          add: ({ state }) => (state.set('n', (state.get('n') ?? 0) + 1), state.get('n')),
+          start: ({ timers }) => timers.start('t', 0, 'later', 'abort'),
+          begin: ({ timers }) => timers.start('e', 0, 'outside', 'segv'),
+        },
+        effects: { outside: { run: async (_, how) => crash(_, how), attempts: 1 } },
+        reads: { read: crash },
+        timers: { later: crash },
+      });`;
+    writeFileSync(path(`${name}.mjs`), source);
+    return cluster.command(1, 'plugin', 'load', path(`${name}.mjs`));
+  }
+
+  before(async () => {
+    cluster = await TestCluster.make({ quorum: ['provider: corosync_votequorum'] });
+    const source = join(import.meta.dirname, 'crashing.c');
+    execFileSync('cc', ['-shared', '-fPIC', '-pthread', '-o', path('crashing.node'), source]);
+    daemon = (await cluster.formed())[0]!;
+    client = await connect({ path: socketIn(cluster, 1), timeoutMs: 60_000 });
+  });
+  after(() => Promise.resolve(client?.close()).then(() => cluster.close()));
+
+  it('fails only its own call, read or timer', async () => {
+    await load('lazy');
+    const call = (name: string, ...args: string[]) =>
+      client.call('lazy', name, args).catch(({ code, message }) => `${code} ${message}`);
+    expect([await call('pid'), await call('add'), await call('crash', 'no')]).to.deep.equal([
+      daemon.child.pid,
+      1,
+      undefined,
+    ]);
+    expect((await cluster.command(1, 'status')).stdout).not.to.include('outside its handlers');
+    const results = await Promise.all([call('add'), call('crash', 'thread'), call('add')]);
+    expect(results.join('\n')).to.match(/^2\nHANDLER_FAILED lazy.crash has crashed with SIGSEGV.*\n3$/);
+    expect(await call('read', 'segv')).to.match(/^HANDLER_FAILED lazy.read has crashed with SIGSEGV/);
+    await call('start');
+    await eventually('a failed timer', async () => (await client.failedTimers('lazy').list()).length > 0);
+    expect((await cluster.command(1, 'status')).stdout).to.include('lazy.later has crashed with SIGABRT');
+  });
+
+  it('is the only cost to an effect, whose move to a process is no attempt', async () => {
+    expect((await load('caller')).stderr).to.equal('');
+    await client.call('caller', 'begin', []);
+    const failed = () => client.failedTimers('caller').list();
+    await eventually('a failed effect', async () => (await failed()).length > 0);
+    expect(JSON.stringify(await failed())).to.include('crashed with SIGSEGV');
+  });
+
+  it('is contained without an addon too, also when it is repeated', async () => {
+    await load('signal');
+    await rejects(client.call('signal', 'crash', ['signal']), /crashed with SIGKILL/);
+    await load('assertion');
+    await rejects(client.call('assertion', 'crash', ['assertion']), /fatal error of V8 or Node.js/);
+    await rejects(client.call('assertion', 'crash', ['assertion']), /crashed with SIGABRT/);
+  });
+
+  it('refuses a module that crashes in its import', async () => {
+    expect((await load('early', "crash(0, 'segv');")).stderr).to.match(
+      /cannot be imported: it has crashed with SIGSEGV/,
+    );
+  });
+
+  it('gives a module that no thread can import a process, which ends with the daemon even in a loop', async () => {
+    await load('moving', "process.chdir('/');");
+    const pid = (await client.call('moving', 'pid', [])) as number;
+    expect(pid).not.to.equal(daemon.child.pid);
+    client.call('moving', 'crash', ['loop'], { timeoutMs: 1000 }).catch(() => undefined);
+    await eventually('the loop', () => existsSync(path('loops')));
+    await daemon.kill();
+    await eventually('the end of the process', () => !attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')));
+  });
+});
