@@ -59,13 +59,18 @@ class AccessReader {
     this.checkKeys();
     const [services, read, write] = [this.services(), this.prefixes('read'), this.prefixes('write')];
     const tokenFile = this.tokenFile(environment);
-    const ids = (['uid', 'gid'] as const).flatMap((kind) => this.words(kind).map((word) => ({ ...word, kind })));
+    const firstUser = this.words('uid')[0]?.value ?? '';
+    const ids = (['uid', 'gid'] as const).flatMap((kind) =>
+      this.soundWords(kind, nameProblem).map((word) => ({ ...word, kind })),
+    );
+    // The token would otherwise call as the next user.
+    if (tokenFile !== undefined && nameProblem(firstUser) !== undefined) this.isFaulty = true;
     const { uids, gids, unknown } = await resolveIds('access', ids, environment, this.report);
     if (uids.includes(0)) {
       const at = { origin: this.lines('uid')[0]!.origin, key: 'access.uid' };
       this.report.warn(at, 'names root, who keeps all rights; run the application as another user');
     }
-    const pending = unknown && { unknown, firstUser: this.words('uid')[0]?.value ?? '' };
+    const pending = unknown && { unknown, firstUser };
     return { uids, gids, ...pending, ...(tokenFile !== undefined && { tokenFile }), services, read, write };
   }
 
@@ -125,17 +130,21 @@ class AccessReader {
     });
   }
 
-  /** A line counts up to its first mistake, which may begin a comment. */
   private prefixes(key: 'read' | 'write'): string[] {
+    const words = this.soundWords(key, (value) => (value === ALL_NAMES ? undefined : prefixProblem(value)));
+    return words.map(({ value }) => (value === ALL_NAMES ? '' : value));
+  }
+
+  /** A line counts up to its first mistake, which may begin a comment. */
+  private soundWords(key: string, problemOf: (value: string) => string | undefined): Assignment[] {
     let faulty: Origin | undefined;
-    return this.words(key).flatMap(({ origin, value }) => {
-      if (origin === faulty) return [];
-      if (value === ALL_NAMES) return '';
-      const problem = prefixProblem(value);
-      if (problem === undefined) return value;
+    return this.words(key).filter(({ origin, value }) => {
+      if (origin === faulty) return false;
+      const problem = problemOf(value);
+      if (problem === undefined) return true;
       faulty = origin;
       this.report.grantProblem(this.environment, { origin, key: `access.${key}`, value }, problem);
-      return [];
+      return false;
     });
   }
 
@@ -144,6 +153,11 @@ class AccessReader {
     if (second !== undefined) this.problem(second, 'a section has one token; write another access section');
     return first && resolve(workingDirectory, first.value);
   }
+}
+
+function nameProblem(name: string): string | undefined {
+  if (!/[#/;()<!]|^-/.test(name)) return undefined;
+  return 'is not the name of a user or group; a comment needs a line of its own that begins with "#"';
 }
 
 function prefixProblem(prefix: string): string | undefined {

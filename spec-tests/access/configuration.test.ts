@@ -75,6 +75,15 @@ describe('access sections', () => {
     expect(config.grantFaults).to.have.length(2);
   });
 
+  it('grant nothing to the users and groups in a comment', async () => {
+    for (const comment of [' # was 7', '# 7', ' // 7', ' ; 7', ' -- 7', ' /* 7 */', ' (not 7 or 8)', ' !6 7']) {
+      const { access } = await atStart(section(`uid: 5 6${comment}`, 'uid: 9', `gid: 5${comment}`, 'services: cpg'));
+      expect(access![0]!.uids, comment).to.include.members([5, 9]).and.not.include(7);
+      expect(access![0]!.gids, comment).not.to.include(7);
+      expect(access![0]!.unknown, comment).to.equal(undefined);
+    }
+  });
+
   it('get the users that appear after a start', async () => {
     const config = await atStart(`${section('uid: late 1001 never', 'services: cpg')}uidgid {\nuid: late\n}\n`);
     expect(await resolveUnknownIds(config, HOST)).to.equal(config);
