@@ -1,9 +1,10 @@
 import { FIRST_NAMED_SERVICE_ID, SERVICE_IDS, SHARED_SERVICE_ID } from '../base/service-table.js';
 import type { MessageView } from '../base/message-view.js';
 
-/** The limits without any message, with only repeated ones, and in all. */
+/** The limits without any message, with many and with few repeated ones, and in all. */
 const SILENT_MS = 20_000;
 const REPEATING_MS = 40_000;
+const SLOWLY_REPEATING_MS = 90_000;
 const TOTAL_MS = 900_000;
 /** The parts of a state may be equal too, but an engine that sends its hello at each token exceeds this. */
 const MIN_REPEATS = 1000;
@@ -62,8 +63,9 @@ export class SyncWait {
     // One large message may take long on a slow link.
     if (this.sent - this.sentBefore > this.ownDelivered) this.messageAt = waitedMs;
     if (waitedMs - this.messageAt >= SILENT_MS) return `neither finished nor sent anything for ${SILENT_MS / 1000} s`;
-    if (waitedMs - this.newsAt >= REPEATING_MS && this.repeats >= MIN_REPEATS)
-      return `only repeated its messages for ${REPEATING_MS / 1000} s`;
+    const repeatingMs = this.repeats >= MIN_REPEATS ? REPEATING_MS : SLOWLY_REPEATING_MS;
+    if (this.repeats > 0 && waitedMs - this.newsAt >= repeatingMs)
+      return `only repeated its messages for ${repeatingMs / 1000} s`;
     return waitedMs >= TOTAL_MS ? `not finished within ${TOTAL_MS / 60_000} minutes` : undefined;
   }
 

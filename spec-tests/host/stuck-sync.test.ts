@@ -45,6 +45,15 @@ describe('an engine whose synchronization lasts', () => {
     expect(failure).to.include('only repeated its messages');
   });
 
+  it('is isolated if it asks again every few seconds', async () => {
+    let sent = 0;
+    const [failure] = await failuresOf(100_000, (engine, ms) => {
+      if (ms >= sent * 3000 && engine.say('hello')) sent++;
+      return false;
+    });
+    expect(failure).to.include('only repeated its messages for 90 s');
+  });
+
   it('goes on while it sends slowly, or receives from a slow member', async () => {
     let sent = 0;
     const slow: SyncProcess = (engine, ms) => {
