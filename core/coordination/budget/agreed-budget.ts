@@ -32,7 +32,8 @@ export class AgreedBudget {
     readonly host: BudgetHost,
   ) {
     this.own = this.read(0);
-    context.configuration?.follow(host.setting, () => {
+    // A plugin's test may give its node a fake that has only the methods which that plugin calls.
+    context.configuration?.follow?.(host.setting, () => {
       const before = this.own;
       this.own = this.read(before);
       if (this.own !== before) context.synchronizeAgain?.();
@@ -94,7 +95,7 @@ export class AgreedBudget {
   private read(previous: number): number {
     const { configuration, log, nodeId } = this.context;
     const { min, max } = BUDGET_BYTES;
-    const stored = configuration?.get(this.host.setting);
+    const stored = configuration?.get?.(this.host.setting);
     if (stored === undefined) return 0;
     const bytes = typeof stored === 'bigint' ? Number(stored) : stored;
     if (typeof bytes === 'number' && Number.isInteger(bytes) && bytes >= min && bytes <= max) return bytes;
