@@ -11,6 +11,9 @@ import { BudgetAnnouncement } from '../../core/coordination/budget/announcement.
 import { FIXED_LIMITS, refusalOf, sessionKeyBytes, timerBytes } from '../../core/coordination/budget/budget.js';
 import type { Budget, Usage } from '../../core/coordination/budget/budget.js';
 import { storedSize } from '../../core/coordination/engine/map/entry.js';
+import { invocationOf } from '../../core/coordination/protocol/defined.js';
+import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
+import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
 import { runBudget } from '../sim/mutations/budget-run.js';
 import { seeds } from '../support/effort.js';
 
@@ -53,6 +56,36 @@ describe('a budget', () => {
     expect(agreed({}, outdated(3)).isFixed).to.equal(true);
     expect(agreed(outdated(3), outdated()).isFixed).to.equal(false);
     expect(agreed(outdated(3), outdated(3), {}).isFixed).to.equal(false);
+  });
+
+  it('leaves room for a producer whose consumer keeps the result of each removal', async () => {
+    const service = defineService({
+      name: 'inbox',
+      limits: { maxBytes: BUDGET_BYTES.min },
+      changes: {
+        put: ({ state }, bytes: number) => state.set('item', 'x'.repeat(bytes)),
+        take: ({ state }) => state.delete('item'),
+      },
+    });
+    const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [service] });
+    const exchange = async (): Promise<void> => {
+      const producer = (await connect(cluster.program(1))).service(service);
+      const consumer = await clientOf(cluster, 1, 'inbox');
+      const take = (key: string) =>
+        consumer.call(KeyedOperations.change, { ...invocationOf('take', []), idempotency: idempotencyOf({ key }) });
+      const flood = async (): Promise<void> => {
+        for (let at = 0; at < 100; at++) await producer.put(2000).then(() => take(`${at}`));
+      };
+      await rejects(flood(), { code: 'TOO_MANY_IDEMPOTENCY_KEYS' });
+      await producer.put(0.4 * BUDGET_BYTES.min);
+    };
+    try {
+      cluster.start();
+      await cluster.formed(1);
+      await cluster.settled(exchange());
+    } finally {
+      cluster.close();
+    }
   });
 
   it('comes from the definition, and lets a periodic timer go on in a full service', async () => {

@@ -6,6 +6,8 @@ import type { Layer } from '../store/layer.js';
 
 /** A grant's results may take this part of the budget whatever the others do. */
 const RESERVED_SHARE = 1 / 64;
+/** The same for changes that free room. With more, a consumer's results would leave no room for its producer. */
+const FREEING_SHARE = 1 / 2;
 const REMEDY = 'wait until some expire, and lower system.http_idempotency_timeout for later ones';
 
 export function checkFixedRoom({ results, resultBytes }: Layer): void {
@@ -18,7 +20,7 @@ export function checkFixedRoom({ results, resultBytes }: Layer): void {
 export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth, owner: number, cost: number): void {
   const own = keys.keptBytesOf(owner) + cost;
   // A client that sends a key with each request has to be able to empty a full state.
-  const reserved = usedBytes(after) < usedBytes(before) ? 1 : RESERVED_SHARE;
+  const reserved = usedBytes(after) < usedBytes(before) ? FREEING_SHARE : RESERVED_SHARE;
   const fits = (limit: number, used: number, ofAllGrants: number): boolean =>
     own <= limit - used - cost || (own <= reserved * limit && ofAllGrants < limit);
   const fitsHeap =
