@@ -7,6 +7,7 @@ import {
   mkdtempSync,
   readFileSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -152,6 +153,15 @@ describe('a backup', () => {
       join(target, 'test.node1.durable'),
     ]);
     expect(kept).to.have.length(2);
+  });
+
+  it('moves the state of a service aside that was deployed after it, but not one that it lacks', async () => {
+    renameSync(join(source, 'test.node1.durable'), join(source, 'deployments.node1.durable'));
+    await take({ missing: [{ service: 'failed', reason: 'it has failed' }] });
+    for (const name of ['later', 'failed', 'plugin']) mkdirSync(join(target, `${name}.node1.durable`));
+    writeFileSync(join(target, 'deployments.names'), 'failed\nlater\nunfetched\n');
+    const { kept } = await restore(true);
+    expect(kept.map((path) => path.replace(/\.replaced-.*/, ''))).to.deep.equal([join(target, 'later.node1.durable')]);
   });
 
   it('that is damaged, cut off or something else is refused, and leaves nothing behind', async () => {

@@ -1,4 +1,4 @@
-import { chown, readdir, rename, rm, stat } from 'node:fs/promises';
+import { chown, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { failed } from '../../command/context.js';
 import { printable } from '../../base/printable.js';
@@ -22,6 +22,7 @@ import { backupSource } from './backup-source.js';
 import { explainedAs, namesIn, progressOf } from './files.js';
 
 const SERVICE_NAME = /^[a-z][a-z0-9_-]{0,31}$/;
+const DEPLOYED_NAMES = `${DEPLOYMENTS}.names`;
 const STAGED = '.restoring';
 const UNFENCED =
   "Warning: the backup's applications start with the daemon, and the new cluster has no fencing. The old hosts must be off. " +
@@ -83,6 +84,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
       staged.push(directory + STAGED);
       await stage(reader, header, directory + STAGED, options);
     });
+    const later = replace && names.includes(DEPLOYED_NAMES) ? await deployedSince(contents, stateDir) : [];
     const kept: string[] = [];
     const suffix = replacedSuffix();
     const moveAside = async (path: string): Promise<void> => {
@@ -94,6 +96,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
       if (names.includes(basename(directory))) await moveAside(directory);
       await rename(directory + STAGED, directory);
     }
+    for (const service of later)
+      if (names.includes(diskDirectoryOf(service, nodeId))) await moveAside(directoryOf(service));
     // The copy of the `cluster.` keys that is shared with earlier releases would be merged into the restored map.
     for (const name of names) {
       const isCopy = [`clustermap.node${nodeId}.keys-`, 'clustermap.keys-'].some((prefix) => name.startsWith(prefix));
@@ -105,6 +109,13 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
     for (const directory of staged) await rm(directory, { recursive: true, force: true }).catch(() => undefined);
     throw explainedAs(`the backup cannot be restored to ${stateDir}`, error);
   }
+}
+
+/** The restored deployments do not know these services. Their states would hold up backups and removals, and return with their names. */
+async function deployedSince({ services, missing = [] }: BackupContents, stateDir: string): Promise<string[]> {
+  if (!services.some(({ service }) => service === DEPLOYMENTS)) return [];
+  const deployed = (await readFile(join(stateDir, DEPLOYED_NAMES), 'utf8')).split('\n');
+  return deployed.filter((name) => ![...services, ...missing].some(({ service }) => service === name));
 }
 
 async function readBackup(
