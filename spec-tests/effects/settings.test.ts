@@ -1,12 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { format } from 'node:util';
 import { expect } from 'chai';
 import { hasPasswords } from '../../core/base/passwords.js';
 import { plainJson } from '../../core/base/plain-json.js';
 import { effectiveSettings } from '../../core/config/effective.js';
 import { loadConfig } from '../../core/config/load.js';
 import { fileWithoutPasswords } from '../../core/config/masked-file.js';
+import { hideSecrets } from '../../core/coordination/defined/settings.js';
 import { withoutKey } from '../../core/daemon/flight-recorder.js';
 import { checkedVersion } from '../../core/management/daemon/push.js';
 
@@ -41,6 +43,15 @@ describe('the section service_settings', () => {
       fileWithoutPasswords(text),
     ];
     expect(plainJson(shown)).not.to.include(SECRET);
+  });
+
+  it('has its secrets masked as console.log writes them, and without the scheme of a header', () => {
+    const settings = {
+      tls_key: `-----BEGIN KEY-----\r\n${'A'.repeat(64)}\r\n${'B'.repeat(64)}\r\n-----END KEY-----`,
+      password: 'CCC"\\CCC',
+      authorization: 'Bearer DDDDDDDD',
+    };
+    expect(hideSecrets(format(settings, 'DDDDDDDD is not valid'), settings)).not.to.match(/[A-D]{3}/);
   });
 
   it('quotes no value in the message for a mistake', async () => {
