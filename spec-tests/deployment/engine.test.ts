@@ -24,6 +24,38 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
   });
 
+  it('lets the file serve on if the migration of its first deployment fails', async () => {
+    await start([serviceOf({ ...FIRST, mark: 'file' }, 56)]);
+    await settled(rig.add(1, 'a'));
+    const outcome = await settled(rig.deploy(2, { ...FIRST, version: 2, failsMigration: true }));
+    expect(String(outcome)).to.include('version 1 still serves');
+    for (const node of NODES) rig.sim.crash(node);
+    rig.sim.start();
+    await rig.sim.until(() => rig.engine(3).loader.service('a')?.serves === false, 'the outcome');
+    expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'file' });
+    expect(await settled(rig.deploy(2, { ...FIRST, version: 2, mark: 'second' }))).to.deep.include({ nodes: NODES });
+    expect(await settled(rig.add(1, 'a'))).to.include({ count: 3, mark: 'second' });
+    expect(rig.engine(1).loader.definedEngine('a')!.local.releases).to.have.length(1);
+  });
+
+  it('does not count a founder whose service is restarted without its files', async () => {
+    await start();
+    const { sim } = rig;
+    await settled(rig.deploy(1, FIRST));
+    await settled(rig.add(3, 'a'));
+    sim.crash(3);
+    await settled(rig.add(1, 'a'));
+    sim.crash(1);
+    await sim.formed(2);
+    for (const path of rig.filesOf(2, 'a')) sim.disk(2).volume.put(path, undefined);
+    sim.node(2).host.restart('a');
+    sim.start(3);
+    const added = rig.add(3, 'a');
+    await sim.run(3000);
+    sim.start(1);
+    expect(await settled(added)).to.include({ count: 3 });
+  });
+
   it('keeps the replica of a bundle that does not load on a node, warns, and tries it again', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));

@@ -22,6 +22,8 @@ const FIRST_ROUND_MS = 5000;
 /** The interval at which the entry that ends a founding is proposed again. */
 const REPEAT_MS = 1000;
 
+const restarted = new WeakSet<DefinedEngine>();
+
 /** One deployed service on this node. It passes the stored code and charter to the replica, which outlives both. */
 export class DeployedService {
   /** The revision that has replaced a service from a file. */
@@ -96,7 +98,7 @@ export class DeployedService {
     const { name, problem } = this;
     const { log, nodeId } = this.deployments.context;
     this.hosted.runCallback('a deployment', () => {
-      this.replica.setCharter(this.charter);
+      setCharter(this.engine, this.charter);
       this.engine.install(this.readCode());
       if (this.replica.awaitsFirstRound) this.beginFirstRound();
     });
@@ -161,7 +163,15 @@ export class DeployedService {
       const release = describeRelease(viewOf(deployment.current));
       context.log.log('notice', `Node ${context.nodeId} has loaded ${release} of the deployed service ${name}`);
     }
-    return (this.code = new LocalCode(releasesOf(deployment).map(localOf), deployment.revision));
+    return (this.code = new LocalCode([...releasesOf(deployment).map(localOf), ...this.fileCode], deployment.revision));
+  }
+
+  /** The code of a replaced file stays until the state is migrated, because it has to serve if that fails. */
+  private get fileCode(): LocalRelease[] {
+    const engine = this.deployments.loader.definedEngine(this.name);
+    if (engine === undefined || engine.current.header.releases?.serving) return [];
+    const { version } = this.deployment.current.outline;
+    return engine.local.releases.filter(({ id, code }) => id === 0 && code.version < version);
   }
 
   /** A member would miss the reports that are sent before it has loaded the service. */
@@ -192,6 +202,11 @@ export class DeployedService {
   }
 }
 
+/** A restarted engine that finds no files may have lost what the last one has acknowledged. */
+function setCharter(engine: DefinedEngine, charter: LocalCharter | undefined): void {
+  engine[DURABLE]!.replica.setCharter(charter && restarted.has(engine) ? { ...charter, isNewcomer: false } : charter);
+}
+
 /** The manifest follows the engine's code, and a restart hands that and the charter to the next engine. */
 function deployedPlugin(first: LocalCode | undefined, charter: LocalCharter | undefined): Plugin {
   let last: DefinedEngine | undefined;
@@ -206,7 +221,8 @@ function deployedPlugin(first: LocalCode | undefined, charter: LocalCharter | un
     },
     create: (context) => {
       const engine = new DefinedEngine(context, local().latest.code);
-      engine[DURABLE]!.replica.setCharter(last ? last[DURABLE]!.replica.charter : charter);
+      if (last !== undefined) restarted.add(engine);
+      setCharter(engine, last ? last[DURABLE]!.replica.charter : charter);
       engine.install(local());
       first = undefined;
       return (last = engine);
