@@ -25,6 +25,7 @@ import { wholeNumber } from './whole-number.js';
 
 interface Options {
   readonly only?: readonly Section[];
+  readonly row?: string;
   readonly quick: boolean;
   readonly normalPriority: boolean;
   readonly against?: string;
@@ -47,17 +48,19 @@ const TIDYING_MS = 3000;
 const command = new Command('bench')
   .description('Compare Chorale with Corosync on netlab hosts (needs root). Nothing else should run meanwhile.')
   .addOption(new Option('--only <section,...>', `some of ${SECTIONS.join(', ')} (default: all)`).argParser(sectionsOf))
+  .option('--row <text>', 'only the rows whose ring or workload has this text, as --plan prints them')
   .option('--quick', 'one short run of everything, as a smoke test', false)
   .option('--normal-priority', 'run the daemons with sched_rr: no', false)
   .option('--against <checkout>', 'also alternate with the build in another checkout, such as the last release')
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
-  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 45)
+  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 75)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
   .addOption(
     new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts([
       'only',
+      'row',
       'quick',
       'normalPriority',
       'against',
@@ -83,10 +86,11 @@ function seconds(text: string): number {
 }
 
 function settingsOf(options: Options): Settings {
-  const { only, runs, otherRuns, seconds, quick, against } = options;
+  const { only, row, runs, otherRuns, seconds, quick, against } = options;
   const defaults = quick ? QUICK : DEFAULTS;
   return {
     sections: only ?? SECTIONS,
+    ...(row !== undefined && { row }),
     ...runsOf(defaults, runs, otherRuns),
     seconds: seconds ?? defaults.seconds,
     idleSeconds: defaults.idleSeconds,
@@ -198,6 +202,7 @@ async function main(options: Options): Promise<void> {
   const resumed = options.resume === undefined ? undefined : readReport(options.resume);
   refuseRealTime();
   const settings = resumed?.settings ?? settingsOf(options);
+  if (jobsOf(settings).length === 0) command.error(`error: no row has "${settings.row}": --plan lists the rows`);
   // Measurements that failed or lacked a package are retried.
   const before = (resumed?.measurements ?? []).filter(({ values }) => values !== undefined);
   const report = await measure(settings, before, options);

@@ -41,9 +41,10 @@ export class DaemonRing {
     { nodes, transport, isPinned }: Ring,
     realTime: boolean,
     choraled?: string,
+    parent = tmpdir(),
   ): Promise<DaemonRing> {
     if (isPinned === true && nodes > availableParallelism()) throw new Error(`this ring needs ${nodes} CPUs`);
-    const directory = mkdtempSync(join(tmpdir(), `${system}-bench-`));
+    const directory = mkdtempSync(join(parent, `${system}-bench-`));
     const configuration = join(directory, 'corosync.conf');
     const addressOf = (id: number): string => hosts.addressOf(id);
     const { network } = hosts;

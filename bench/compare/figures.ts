@@ -1,4 +1,5 @@
 import { MIN_COSTS } from '../ais/least-costs.js';
+import { isLayout } from '../distance/layouts.js';
 import { LARGE_RING, MAIN_RING, ENCRYPTED_RING, SERVICE_RINGS } from './plan.js';
 import type { Job, Peer, Ring, Work } from './plan.js';
 
@@ -59,6 +60,8 @@ export interface Values {
   readonly writeMicroseconds?: number;
   readonly writesPerSecond?: number;
   readonly lockMicroseconds?: number;
+  /** The median of a linearizable read. */
+  readonly readMicroseconds?: number;
   /** The share of a daemon's time that the map's digests take. */
   readonly digestPercent?: number;
   /** At so many writes a second: the share of one CPU that all servers use together, and the median of a write. */
@@ -173,6 +176,10 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return COORDINATION;
     case 'large state':
       return LARGE_STATE;
+    case 'paced map':
+      return [figure('writeMicroseconds', 'write, p50 µs', 'less'), figure('readMicroseconds', 'read, p50 µs', 'less')];
+    case 'paced requests':
+      return [P50];
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -218,6 +225,7 @@ const below = (limit?: number): Goal | undefined => (limit === undefined ? undef
 
 /** Undefined for a figure without a goal. */
 export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better }: Figure): Goal | undefined {
+  if (isLayout(ring)) return { of: 'ratio', atMost: ring.goals[key]! };
   if (work.kind === 'idle' || work.kind === 'start') return below(MAX_FOOTPRINT[key]);
   if (work.kind === 'mixed flood' || work.kind === 'mixed ping') {
     if (key === 'wideMicroseconds') return undefined;
@@ -231,7 +239,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
   if (work.kind === 'call') {
     if (key === 'requests' || key === 'ringMessages') return below(MIN_COSTS[work.call][key] + 0.5);
     if (better === 'less' || !isRing(ring, SERVICE_RINGS[0])) return undefined;
-    return { of: 'ratio', atLeast: key === 'singleCallsPerSecond' ? 0.7 : work.call === 'checkpoint read' ? 2 : 1 };
+    return { of: 'ratio', atLeast: key === 'singleCallsPerSecond' ? 0.8 : work.call === 'checkpoint read' ? 2 : 1 };
   }
   if (key === 'smallServicePercent' || key === 'largeServicePercent') return { of: 'chorale', atLeast: 70 };
   if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;

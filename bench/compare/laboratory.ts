@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inCheckout } from '../checkout.js';
 import { MemberGroup } from '../cpg/member-group.js';
+import { isLayout } from '../distance/layouts.js';
 import { JGroupsGroup, JVM_BYTES } from '../jgroups/jgroups-group.js';
 import { runChorale } from '../ring/chorale-cluster.js';
 import { runCorosync } from '../ring/corosync-cluster.js';
@@ -15,6 +16,7 @@ import type { Measured } from '../ring/result.js';
 import { ClientWorker } from './client-work.js';
 import { CoordinationWorker } from './coordination-work.js';
 import { DaemonRing } from './daemon-ring.js';
+import { DistanceWorker } from './distance-work.js';
 import type { Values } from './figures.js';
 import { GroupWorker } from './group-work.js';
 import type { Programs } from './other-build.js';
@@ -59,6 +61,7 @@ export class Laboratory {
   private readonly client = join(this.directory, 'cpg-bench');
   private readonly reply = join(this.directory, 'reply');
   private readonly member = join(this.directory, 'member');
+  private readonly switch = join(this.directory, 'switch');
   /** Unlike /tmp, /var/tmp is on a disk. */
   private dataDirectory: string | undefined;
   private hosts: NetlabHosts | undefined;
@@ -80,6 +83,7 @@ export class Laboratory {
     compile(this.client, 'spec-tests/lab/cpg-bench.c');
     compile(this.reply, 'bench/cpg/reply.c');
     compile(this.member, 'bench/cpg/member.c');
+    compile(this.switch, 'bench/distance/switch.c');
   }
 
   /** The observed scheduling policy of both systems' daemons. */
@@ -134,8 +138,17 @@ export class Laboratory {
     const { ring } = step;
     const { peer, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);
+    this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-');
+    if (isLayout(ring)) {
+      const system = peer === 'chorale' ? peer : ring.rival;
+      const worker = await DistanceWorker.form({
+        ...{ hosts, layout: ring, system, realTime: this.realTime, directory: this.dataDirectory },
+        programs: { switch: this.switch, reply: this.reply, choraled: programs?.choraled },
+      });
+      if (system !== 'etcd') for (const one of worker.daemons!.scheduling) this.schedulings[system].add(one);
+      return worker;
+    }
     if (ring === COORDINATION_RING || ring === LARGE_STATE_RING || peer === 'etcd' || peer === 'nats') {
-      this.dataDirectory ??= mkdtempSync('/var/tmp/chorale-compare-');
       return new CoordinationWorker(hosts, peer, this.dataDirectory, this.realTime, programs?.coordination);
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');

@@ -1,13 +1,14 @@
 import { CALLS } from '../ais/least-costs.js';
 import type { Call } from '../ais/least-costs.js';
 import type { Senders } from '../cpg/member-group.js';
+import { LAYOUTS, isLayout } from '../distance/layouts.js';
 import type { Transport } from '../ring/cluster-config.js';
 import type { System } from '../ring/daemon-process.js';
 
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
  * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
- * writes, locks and failover. `large-state` has a service with a million keys.
+ * writes, locks and failover. `large-state` has a service with a million keys. `distance` has delays between the nodes.
  */
 export const SECTIONS = [
   'flood',
@@ -26,6 +27,7 @@ export const SECTIONS = [
   'services',
   'coordination',
   'large-state',
+  'distance',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
@@ -65,6 +67,10 @@ export type Work =
   | { readonly kind: 'coordination'; readonly seconds: number }
   /** A Node.js client calls a service with a million keys, through a deployment and the failure of a node. */
   | { readonly kind: 'large state'; readonly seconds: number }
+  /** A Node.js client on every node writes, and then reads, `rate` times a second. */
+  | { readonly kind: 'paced map'; readonly rate: number; readonly seconds: number }
+  /** A libcpg client sends `rate` requests a second, and waits for the replies of so many other nodes. */
+  | { readonly kind: 'paced requests'; readonly replies: number; readonly rate: number; readonly seconds: number }
   /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg client sends one message at a time and waits for self-delivery. */
@@ -101,6 +107,8 @@ export interface Step {
 
 export interface PlanOptions {
   readonly sections: ReadonlySet<Section>;
+  /** Selects the rows whose `RING: WORK` contains this text. */
+  readonly row?: string;
   /** Runs on the ring of three nodes with udpu. */
   readonly mainRuns: number;
   readonly otherRuns: number;
@@ -109,7 +117,7 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** The default plan takes about 50 minutes. The quick one checks in a few minutes that everything works. */
+/** The default plan takes about an hour. The quick one checks in a few minutes that everything works. */
 export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 5, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
@@ -166,6 +174,8 @@ const LARGE_LOAD_LONGER = 20 / 3;
 
 /** Scales the flood duration up for the warm-up of a call, in which V8 compiles the code of three daemons and their client. */
 const CALL_WARM_UP_LONGER = 20 / 3;
+/** Scales the flood duration up for calls at a low rate. */
+const PACED_LONGER = 10 / 3;
 /** On two CPUs, V8 needs this long to compile the code of 32 nodes. */
 const LARGE_WARM_UP_SECONDS = 10;
 
@@ -223,7 +233,13 @@ export function planOf(options: PlanOptions): Job[] {
   add('services', SERVICE_RINGS[1], otherRuns, ...calls);
   add('coordination', COORDINATION_RING, mainRuns, { kind: 'coordination', seconds: seconds * LOAD_LONGER });
   add('large-state', LARGE_STATE_RING, otherRuns, { kind: 'large state', seconds: seconds * LOAD_LONGER });
-  return jobs;
+  for (const layout of LAYOUTS) {
+    const paced = { seconds: seconds * PACED_LONGER };
+    const requests = (replies: number, rate: number): Work => ({ kind: 'paced requests', replies, rate, ...paced });
+    if (layout.rival === 'etcd') add('distance', layout, mainRuns, { kind: 'paced map', rate: 10, ...paced });
+    else add('distance', layout, mainRuns, layout.delaysMs ? requests(layout.nodes - 1, 20) : requests(1, 50));
+  }
+  return jobs.filter((job) => `${job.ring.name}: ${nameOf(job.work)}`.includes(options.row ?? ''));
 }
 
 /** The peer that does the same work as the other build, if that takes part on this ring. */
@@ -237,6 +253,7 @@ export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
 
 /** The peers that alternate on a ring. */
 export function peersOf(on: Ring): readonly Peer[] {
+  if (isLayout(on)) return ['chorale', on.rival];
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
   if (on === LARGE_STATE_RING) return ['chorale'];
   if (on === DIVIDED_RING) return RINGS_PEERS;
@@ -271,6 +288,8 @@ const ORDER: readonly Work['kind'][] = [
   'call',
   'coordination',
   'large state',
+  'paced map',
+  'paced requests',
 ];
 
 /**
@@ -326,6 +345,10 @@ function secondsOfWork(work: Work): number {
       return 2 + 9 * work.seconds;
     case 'large state':
       return 25 + 14 * work.seconds;
+    case 'paced map':
+      return 2 + 4 * work.seconds;
+    case 'paced requests':
+      return 2 + 2 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -352,6 +375,10 @@ export function nameOf(work: Work): string {
       return work.kind;
     case 'call':
       return work.call;
+    case 'paced map':
+      return `${work.rate} calls/s on each node`;
+    case 'paced requests':
+      return `${work.rate} requests/s with ${work.replies === 1 ? 'one reply' : `${work.replies} replies`}`;
     case 'loaded ping':
       return `ping ${sizeText(work.size)} beside a flood of ${sizeText(work.floodSize)}`;
     case 'load':

@@ -1,3 +1,4 @@
+import { isLayout } from '../distance/layouts.js';
 import { median } from '../ring/result.js';
 import { COORDINATION_GOALS, COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
 import type { Figure, Values } from './figures.js';
@@ -99,7 +100,7 @@ export function rowsOf(jobs: readonly Job[], measurements: readonly Measurement[
 
 function rowOf(job: Job, figure: Figure, measurements: readonly Measurement[]): Row {
   const systems = bySystem(measurements, figure.key);
-  const other = job.work.kind === 'call' ? 'redis' : 'corosync';
+  const other = isLayout(job.ring) ? job.ring.rival : job.work.kind === 'call' ? 'redis' : 'corosync';
   const [ours, theirs] =
     job.ring === DIVIDED_RING ? (['four rings', 'chorale'] as const) : (['chorale', other] as const);
   const ratio = ratioOf(systems[ours], systems[theirs]);

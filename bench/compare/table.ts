@@ -1,4 +1,5 @@
 import Table from 'cli-table3';
+import { LAYOUTS } from '../distance/layouts.js';
 import type { System } from '../ring/daemon-process.js';
 import {
   COORDINATION_PEERS,
@@ -141,11 +142,12 @@ function otherBuildTable({ machine, settings: { against }, rows }: Report): Cell
 }
 
 function headlineCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  const rival = LAYOUTS.find(({ name }) => name === rows[0]!.ring)?.rival ?? 'corosync';
   return {
-    head: ['work', '', 'Chorale', 'Corosync', 'ratio', 'goal', 'met'],
+    head: ['work', '', 'Chorale', rival === 'etcd' ? 'etcd' : 'Corosync', 'ratio', 'goal', 'met'],
     rows: rows.map((row) => {
       const { work, figure, systems } = row;
-      return [work, figure, spreadText(systems.chorale), spreadText(systems.corosync), ...goalCells(row)];
+      return [work, figure, spreadText(systems.chorale), spreadText(systems[rival]), ...goalCells(row)];
     }),
   };
 }

@@ -1,5 +1,6 @@
 /*
- * One end of an exchange between two programs of libcpg: `reply request|reply SIZE COUNT`. It prints the percentiles of its round trips.
+ * One end of an exchange between programs of libcpg: `reply request|reply SIZE COUNT [REPLIES PAUSE_MICROSECONDS]`. It prints the
+ * percentiles of its round trips. The pause before a request is random, with this mean.
  *
  *   cc -O2 -o reply reply.c -lcpg
  */
@@ -11,7 +12,7 @@
 #include <unistd.h>
 
 static char requests;
-static int is_complete, received;
+static int is_complete, received, replies = 1;
 
 static void check(const char *what, cs_error_t code) {
   if (code == CS_OK) return;
@@ -33,7 +34,7 @@ static void delivered(cpg_handle_t h, const struct cpg_name *group, uint32_t nod
 static void changed(cpg_handle_t h, const struct cpg_name *group, const struct cpg_address *all, size_t count,
                     const struct cpg_address *left, size_t left_count, const struct cpg_address *joined, size_t joined_count) {
   (void)h, (void)group, (void)all, (void)left, (void)left_count, (void)joined, (void)joined_count;
-  if (count == 2) is_complete = 1;
+  if (count == (size_t)replies + 1) is_complete = 1;
 }
 
 static int by_value(const void *a, const void *b) {
@@ -42,8 +43,10 @@ static int by_value(const void *a, const void *b) {
 }
 
 int main(int argc, char **argv) {
-  int size = argc == 4 ? atoi(argv[2]) : 0, count = argc == 4 ? atoi(argv[3]) : 0;
-  if (size < 1 || count < 1) check("usage: reply request|reply SIZE COUNT", CS_ERR_INVALID_PARAM);
+  int size = argc >= 4 ? atoi(argv[2]) : 0, count = argc >= 4 ? atoi(argv[3]) : 0, pause = argc == 6 ? atoi(argv[5]) : 0;
+  if (argc == 6) replies = atoi(argv[4]);
+  if (size < 1 || count < 1 || replies < 1)
+    check("usage: reply request|reply SIZE COUNT [REPLIES PAUSE_MICROSECONDS]", CS_ERR_INVALID_PARAM);
   requests = strcmp(argv[1], "request") == 0;
   struct iovec message = {memset(malloc(size), requests, size), size};
   double *took = calloc(count, sizeof *took);
@@ -58,11 +61,12 @@ int main(int argc, char **argv) {
   while (!is_complete) check("cpg_dispatch", cpg_dispatch(handle, CS_DISPATCH_ONE));
 
   for (int i = 0; i < count; i++) {
+    if (requests && pause > 0) usleep(pause * (0.5 + drand48()));
     double began = microseconds();
     while (!requests && received <= i) check("cpg_dispatch", cpg_dispatch(handle, CS_DISPATCH_ONE));
     while ((code = cpg_mcast_joined(handle, CPG_TYPE_AGREED, &message, 1)) == CS_ERR_TRY_AGAIN) usleep(100);
     check("cpg_mcast_joined", code);
-    while (received <= i) check("cpg_dispatch", cpg_dispatch(handle, CS_DISPATCH_ONE));
+    while (requests && received < (i + 1) * replies) check("cpg_dispatch", cpg_dispatch(handle, CS_DISPATCH_ONE));
     took[i] = microseconds() - began;
   }
   qsort(took, count, sizeof *took, by_value);

@@ -78,15 +78,20 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about 50 minutes as it is', () => {
+  it('takes about an hour as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(46, 53);
+    expect(minutes).to.be.within(58, 66);
   });
 
   it('measures an idle node for ten seconds or more', () => {
     const { work } = jobOf('idle', 'idle');
     expect('seconds' in work && work.seconds).to.be.at.least(10);
+  });
+
+  it('selects a row by a part of its name', () => {
+    const steps = stepsOf(planOf({ ...DEFAULTS, mainRuns: 2, sections: new Set(SECTIONS), row: '10 ms away' }));
+    expect(steps.map(({ system }) => system)).to.deep.equal(['chorale', 'etcd', 'etcd', 'chorale']);
   });
 
   it('has only what was asked for', () => {
