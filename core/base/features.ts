@@ -40,6 +40,7 @@ export const FEATURES = {
   featureLevels: { release: '0.6' },
   fenceMemberLists: { release: '0.6', text: "fencing by the members' lists", service: 'fence' },
   effects: { release: '0.6' },
+  directPath: { release: '0.6' },
 } satisfies Record<string, FeatureRow>;
 
 export type Feature = keyof typeof FEATURES;

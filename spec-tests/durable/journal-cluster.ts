@@ -21,6 +21,7 @@ export type QuorumKeys = Readonly<Record<string, number | string>>;
 export interface JournalClusterOptions {
   readonly nodes: readonly number[];
   readonly seed?: number;
+  readonly distanceMs?: (from: number, to: number) => number;
   /** The keys of the `quorum` section. Without them there is no provider, and every partition is quorate. */
   readonly quorum?: QuorumKeys;
   /** The nodelist's votes as a node sees them, or an empty map for no nodelist. Without a provider they may change at any time. */
@@ -80,8 +81,15 @@ export class JournalCluster extends SimulatedCluster {
   private readonly clients: [node: number, client: JournalClient][] = [];
 
   constructor(options: JournalClusterOptions) {
-    const { nodes, seed = 1 } = options;
-    super({ nodes, seed, parameters: QUICK_RING, coreServices: false, plugins: (node) => pluginsOf(node, options) });
+    const { nodes, seed = 1, distanceMs = () => 0 } = options;
+    super({
+      nodes,
+      seed,
+      distanceMs,
+      parameters: QUICK_RING,
+      coreServices: false,
+      plugins: (node) => pluginsOf(node, options),
+    });
   }
 
   engine(node: number): JournalEngine {

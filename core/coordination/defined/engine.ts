@@ -9,6 +9,7 @@ import { Nothing, ordered } from '../../protocol/operations.js';
 import { DEFINITION, Notices, Raw } from '../../protocol/sessions.js';
 import { ChangeBatch } from '../../protocol/sessions.proto.js';
 import { DURABLE } from '../../replication/durable/mode.js';
+import { nodeOfOwner } from '../../replication/owner.js';
 import { LATER } from '../../replication/replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
 import { latestGeneration, rulesOf } from '../../replication/rules.js';
@@ -289,7 +290,9 @@ export class DefinedEngine extends SessionEngine {
       : inlineThread(new Interpreter(code, this.inlineHost), this.clock, listener);
 
   propose(piece: Piece): void {
-    this.command(PIECE, piece);
+    this[DURABLE]!.addressTo(piece.owner === '' ? undefined : nodeOfOwner(piece.owner), () =>
+      this.command(PIECE, piece),
+    );
   }
 
   takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean {
@@ -300,7 +303,7 @@ export class DefinedEngine extends SessionEngine {
       const tag = submissions.add(end, batch.length);
       const submission = { executor: submissions.executor!, owner: end.owner, tag, batch, ...uidOf(end) };
       if (this.isInCharge) this.executor.take(submission);
-      else this.command(SUBMIT, submission);
+      else this[DURABLE]!.addressTo(submissions.addresseeOf(tag), () => this.command(SUBMIT, submission));
     }
     return true;
   }

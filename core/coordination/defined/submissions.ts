@@ -1,5 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NO_USER } from '../../base/grant.js';
+import { MAX_DIRECT_BYTES } from '../../replication/durable/direct/forwarder.js';
+import { DURABLE } from '../../replication/durable/mode.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import { SESSIONS } from '../../replication/sessions/session-engine.js';
 import type { Piece } from '../protocol/defined.proto.js';
@@ -20,12 +22,16 @@ export function uidOf({ uid }: ClientEnd): { uid?: number } {
 
 /** Chooses the executor for this node's clients, and has them repeat the changes that it loses. The choice affects only speed. */
 export class Submissions {
-  private readonly open = new Map<number, { readonly end: ClientEnd; readonly bytes: number }>();
+  private readonly open = new Map<
+    number,
+    { readonly end: ClientEnd; readonly bytes: number; readonly isDirect: boolean }
+  >();
   private bytes = 0;
   private lastTag = 0;
   private preferred = 0;
   private ownBatches = 0;
   private stallMs = STALL_MS;
+  private stalledExecutor: number | undefined;
   private readonly timer: Timer;
 
   constructor(
@@ -50,13 +56,22 @@ export class Submissions {
     if (this.open.size === 0) {
       // A takeover would abort the executor's effects.
       if (this.host.current.dueEffects.size > 0) this.ownBatches = 0;
-      if (this.ownBatches >= TAKEOVER_BATCHES && this.host.candidates.includes(this.nodeId))
-        this.preferred = this.nodeId;
+      else this.choose();
       this.timer.start(this.timeoutMs);
     }
-    this.open.set(++this.lastTag, { end, bytes });
     this.bytes += bytes;
+    // A batch must not overtake an earlier one of its client on the ring.
+    const isDirect =
+      this.host[DURABLE]!.replica.direct?.hasLeader === true &&
+      this.bytes <= MAX_DIRECT_BYTES &&
+      [...this.open.values()].every((earlier) => earlier.isDirect || earlier.end !== end);
+    this.open.set(++this.lastTag, { end, bytes, isDirect });
     return this.lastTag;
+  }
+
+  /** The executor, unless the submission has to be multicast. */
+  addresseeOf(tag: number): number | undefined {
+    return this.open.get(tag)!.isDirect ? this.executor : undefined;
   }
 
   settled({ owner, tag, last }: Piece, executor: number, isApplied: boolean): void {
@@ -80,8 +95,23 @@ export class Submissions {
   restart(keepsExecutor: boolean): void {
     if (!keepsExecutor) this.preferred = 0;
     this.ownBatches = 0;
+    this.stalledExecutor = undefined;
     this.timer.stop();
     this.repeat();
+  }
+
+  /** An executor that is far from a quorum would delay the clients of all nodes. */
+  private choose(): void {
+    const { nodeId, host } = this;
+    const { direct } = host[DURABLE]!.replica;
+    const leader = direct?.leader ?? 0;
+    const isNear = (node: number): boolean =>
+      !host.candidates.includes(leader) || direct!.choice.isAsNear(node, leader);
+    if (this.ownBatches >= TAKEOVER_BATCHES && host.candidates.includes(nodeId) && isNear(nodeId))
+      this.preferred = nodeId;
+    // A takeover would repeat the work of an executor that is in the middle of its pieces.
+    if (leader === this.stalledExecutor || host.current.header.pieces.length > 0) return;
+    if (!isNear(this.executor!)) this.preferred = leader;
   }
 
   private get timeoutMs(): number {
@@ -102,6 +132,7 @@ export class Submissions {
 
   private stalled(): void {
     const { candidates } = this.host;
+    this.stalledExecutor = this.executor;
     const next = candidates[candidates.indexOf(this.executor!) + 1] ?? 0;
     this.preferred = candidates.includes(this.nodeId) ? this.nodeId : next;
     this.stallMs = Math.min(2 * this.stallMs, MAX_STALL_MS);

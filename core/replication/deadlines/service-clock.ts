@@ -122,8 +122,7 @@ export class ServiceClock implements Clock {
       this.stalledAt = -Infinity;
       this.probeTimer.start(intervalFor(Math.min(...this.running.values()) - this.now()));
     };
-    if (requests.reads.isFull) retry();
-    else requests.read(() => (requests.canCommit ? this.awaitCommit(service.logged) : retry()), retry);
+    requests.probe(() => (requests.canCommit ? this.awaitCommit(service.logged) : retry()), retry);
   }
 
   private awaitCommit(index: number): void {

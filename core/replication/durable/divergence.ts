@@ -91,8 +91,7 @@ export class Divergence<S> {
     else if (this.repairing !== undefined && this.transfer === undefined) this.fetch();
   }
 
-  onComparison(message: Uint8Array, sender: number, isServing: boolean): void {
-    const comparison = Comparison.decode(message.subarray(PAIR_BYTES));
+  onComparison(comparison: Comparison, sender: number, isServing: boolean): void {
     this.comparisons!.receive(comparison, sender, isServing && this.refusal === undefined);
   }
 
@@ -129,6 +128,8 @@ export class Divergence<S> {
     if (staged.header!.stopped !== undefined) return this.giveUp(`node ${sender} has diverged too`);
     // No entry is applied twice. This node applies none meanwhile, so the source overtakes it.
     if (part.snapshot!.index < machine.applied) return this.fetch();
+    // The snapshot has overtaken the leader's entries.
+    if (part.snapshot!.index > this.copy.log.lastIndex) return this.fetch();
     const { done } = this.repairing!;
     const { committed } = machine;
     this.listener.replacing();

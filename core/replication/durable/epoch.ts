@@ -2,12 +2,14 @@ import type { Clock } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import { Guarantee } from '../../base/ring.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { DurableLog } from '../storage/durable-log.js';
 import { CatchUpSource } from './catch-up-source.js';
 import { CatchUpTarget } from './catch-up-target.js';
 import { CommitCollector } from './commit-collector.js';
+import { DirectPath } from './direct/direct-path.js';
 import type { Plan } from './election.js';
 import { EpochStart, Part, Promised } from './messages.proto.js';
 import type { Metadata } from './messages.proto.js';
@@ -37,7 +39,11 @@ export interface EpochContext<S> {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly outbox: Outbox;
-  readonly ring: Pick<ServiceRing, 'unicast'>;
+  readonly ring: Pick<ServiceRing, 'unicast' | 'multicast' | 'whenRoom'>;
+  /** All members offer the direct path. */
+  readonly isDirect: boolean;
+  /** See `Reads`. */
+  readonly reads: { request(): void; restart(): void; confirmed(barrier: number, index: number): void };
   readonly service: DurableService<S>;
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
@@ -62,13 +68,19 @@ export interface EpochContext<S> {
  * 3. The members announce how far their logs are on disk. Nothing is committed before a quorum has the first entry, because only that
  *    entry makes the adopted log win every later election.
  *
- * All members see the same messages in the same order, so they take each step, and commit each entry, at the same position.
+ * All members see the same messages in the same order, so they take each step at the same position. After the first commit, the direct
+ * path may order and commit the entries instead.
  */
 export class Epoch<S> {
   /** The index of the first entry. */
   readonly first: number;
-  /** The log is committed up to here, also where this node does not have it yet. */
+  /** By the ordered messages, the log is committed up to here, also where this node does not have it yet. */
   committed: number;
+  /** The last entry that has reached this node, other than by a catch-up. */
+  lastIndex: number;
+  /** The last index that this node has reported as stored. */
+  announcedIndex = 0;
+  readonly direct: DirectPath<S> | undefined;
   /** By node: the last index that it has acknowledged in order, if that is in this epoch. */
   readonly durable = new Map<number, number>();
   /** Members whose disks are full or failing. */
@@ -82,7 +94,6 @@ export class Epoch<S> {
   private readonly collector: CommitCollector<S>;
   /** The log up to the first entry, and the metadata, are on this node's disk. */
   private mayAcknowledge = false;
-  private announcedIndex = 0;
   private announcedFailing = false;
   private announcedQuota = 0;
 
@@ -95,6 +106,8 @@ export class Epoch<S> {
     invariant(epoch > context.log.last.epoch, "an epoch is above those of this node's log", epoch);
     this.first = last.index + 1;
     this.committed = committed;
+    this.lastIndex = last.index;
+    this.direct = context.isDirect ? new DirectPath(context, this) : undefined;
     this.quotas = new Quotas(plan.start);
     this.source = new CatchUpSource(context, plan);
     this.collector = new CommitCollector(context, this, () => this.acknowledgeInOrder());
@@ -102,6 +115,11 @@ export class Epoch<S> {
     context.store({ promised: epoch, ...(isNewCluster && { intact: true }) });
     this.whenSynced(() => context.outbox.send(Fn.PROMISED, Promised.encode({ epoch })));
     this.acknowledge();
+  }
+
+  /** The same as `committed`, with the commits of the direct path. */
+  get knownCommit(): number {
+    return Math.max(this.committed, this.direct?.committed ?? 0);
   }
 
   get isCatchingUp(): boolean {
@@ -120,6 +138,7 @@ export class Epoch<S> {
     this.isClosed = true;
     this.source.close();
     this.collector.close();
+    this.direct?.close();
   }
 
   onPromise(sender: number): void {
@@ -129,14 +148,21 @@ export class Epoch<S> {
     const { log } = this.context;
     const { plan } = this;
     if (comparePositions(log.last, plan.last) !== 0) this.target = new CatchUpTarget(this.context, plan);
-    this.append(entryOf(EntryKind.START, 0, 0, 0, [EpochStart.encode(plan.start)]), 0);
+    this.append(entryOf(EntryKind.START, 0, 0, 0, [EpochStart.encode(plan.start)]));
     if (this.target === undefined) this.join();
   }
 
   onEntry(message: Uint8Array, sender: number): void {
     if (message.length < EPOCH_BYTES + ENTRY_HEADER_BYTES) throw new MalformedMessage('an entry without its header');
-    this.collector.onEntry(sender);
-    this.append(message, EPOCH_BYTES);
+    if (this.direct === undefined) this.appendEntry(message.subarray(EPOCH_BYTES), sender);
+    else this.direct.onEntry(message.subarray(EPOCH_BYTES), sender);
+  }
+
+  appendEntry(entry: Uint8Array, proposer: number): void {
+    this.collector.onEntry(proposer);
+    this.append(entry);
+    // The news of a commit can overtake its entry.
+    if (this.lastIndex <= this.knownCommit) this.applyCommitted();
   }
 
   onAcknowledgement(message: Uint8Array, sender: number): void {
@@ -149,6 +175,7 @@ export class Epoch<S> {
     this.quotas.onAcknowledgement(message, sender, this.failing.has(sender));
     if (index < this.first) return;
     this.durable.set(sender, index);
+    if (this.direct?.hasLeader) this.direct.commits.onStored(sender, index);
     if (index <= this.committed) return;
     if (this.committed < this.first && !this.agree((node) => this.durable.has(node))) return;
     this.commit(quorumIndex(this.plan.start.voters, this.durable));
@@ -170,6 +197,17 @@ export class Epoch<S> {
     this.join();
   }
 
+  sendBarrier(barrier: number): void {
+    const { direct } = this;
+    direct?.choice.used();
+    if (direct !== undefined && direct.term > 0) direct.readIndex.ask(barrier);
+    else this.multicastBarrier(barrier, false);
+  }
+
+  multicastBarrier(barrier: number, isProbe: boolean): void {
+    this.context.outbox.send(Fn.BARRIER, pair(this.plan.epoch, barrier, isProbe ? [1] : []), Guarantee.SAFE);
+  }
+
   /** Announces what has changed about this node's disk. */
   acknowledge(): void {
     const { log } = this.context;
@@ -185,7 +223,20 @@ export class Epoch<S> {
     this.announcedQuota = quota;
     // All members must learn that this node has caught up, and the first commit needs the earlier voters too.
     const isRoutine = isSameDisk && this.committed >= this.first && this.durable.has(this.context.nodeId);
-    if (!isRoutine || !this.collector.report(index)) this.acknowledgeInOrder();
+    if (isRoutine && this.direct?.hasLeader) this.direct.commits.report(index);
+    else if (!isRoutine || !this.collector.report(index)) this.acknowledgeInOrder();
+  }
+
+  /** A term has begun, and the earlier reports may have led to no commit. */
+  acknowledgeAgain(): void {
+    if (this.direct!.hasLeader) this.direct!.commits.report(this.announcedIndex);
+    else this.acknowledgeInOrder();
+  }
+
+  applyCommitted(): void {
+    const { machine, log } = this.context;
+    machine.commit(Math.min(this.knownCommit, this.target?.matched ?? log.lastIndex));
+    this.direct?.readIndex.settle();
   }
 
   private acknowledgeInOrder(): void {
@@ -206,12 +257,15 @@ export class Epoch<S> {
     return isQuorum(start.voters, has) && earlierVoters.every((voters) => informsElections(voters, has));
   }
 
-  private append(bytes: Uint8Array, offset: number): void {
-    if (this.target !== undefined) return this.target.hold(bytes.subarray(offset));
+  private append(entry: Uint8Array): void {
+    this.lastIndex++;
+    if (this.target !== undefined) return this.target.hold(entry);
     const { log } = this.context;
+    // A snapshot can overtake the leader's entries.
+    if (this.lastIndex <= log.lastIndex) return;
     const previous = log.epochAt(log.lastIndex);
     invariant(this.plan.epoch >= previous, 'the epochs of entries never fall', this.plan.epoch, previous);
-    log.append(this.plan.epoch, bytes, offset);
+    log.append(this.plan.epoch, entry);
     // A disk that has fallen too far behind writes nothing before a snapshot, and commits may be waiting for it.
     this.context.machine.saveIfDue();
   }
@@ -233,10 +287,6 @@ export class Epoch<S> {
     this.applyCommitted();
     this.context.joined();
     this.source.open();
-  }
-
-  private applyCommitted(): void {
-    this.context.machine.commit(Math.min(this.committed, this.target?.matched ?? Infinity));
   }
 
   private whenSynced(then: () => void): void {

@@ -60,6 +60,7 @@ export class DurableMode<S> implements ReplicationMode {
   private readonly timekeeper: Timekeeper;
   private readonly log: Logger;
   private lastDropped = '';
+  private addressee: number | undefined;
   private readonly outbox: Outbox;
 
   constructor(
@@ -80,10 +81,7 @@ export class DurableMode<S> implements ReplicationMode {
     this.timekeeper = new Timekeeper(context, announcer, () => this.replica);
     this.expiries = this.timekeeper.expiries;
     this.replica = new Replica(context, this.service(context, operations), limits);
-    const onVolatile: MessageReceiver = (message, sender) => {
-      const body = bodyOf(message);
-      if (body.length >= OPERATION_BYTES && this.volatile.has(operationOf(body))) engine.onOperation(body, sender, 0);
-    };
+    const onVolatile: MessageReceiver = (message, sender) => this.onVolatile(bodyOf(message), sender);
     const common = Object.values(Fn).map((fn) => (fn === Fn.OPERATION ? onVolatile : () => undefined));
     this.messages = [...common, ...this.replica.messages];
   }
@@ -106,12 +104,28 @@ export class DurableMode<S> implements ReplicationMode {
   }
 
   originate(kind: keyof typeof EntryKind, body: Uint8Array): void {
-    if (kind === 'OPERATION' && this.volatile.has(operationOf(body))) this.outbox.send(Fn.OPERATION, body);
-    else this.propose(EntryKind[kind], body);
+    const { direct } = this.replica;
+    if (kind !== 'OPERATION' || !this.volatile.has(operationOf(body))) this.propose(EntryKind[kind], body);
+    else if (this.addressee !== undefined && direct?.hasLeader) direct.sendOperation(this.addressee, body);
+    else this.outbox.send(Fn.OPERATION, body);
+  }
+
+  /**
+   * Names the node that waits for the commands of `originate`. It learns first of a logged one's commit. A volatile one may reach only
+   * that node, outside the ring's order, and may be lost when the epoch ends.
+   */
+  addressTo(node: number | undefined, originate: () => void): void {
+    this.addressee = node;
+    try {
+      originate();
+    } finally {
+      this.addressee = undefined;
+    }
   }
 
   stop(gone: Uint8Array): void {
     this.outbox.close();
+    this.replica.direct?.stop();
     this.propose(EntryKind.GONE, gone);
   }
 
@@ -135,7 +149,7 @@ export class DurableMode<S> implements ReplicationMode {
         this.engine.clients.fail(to, refusalOf(thrown));
       }
     };
-    this.replica.requests.read(guarded, (error, cause) => this.engine.clients.refuse(to, error, cause));
+    this.replica.requests.read(guarded, (error, cause) => this.engine.clients.refuse(to, error, cause), to.owner);
   }
 
   /** Proposes a change that no client waits for. What a handler proposed before a restart is not proposed again in the replay. */
@@ -147,7 +161,7 @@ export class DurableMode<S> implements ReplicationMode {
     if (kind === EntryKind.OPERATION && this.replica.divergenceText !== undefined) return;
     const refusal = kind === EntryKind.OPERATION ? this.unsupported(body) : undefined;
     if (refusal !== undefined) return this.dropped(refusal);
-    requests.proposals.add(kind, [body]);
+    requests.proposals.add(kind, [body], undefined, this.addressee);
   }
 
   dropped(refusal: string): void {
@@ -174,6 +188,11 @@ export class DurableMode<S> implements ReplicationMode {
     } catch {
       // A reply that is not sent from this node need not be valid.
     }
+  }
+
+  private onVolatile(body: Uint8Array, sender: number): void {
+    if (body.length >= OPERATION_BYTES && this.volatile.has(operationOf(body)))
+      this.engine.onOperation(body, sender, 0);
   }
 
   /** Between epochs the members are not known, and `Proposals` asks later. */
@@ -237,6 +256,7 @@ export class DurableMode<S> implements ReplicationMode {
         const { key, stamp } = Expired.decode(body);
         expiries.take(key, stamp);
       },
+      onVolatile: (body, sender) => this.onVolatile(body, sender),
       refuse: (to, error, cause) => engine.clients.refuse(to, error, cause),
       availabilityChanged: () => {
         timekeeper.availabilityChanged();

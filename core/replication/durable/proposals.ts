@@ -4,6 +4,7 @@ import type { ServiceRing } from '../../host/service-engine.js';
 import type { SaErrorName } from '../../protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
 import { operationOf } from '../engine-wire.js';
+import type { Forwarder } from './direct/forwarder.js';
 import type { DurableService } from './service.js';
 import { ENTRY_HEADER_BYTES, EPOCH_BYTES, EntryKind, Fn, entryOf, setDouble } from './wire.js';
 
@@ -17,6 +18,8 @@ interface Proposal {
   readonly entry: Uint8Array;
   /** Missing if no client waits for it. */
   readonly to: ReplyTo | undefined;
+  /** The node that should learn of its commit first. */
+  readonly waiter: number;
 }
 
 /**
@@ -27,6 +30,8 @@ export class Proposals {
   /** The clients' changes so far, and those of them that have left the queue. */
   requested = 0;
   answered = 0;
+  /** By client with a change in the queue: `requested` after its last one. */
+  readonly requestedBy = new Map<string, number>();
   private queue: Proposal[] = [];
   /** The size of the changes in the queue. */
   bytes = 0;
@@ -37,6 +42,7 @@ export class Proposals {
   private sent = 0;
   private isOpen = false;
   private armed = false;
+  private forwarder: Forwarder | undefined;
   private readonly parts: [epoch: Uint8Array, entry: Uint8Array] = [new Uint8Array(EPOCH_BYTES), new Uint8Array(0)];
 
   constructor(
@@ -54,18 +60,19 @@ export class Proposals {
   }
 
   /** Copies the parts. */
-  add(kind: EntryKind, parts: readonly Uint8Array[], to?: ReplyTo): void {
+  add(kind: EntryKind, parts: readonly Uint8Array[], to?: ReplyTo, waiter = this.ring.nodeId): void {
     const number = (this.lastNumber = (this.lastNumber + 1) >>> 0);
     const entry = entryOf(kind, this.ring.nodeId, this.service.run, number, parts);
-    this.queue.push({ kind, number, entry, to });
+    this.queue.push({ kind, number, entry, to, waiter });
     this.bytes += entry.length;
     if (kind === EntryKind.EXPIRED) this.expiries++;
-    if (to !== undefined) this.requested++;
+    if (to !== undefined) this.requestedBy.set(to.owner, ++this.requested);
     this.flush();
   }
 
   /** Call it when the first entry of the epoch has been applied. */
-  open(epoch: number): void {
+  open(epoch: number, forwarder?: Forwarder): void {
+    this.forwarder = forwarder;
     setDouble(this.parts[0], 0, epoch);
     this.sent = 0;
     this.refuseUnsupported();
@@ -122,7 +129,10 @@ export class Proposals {
   private forget({ kind, entry, to }: Proposal): void {
     this.bytes -= entry.length;
     if (kind === EntryKind.EXPIRED) this.expiries--;
-    if (to !== undefined) this.answered++;
+    if (to === undefined) return;
+    // Refusals can leave the queue out of order.
+    if (++this.answered === this.requested) this.requestedBy.clear();
+    else if (this.requestedBy.get(to.owner) === this.answered) this.requestedBy.delete(to.owner);
     invariant(this.answered <= this.requested, 'a change is answered once', this.answered, this.requested);
   }
 
@@ -130,8 +140,9 @@ export class Proposals {
     const { ring, queue, parts } = this;
     if (!this.isOpen || this.armed) return;
     for (; this.sent < queue.length && !ring.synchronizing; this.sent++) {
-      parts[1] = queue[this.sent]!.entry;
-      if (!ring.multicast(Fn.ENTRY, parts)) break;
+      const { entry, waiter } = queue[this.sent]!;
+      parts[1] = entry;
+      if (!(this.forwarder?.send(entry, waiter, this.bytes) ?? ring.multicast(Fn.ENTRY, parts))) break;
     }
     if (this.sent === queue.length) return;
     this.armed = true;

@@ -12,16 +12,16 @@ export interface Read {
 
 interface Waiting {
   readonly read: Read;
-  /** The number of this node's client changes that were requested before it. */
+  /** The number of this node's client changes that must be answered first. */
   readonly after: number;
   /** The index that must be applied first. Infinity until its barrier is delivered. */
   index: number;
+  barrier: number;
 }
 
 /**
- * Linearizable reads without a write to disk. A read waits for a barrier, a message that is delivered only when every member has it.
- * All members were thus still on this ring after the read began, so no later epoch had committed anything by then. Whatever this epoch
- * had committed precedes the barrier in the total order. One barrier serves all reads that wait for it.
+ * Linearizable reads without a write to disk. A read waits for a barrier that was sent after it began: a safe message, or a question on
+ * the direct path. That shows that no later epoch had committed anything by then, and gives an index that covers this epoch's commits.
  */
 export class Reads {
   private waiting: Waiting[] = [];
@@ -30,21 +30,31 @@ export class Reads {
   private passed = 0;
   private barrier = 0;
   private send: ((barrier: number) => void) | undefined;
+  private mayOverlap: (() => boolean) | undefined;
 
-  constructor(private readonly proposals: Pick<Proposals, 'requested' | 'answered'>) {}
+  constructor(private readonly proposals: Pick<Proposals, 'requested' | 'requestedBy' | 'answered'>) {}
 
   get isFull(): boolean {
     return this.waiting.length >= MAX_READS;
   }
 
-  add(read: Read): void {
-    this.waiting.push({ read, after: this.proposals.requested, index: Infinity });
+  /** A client's read follows its own changes, and any other follows those of all clients. */
+  add(read: Read, owner?: string): void {
+    const { requested, requestedBy } = this.proposals;
+    const after = owner === undefined ? requested : (requestedBy.get(owner) ?? 0);
+    this.waiting.push({ read, after, index: Infinity, barrier: 0 });
     this.request();
   }
 
-  /** An epoch serves, and `send` multicasts a barrier in it. */
-  open(send: (barrier: number) => void): void {
+  /** An epoch serves. Unless `mayOverlap` allows more, one barrier is outstanding at a time. */
+  open(send: (barrier: number) => void, mayOverlap?: () => boolean): void {
+    this.mayOverlap = mayOverlap;
     this.send = send;
+    this.restart();
+  }
+
+  /** The barriers so far do not count. */
+  restart(): void {
     this.covered = this.passed = 0;
     this.request();
   }
@@ -56,8 +66,9 @@ export class Reads {
 
   /** A barrier of this node is delivered, and the log is committed up to `committed`. */
   delivered(barrier: number, committed: number): void {
-    if (barrier !== this.barrier) return;
-    for (; this.passed < this.covered; this.passed++) this.waiting[this.passed]!.index = committed;
+    const { waiting } = this;
+    while (this.passed < this.covered && waiting[this.passed]!.barrier <= barrier)
+      waiting[this.passed++]!.index = committed;
     this.request();
   }
 
@@ -82,9 +93,13 @@ export class Reads {
     for (const { read } of waiting) read.fail();
   }
 
-  private request(): void {
-    if (this.send === undefined || this.passed < this.covered || this.covered === this.waiting.length) return;
-    this.covered = this.waiting.length;
-    this.send(++this.barrier);
+  /** Sends a barrier for the reads that have none. */
+  request(): void {
+    const { waiting } = this;
+    if (this.covered === waiting.length || this.send === undefined) return;
+    if (this.passed < this.covered && this.mayOverlap?.() !== true) return;
+    this.barrier++;
+    while (this.covered < waiting.length) waiting[this.covered++]!.barrier = this.barrier;
+    this.send(this.barrier);
   }
 }

@@ -1,5 +1,4 @@
 import type { Clock, Timer } from '../../base/clock.js';
-import { Guarantee } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { TurnTask } from '../../base/turns.js';
@@ -35,7 +34,7 @@ import { EpochLease } from './epoch-lease.js';
 import { ObservedEpoch } from './epoch-view.js';
 import { Handover } from './handover.js';
 import { LocalCopy } from './local-copy.js';
-import { Promised, Report, Round } from './messages.proto.js';
+import { Comparison, Promised, Report, Round } from './messages.proto.js';
 import { DISKS_FAIL, Requests } from './requests.js';
 import { Rounds } from './rounds.js';
 import type { DurableService } from './service.js';
@@ -51,11 +50,11 @@ import {
   EPOCH_BYTES,
   Fn,
   NO_EPOCH,
+  PAIR_BYTES,
   STOPPED_RUN,
   decodeFetch,
   decodeReport,
   doubleAt,
-  pair,
 } from './wire.js';
 import type { EpochStart, Report as DecodedReport } from './wire.js';
 
@@ -164,9 +163,9 @@ export class Replica<S> implements Durability {
         },
       ),
       inEpoch((epoch, body, sender) => {
-        if (doubleAt(body, EPOCH_BYTES) === COMPARISON)
-          return this.divergence.onComparison(body, sender, this.isServing);
-        if (sender === nodeId) this.requests.reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
+        if (doubleAt(body, EPOCH_BYTES) === COMPARISON) return this.onComparison(epoch, body, sender);
+        const reads = body[PAIR_BYTES] === 1 ? this.requests.probes : this.requests.reads;
+        if (sender === nodeId) reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
         this.runReads();
       }),
       (message, sender) => {
@@ -182,7 +181,14 @@ export class Replica<S> implements Durability {
         },
         () => this.progress.steps++,
       ),
+      inEpoch((epoch, body, sender) => epoch.direct?.onLead(body, sender)),
+      inEpoch((epoch, body, sender) => epoch.direct?.links.receive(body, sender)),
     ];
+  }
+
+  /** @internal */
+  get direct(): Epoch<S>['direct'] {
+    return this.epoch?.direct;
   }
 
   get lease(): AuthorityLease {
@@ -480,6 +486,7 @@ export class Replica<S> implements Durability {
         this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
       electionVersion: ELECTION_VERSION,
+      ...(context.ring.supports?.('directPath') && { direct: true }),
       quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
       generation: service.generation,
       nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
@@ -558,7 +565,7 @@ export class Replica<S> implements Durability {
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
     this.settleResignation(plan, reports);
     if (plan === undefined) this.verdict = outcome as Availability;
-    else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan);
+    else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan, reports);
     else if (reports.some(({ member, loading }) => loading && member.node === context.nodeId)) this.verdict = LOADING;
     else if (!this.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
@@ -588,7 +595,7 @@ export class Replica<S> implements Durability {
     if (quorum.quorate) this.continuity.joined(plan.start.voters);
   }
 
-  private begin(plan: Plan): void {
+  private begin(plan: Plan, reports: readonly DecodedReport[]): void {
     const { context, service, copy, outbox, transfers } = this;
     const { nodeId, clock, log: logger } = context;
     this.verdict = undefined;
@@ -602,6 +609,15 @@ export class Replica<S> implements Durability {
       {
         ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
         ring: context.ring,
+        isDirect: plan.start.members.length > 1 && reports.every(({ direct }) => direct),
+        reads: {
+          request: () => this.requests.reads.request(),
+          restart: () => this.requests.reads.restart(),
+          confirmed: (barrier, index) => {
+            this.requests.reads.delivered(barrier, index);
+            this.runReads();
+          },
+        },
         store: (change) => copy.store(change),
         mayDiscard: wasTwoNode || this.isTwoNode || copy.report().history?.id !== plan.start.history.id,
         diverged: () => this.diverged(plan),
@@ -637,6 +653,14 @@ export class Replica<S> implements Durability {
     this.requestRound();
   }
 
+  private onComparison(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
+    const comparison = Comparison.decode(message.subarray(PAIR_BYTES));
+    const handle = (): void =>
+      this.divergence.onComparison(comparison, sender, this.isServing && this.logged === epoch.lastIndex);
+    if (epoch.direct === undefined) handle();
+    else epoch.direct.inLogOrder({ needsIndex: comparison.request, handle });
+  }
+
   private onAcknowledgement(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
     const isFirst = !epoch.durable.has(sender);
     const failing = epoch.failing.size;
@@ -667,21 +691,29 @@ export class Replica<S> implements Durability {
 
   /** Returns true if another may be ready. `progressed` follows an entry that is half applied. */
   private runRead(): boolean {
+    if (this.copy.machine.isMidEntry) return false;
     let hasMore = false;
-    if (!this.copy.machine.isMidEntry) this.requests.reads.proceed(this.applied, () => (hasMore = true));
+    this.requests.probes.proceed(this.applied);
+    this.requests.reads.proceed(this.applied, () => (hasMore = true));
     return hasMore;
   }
 
   private setServing(epoch: Epoch<S> | undefined): void {
-    const { proposals, reads } = this.requests;
+    const { proposals, reads, probes } = this.requests;
     this.isServing = epoch !== undefined;
     if (epoch === undefined) {
       proposals.close();
+      probes.close();
       return reads.close();
     }
     this.epochLease.committed(epoch.plan, this.rounds.ringMembers);
-    proposals.open(epoch.plan.epoch);
-    reads.open((barrier) => this.outbox.send(Fn.BARRIER, pair(epoch.plan.epoch, barrier), Guarantee.SAFE));
+    proposals.open(epoch.plan.epoch, epoch.direct?.forwarder);
+    reads.open(
+      (barrier) => epoch.sendBarrier(barrier),
+      () => epoch.direct?.readIndex.mayOverlap() === true,
+    );
+    probes.open((barrier) => epoch.multicastBarrier(barrier, true));
+    if (this.copy.machine.isUsed) epoch.direct?.choice.used();
     this.endAcceptance(undefined);
     if (this.divergence.refusal === undefined) this.deadlineImport.begin(epoch.plan);
     this.copy.machine.saveIfSkipped();

@@ -24,6 +24,8 @@ const ERROR_OF: Readonly<Record<UnavailableReason, SaErrorName>> = {
 export class Requests {
   readonly proposals: Proposals;
   readonly reads: Reads;
+  /** Reads that also show the ring to be whole. A quorum's answers do not show that changes can be committed. */
+  readonly probes: Reads;
   availability: Availability = recovering('the service is starting');
   /** False from the start, and from any time that the service is unavailable, until it serves. */
   mayServe = false;
@@ -38,6 +40,7 @@ export class Requests {
   ) {
     this.proposals = new Proposals(ring, service);
     this.reads = new Reads(this.proposals);
+    this.probes = new Reads(this.proposals);
   }
 
   /** A change would be admitted now. */
@@ -54,10 +57,15 @@ export class Requests {
   }
 
   /** Throws RequestPostponed if too many reads wait. */
-  read(run: () => void, refuse: (error: SaErrorName, cause: string) => void): void {
+  read(run: () => void, refuse: (error: SaErrorName, cause: string) => void, owner?: string): void {
     if (this.availability.state === 'unavailable') return refuse(...this.refusal);
     if (this.reads.isFull) throw new RequestPostponed();
-    this.reads.add({ run, fail: () => refuse(...this.refusal) });
+    this.reads.add({ run, fail: () => refuse(...this.refusal) }, owner);
+  }
+
+  probe(run: () => void, fail: () => void): void {
+    if (this.availability.state === 'unavailable') fail();
+    else this.probes.add({ run, fail });
   }
 
   update(availability: Availability, canCommit: boolean): void {
@@ -73,6 +81,7 @@ export class Requests {
     if (availability.state !== 'unavailable') return;
     this.proposals.refuseAll(...this.refusal);
     this.reads.failAll();
+    this.probes.failAll();
   }
 
   private get refusal(): [SaErrorName, string] {

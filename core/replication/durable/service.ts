@@ -32,6 +32,8 @@ export interface DurableService<S> extends Pick<
   apply(kind: EntryKind, node: number, body: Uint8Array, revision: number): void;
   /** Takes the place of `apply` for an entry that the operator has skipped. */
   skip(kind: EntryKind, body: Uint8Array, revision: number): void;
+  /** Handles an operation that is not logged. */
+  onVolatile(body: Uint8Array, sender: number): void;
   refuse(to: ReplyTo, error: SaErrorName, cause: string): void;
   availabilityChanged(): void;
 }

@@ -18,12 +18,16 @@ export const Fn = {
   ENTRY: 8,
   /** The epoch, the last index on the sender's disk or 0, and an `AckKind` as a u8. */
   ACK: 9,
-  /** The epoch and the sender's number for the barrier; or the epoch, `COMPARISON` and a `Comparison`. */
+  /** The epoch and the sender's number for the barrier, and a 1 for a probe; or the epoch, `COMPARISON` and a `Comparison`. */
   BARRIER: 10,
   /** A `Fetch`. */
   FETCH: 11,
   /** The epoch, the id of the receiver, then a `Part`. */
   PART: 12,
+  /** The epoch, the sender's last index, and the next leader as a u32. Only the direct path sends this and the next. */
+  LEAD: 13,
+  /** See direct/links.ts. */
+  DATAGRAM: 14,
 } as const;
 
 /** Release 0.3 ignores the barriers of other nodes, whereas it would warn of a new function. */

@@ -1,4 +1,5 @@
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
+import { Random } from '../../../core/sim/random.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 
 /** A ring that detects failures within a second. */
@@ -9,6 +10,11 @@ export const QUICK_RING = {
   holdMs: 180,
   consensusMs: 1200,
 };
+
+/** Each directed link has a distance of its own. */
+export function unequalDistances(seed: number): { distanceMs(from: number, to: number): number } {
+  return { distanceMs: (from, to) => (from === to ? 0 : new Random(seed, `link ${from} ${to}`).logUniform(0.05, 10)) };
+}
 
 /** The violations of a service run, in the form of the simulator's results. */
 export interface ServiceRunResult {

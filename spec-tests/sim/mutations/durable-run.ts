@@ -2,8 +2,9 @@ import type { Clock } from '../../../core/base/clock.js';
 import { Random } from '../../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../../core/sim/sim-disk.js';
 import { JournalCluster, TINY_LOG } from '../../durable/journal-cluster.js';
-import type { JournalClient } from '../../durable/journal-cluster.js';
+import type { JournalClient, JournalClusterOptions } from '../../durable/journal-cluster.js';
 import { DurableProperty, JournalHistory } from '../../durable/journal-history.js';
+import { keepRingOrder } from '../../durable/ring-order.js';
 import { ClusterRun } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 import { DISK_EPISODES } from './disk-episodes.js';
@@ -17,7 +18,7 @@ const CALLS = 4;
 export interface Kind {
   readonly sizes: readonly number[];
   readonly quorum?: Readonly<Record<string, number>>;
-  readonly votes?: 'weighted' | 'changing' | 'unlisted';
+  readonly votes?: 'weighted' | 'changing' | 'unlisted' | 'unequal';
   /** Quorum itself is not exclusive under partitions or pauses: it relies on fencing. */
   readonly onlyCrashes?: boolean;
   readonly isUnanimous?: boolean;
@@ -59,28 +60,34 @@ export class DurableRun extends ClusterRun {
   private rebuilding: number | undefined;
   /** A second fault strikes when a node next begins to recover or to serve. */
   private strikesAt: string | undefined;
-  private isCalm = false;
+  protected isCalm = false;
   private lines = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, kinds = KINDS, network: Pick<JournalClusterOptions, 'distanceMs'> = {}) {
     super();
     const random = (this.random = new Random(seed, 'durable'));
-    const kind = (this.kind = KINDS[seed % KINDS.length]!);
+    const kind = (this.kind = kinds[seed % kinds.length]!);
     const nodes = (this.nodeIds = Array.from({ length: random.pick(kind.sizes) }, (_, at) => at + 1));
     const weightOf = (node: number): number => (kind.votes === 'weighted' && node > 1 ? random.pick([0, 1, 1, 3]) : 1);
     const listed = new Map(kind.votes === 'unlisted' ? [] : nodes.map((node) => [node, weightOf(node)]));
+    if (kind.votes === 'unequal') listed.set(1, 2);
     const logLimits = random.chance(0.7) ? TINY_LOG : {};
+    const hasNoLeader = kinds === KINDS && seed % 3 === 1;
     const unstable = random.chance(0.5);
     this.cluster = new JournalCluster({
       nodes,
       seed,
+      ...network,
       ...(kind.quorum && { quorum: kind.quorum }),
       votes: (node) => this.votes.get(node) ?? listed,
       journal: (node) => ({
         logLimits,
         unstable,
         applied: (text, tip) => this.history.applied(node, text, tip),
-        availabilityChanged: ({ state }) => this.changed(node, state),
+        availabilityChanged: ({ state }) => {
+          if (hasNoLeader && state === 'serving') keepRingOrder(this.cluster.durability(node));
+          this.changed(node, state);
+        },
       }),
     });
     this.clock = this.cluster.program(1).clock;
@@ -159,7 +166,7 @@ export class DurableRun extends ClusterRun {
     this.later(this.random.logUniform(0.3, 80), () => this.isCalm || this.harm());
   }
 
-  private later(delayMs: number, action: () => unknown): void {
+  protected later(delayMs: number, action: () => unknown): void {
     this.clock.timer(action).start(delayMs);
   }
 
@@ -187,9 +194,8 @@ export class DurableRun extends ClusterRun {
     return this.history.append(client, { text: `${++this.lines}`, padding: 'x'.repeat(bytes) });
   }
 
-  private harm(): void {
+  protected harm(node = this.random.pick(this.nodeIds)): void {
     const { cluster, random, nodeIds, kind } = this;
-    const node = random.pick(nodeIds);
     const fault = random.below(20);
     if (kind.votes === 'changing' && random.chance(0.3)) this.changeVotes();
     if (fault < 7 && !kind.onlyCrashes) this.part(nodeIds.filter(() => random.chance(0.5)));
@@ -249,7 +255,7 @@ export class DurableRun extends ClusterRun {
   }
 
   /** Without faults, every node serves, has every acknowledged line, and has answered every call. */
-  private async recover(when: string): Promise<void> {
+  protected async recover(when: string): Promise<void> {
     const { cluster, nodeIds, history } = this;
     this.isCalm = true;
     this.mend(1);

@@ -6,7 +6,7 @@ import { DISK_TROUBLES } from '../../../core/sim/sim-disk.js';
 import { checkMapHistory } from '../../coordination/map-history.js';
 import type { Observed } from '../../coordination/map-history.js';
 import { MapWorkload, PREFIX } from '../../coordination/map-workload.js';
-import { ClusterRun, QUICK_RING } from './cluster-run.js';
+import { ClusterRun, QUICK_RING, unequalDistances } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const STEPS = 6;
@@ -33,7 +33,12 @@ class MapRun extends ClusterRun {
     super();
     const random = (this.random = new Random(seed, 'map'));
     this.nodeIds = Array.from({ length: random.pick([3, 3, 4, 5]) }, (_, at) => at + 1);
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING });
+    this.cluster = new SimulatedCluster({
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      ...(seed % 3 === 0 && unequalDistances(seed)),
+    });
     this.workload = new MapWorkload(
       () => ++this.ticks,
       (limit) => random.below(limit),

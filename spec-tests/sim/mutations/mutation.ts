@@ -60,6 +60,8 @@ export interface Mutation {
     | 'amf-store'
     | 'amf-trial'
     | 'durable'
+    | 'direct'
+    | 'durable-hops'
     | 'mistakes'
     | 'joins'
     | 'ais-quorum'

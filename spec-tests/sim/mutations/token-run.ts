@@ -6,6 +6,7 @@ import type { ServiceEngine, ServiceRing } from '../../../core/host/service-engi
 import { bodyOf } from '../../../core/protocol/packet.js';
 import { CpgClient } from '../../../core/client/cpg/client.js';
 import { connect } from '../../../core/coordination/client/index.js';
+import { keepRingOrder } from '../../durable/ring-order.js';
 import type { NetworkFault } from '../harness/faulty-conditions.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../../core/totem/srp/parameters.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
@@ -67,6 +68,8 @@ class TokenRun extends ClusterRun {
     // The health reports of a new ring end meanwhile.
     await this.cluster.run(8000);
     for (const node of this.nodeIds) this.count(node);
+    if (this.episode.name !== 'lossyNode')
+      for (const node of this.nodeIds) keepRingOrder(this.cluster.node(node).host.service('coordination')!.durability!);
     await this.cluster.settled(this[this.episode.name]());
   }
 

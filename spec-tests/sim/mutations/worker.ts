@@ -64,6 +64,8 @@ const SCENARIOS: Record<
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
+  direct: async (seed) => (await import('./direct-run.js')).runDirect(seed),
+  'durable-hops': async (seed) => (await import('./durable-hops-run.js')).runHops(seed),
   'ais-quorum': async (seed) => (await import('./ais-quorum-run.js')).runAisQuorum(seed),
   joins: async (seed) => (await import('./join-run.js')).runJoin(seed),
   names: async (seed) => (await import('./names-run.js')).runNames(seed),

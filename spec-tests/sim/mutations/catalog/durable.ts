@@ -158,7 +158,7 @@ export const durableMutations: readonly Mutation[] = [
     'reads-without-a-barrier',
     'a read sees every change that was answered before',
     'requests.ts',
-    'this.reads.add({ run, fail: () => refuse(...this.refusal) });',
+    'this.reads.add({ run, fail: () => refuse(...this.refusal) }, owner);',
     'run();',
   ),
 ];

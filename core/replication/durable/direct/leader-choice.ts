@@ -1,0 +1,148 @@
+import type { Timer } from '../../../base/clock.js';
+import type { EpochContext } from '../epoch.js';
+import type { EpochView } from '../epoch-view.js';
+import { isQuorum, votesOf } from '../voters.js';
+import type { Nodes } from '../voters.js';
+import type { Links, Peer } from './links.js';
+import { Kind, encode } from './messages.js';
+
+/** The leader of a term in which the ring orders the entries. */
+export const NO_LEADER = 0;
+
+/** The first samples include the time for compiling, so more follow at once. */
+const FIRST_PROBES = 3;
+const FIRST_INTERVAL_MS = 20;
+const INTERVAL_MS_PER_PEER = 400;
+/** Quorum times that differ by less count as equal. */
+const TOLERANCE = 1.25;
+const TOLERANCE_MS = 1;
+const TAKEOVER_ENTRIES = 32;
+/** A flood has this many bytes in a window, including an overhead for each entry. */
+const FLOOD_BYTES = 200_000;
+const FLOOD_WINDOW_MS = 100;
+const ENTRY_OVERHEAD_BYTES = 1000;
+/** With round trips below this, a flood is limited by the CPU. */
+const CLOSE_MS = 1.5;
+const MIN_RING_TERM_MS = 1000;
+
+/** Measures the distances and the load, and says who should lead. */
+export class LeaderChoice {
+  private probes = 0;
+  private readonly timer: Timer;
+  private proposer = 0;
+  private consecutive = 0;
+  private windowEndsAt = -Infinity;
+  private windowBytes = 0;
+  private floodedAt = -Infinity;
+  private leaderlessAt = -Infinity;
+
+  constructor(
+    private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock'>,
+    private readonly epoch: EpochView,
+    private readonly links: Links,
+  ) {
+    this.timer = context.clock.timer(() => this.probe());
+  }
+
+  /** Only a service that is in use measures, so that an idle node sleeps. */
+  used(): void {
+    if (this.timer.running) return;
+    this.timer.start(this.probes === 0 ? 0 : INTERVAL_MS_PER_PEER * this.links.peers.size);
+  }
+
+  onPing(sender: number): void {
+    // The others cannot choose without this node's quorum time.
+    if (this.probes === 0) this.used();
+    this.links.sendUnreliably(sender, encode(Kind.PONG));
+  }
+
+  onPong(): void {
+    const { links } = this;
+    const wasUnknown = links.quorumMs === Infinity;
+    this.measure();
+    if (wasUnknown && links.quorumMs < Infinity) this.tellAll(Kind.PONG);
+  }
+
+  onEntry(proposer: number, bytes: number): void {
+    const now = this.context.clock.now();
+    this.consecutive = proposer === this.proposer ? this.consecutive + 1 : 1;
+    this.proposer = proposer;
+    if (now >= this.windowEndsAt) {
+      this.windowEndsAt = now + FLOOD_WINDOW_MS;
+      this.windowBytes = 0;
+    }
+    this.windowBytes += ENTRY_OVERHEAD_BYTES + bytes;
+    if (this.windowBytes > FLOOD_BYTES) this.floodedAt = now;
+    this.used();
+  }
+
+  onTerm(leader: number): void {
+    if (leader === NO_LEADER) this.leaderlessAt = this.context.clock.now();
+    this.measure();
+  }
+
+  /** The nearest other voters with which this node is `enough`. */
+  nearest(enough: (has: Nodes) => boolean): Peer[] {
+    const { voters } = this.epoch.plan.start;
+    const peers = [...this.links.peers.values()].filter(({ node }) => votesOf(voters, node) > 0);
+    peers.sort((a, b) => a.roundTrips.expectedMs - b.roundTrips.expectedMs);
+    const chosen = new Set([this.context.nodeId]);
+    for (const { node } of peers) if (!enough((one) => chosen.has(one))) chosen.add(node);
+    return peers.slice(0, chosen.size - 1);
+  }
+
+  /** Whether a member reaches a quorum about as fast as another. */
+  isAsNear(node: number, other: number): boolean {
+    return this.quorumMsOf(node) <= TOLERANCE * this.quorumMsOf(other) + TOLERANCE_MS;
+  }
+
+  /** The result is `leader` if its term should go on. */
+  successorOf(leader: number): number {
+    const { epoch, proposer } = this;
+    if (this.prefersRing(leader)) return NO_LEADER;
+    let best = this.context.nodeId;
+    for (const { node } of epoch.plan.start.members) {
+      if (this.quorumMsOf(node) === Infinity) return NO_LEADER;
+      if (epoch.durable.has(node) && this.quorumMsOf(node) < this.quorumMsOf(best)) best = node;
+    }
+    const takesOver = this.consecutive >= (leader === NO_LEADER ? 1 : TAKEOVER_ENTRIES);
+    if (takesOver && this.isAsNear(proposer, best)) return proposer;
+    return leader !== NO_LEADER && this.isAsNear(leader, best) ? leader : best;
+  }
+
+  close(): void {
+    this.timer.stop();
+  }
+
+  private prefersRing(leader: number): boolean {
+    const since = this.context.clock.now() - MIN_RING_TERM_MS;
+    // A flood lengthens the round trips, so they decide only when it begins.
+    if (leader === NO_LEADER) return Math.max(this.floodedAt, this.leaderlessAt) > since;
+    return this.links.isImpaired || (this.floodedAt > since && this.farthestMs < CLOSE_MS);
+  }
+
+  private get farthestMs(): number {
+    return Math.max(...Array.from(this.links.peers.values(), ({ roundTrips }) => roundTrips.shortestMs));
+  }
+
+  private quorumMsOf(node: number): number {
+    return (node === this.context.nodeId ? this.links : this.links.peers.get(node))?.quorumMs ?? Infinity;
+  }
+
+  private measure(): void {
+    const { links, epoch } = this;
+    if (this.farthestMs === Infinity || links.isImpaired) links.quorumMs = Infinity;
+    else
+      links.quorumMs = this.nearest((has) => isQuorum(epoch.plan.start.voters, has)).at(-1)?.roundTrips.expectedMs ?? 0;
+  }
+
+  private probe(): void {
+    this.measure();
+    this.tellAll(Kind.PING);
+    if (++this.probes < FIRST_PROBES) this.timer.start(FIRST_INTERVAL_MS);
+  }
+
+  private tellAll(kind: number): void {
+    for (const node of this.links.peers.keys()) this.links.sendUnreliably(node, encode(kind));
+  }
+}

@@ -1,0 +1,271 @@
+import { concat, setU32, u32At } from '../../../base/bytes.js';
+import type { Timer } from '../../../base/clock.js';
+import { Fifo } from '../../../base/fifo.js';
+import type { EpochContext } from '../epoch.js';
+import { Fn, doubleAt, setDouble } from '../wire.js';
+import { NO_BYTES, decode, lengthAt } from './messages.js';
+import type { Message } from './messages.js';
+import { RoundTrips } from './round-trips.js';
+
+/**
+ * A datagram. `TO` is 0 in a unicast. With `NUMBER` 0 the payload is one message or none, and otherwise a part of the stream. `ECHO` is
+ * the receiver's last `SENT_AT` plus the time that has passed since its arrival, or NaN.
+ */
+const Field = { EPOCH: 0, TO: 8, NUMBER: 12, ACK: 20, SENT_AT: 28, ECHO: 36, QUORUM_MS: 44, PAYLOAD: 52 } as const;
+/** The ring does not tell the size of its frames, so these are tried. */
+const DATAGRAM_BYTES = [8192, 1344, 1280, 1152, 1024, 512, 256];
+/** Over a longer time, the clocks' rates would distort a sample. */
+const MAX_ECHO_MS = 250;
+/** A link is impaired beyond this backlog, or when an acknowledgement is this late after two timeouts. */
+const MAX_BACKLOG_BYTES = 512 * 1024;
+const MAX_SILENCE_MS = 100;
+
+interface Segment {
+  readonly number: number;
+  readonly payload: Uint8Array;
+  readonly sentAt: number;
+}
+
+export interface Peer {
+  readonly node: number;
+  readonly roundTrips: RoundTrips;
+  /** Its last announced quorum time. */
+  readonly quorumMs: number;
+}
+
+class Link implements Peer {
+  readonly roundTrips = new RoundTrips();
+  quorumMs = Infinity;
+  queued: Uint8Array[] = [];
+  readonly unacknowledged = new Fifo<Segment>();
+  backlogBytes = 0;
+  /** The numbers of the last segments that were sent, multicast, and received in order. */
+  sent = 0;
+  multicast = 0;
+  received = 0;
+  readonly outOfOrder = new Map<number, Uint8Array>();
+  /** The beginning of a message, and the bytes that it lacks. */
+  partial: Uint8Array[] = [];
+  missingBytes = 0;
+  ackDueAt = Infinity;
+  /** The latest datagram's time on the peer's clock, and that of its arrival until it is echoed. */
+  stamp = -Infinity;
+  arrivedAt = -Infinity;
+
+  constructor(readonly node: number) {}
+
+  /** The oldest segment that may be lost. */
+  get atRisk(): Segment | undefined {
+    const { unacknowledged, multicast, sent } = this;
+    return unacknowledged.at(Math.max(0, unacknowledged.length - (sent - multicast)));
+  }
+
+  get timesOutAt(): number {
+    return (this.atRisk?.sentAt ?? Infinity) + this.roundTrips.timeoutMs;
+  }
+}
+
+/** A reliable, ordered stream of messages to each member of an epoch. The ring carries the datagrams that are not acknowledged in time. */
+export class Links {
+  /** This node's quorum time, which each datagram announces. */
+  quorumMs = Infinity;
+  private readonly links: Map<number, Link>;
+  private own: Uint8Array[] = [];
+  private readonly datagram = new Uint8Array(DATAGRAM_BYTES[0]!);
+  private payloadBytes = 0;
+  private dueAt = Infinity;
+  private readonly timer: Timer;
+  private readonly nextTurn: Timer;
+
+  constructor(
+    private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock' | 'ring' | 'outbox'>,
+    epoch: number,
+    members: readonly number[],
+    private readonly deliver: (message: Message, sender: number) => void,
+  ) {
+    this.links = new Map(members.filter((node) => node !== context.nodeId).map((node) => [node, new Link(node)]));
+    setDouble(this.datagram, Field.EPOCH, epoch);
+    this.timer = context.clock.timer(() => this.expire());
+    this.nextTurn = context.clock.timer(() => {
+      for (const message of this.own.splice(0)) deliver(decode(message), context.nodeId);
+      this.flush();
+    });
+  }
+
+  get peers(): ReadonlyMap<number, Peer> {
+    return this.links;
+  }
+
+  /** False beside Corosync, and while the ring changes. */
+  get hasUnicasts(): boolean {
+    return this.fits(0);
+  }
+
+  get isImpaired(): boolean {
+    const now = this.context.clock.now();
+    for (const { unacknowledged, backlogBytes, roundTrips } of this.links.values()) {
+      const silentMs = now - (unacknowledged.at(0)?.sentAt ?? now);
+      if (backlogBytes > MAX_BACKLOG_BYTES || silentMs > MAX_SILENCE_MS + 2 * roundTrips.timeoutMs) return true;
+    }
+    return !this.hasUnicasts;
+  }
+
+  /** The messages of one turn leave together. One to this node is delivered then too, and so never within a handler. */
+  send(node: number, message: Uint8Array): void {
+    (node === this.context.nodeId ? this.own : this.links.get(node)?.queued)?.push(message);
+    if (!this.nextTurn.running) this.nextTurn.start(0);
+  }
+
+  sendToOthers(message: Uint8Array): void {
+    for (const node of this.links.keys()) this.send(node, message);
+  }
+
+  /** Sends a short message at once. It may be lost, repeated or overtaken, and costs no acknowledgement. */
+  sendUnreliably(node: number, message: Uint8Array): void {
+    const link = this.links.get(node);
+    if (link !== undefined) this.unicast(link, 0, message);
+  }
+
+  flush(): void {
+    for (const link of this.links.values()) if (link.queued.length > 0) this.transmit(link);
+    if (this.own.length === 0) this.nextTurn.stop();
+  }
+
+  /** Each member gets all messages so far before this node's next ordered message. */
+  flushToRing(): void {
+    this.flush();
+    for (const link of this.links.values()) this.multicastAtRisk(link);
+  }
+
+  receive(datagram: Uint8Array, sender: number): void {
+    const link = this.links.get(sender);
+    const to = u32At(datagram, Field.TO);
+    if (link === undefined || (to !== 0 && to !== this.context.nodeId)) return;
+    const now = this.context.clock.now();
+    this.readHeader(link, datagram, now, to === 0);
+    const number = doubleAt(datagram, Field.NUMBER);
+    if (number === 0) {
+      if (datagram.length > Field.PAYLOAD) this.deliver(decode(datagram, Field.PAYLOAD), sender);
+      return;
+    }
+    link.ackDueAt = Math.min(link.ackDueAt, now + link.roundTrips.ackDelayMs);
+    if (number > link.received) link.outOfOrder.set(number, new Uint8Array(datagram.subarray(Field.PAYLOAD)));
+    for (let payload; (payload = link.outOfOrder.get(link.received + 1)) !== undefined;) {
+      link.outOfOrder.delete(++link.received);
+      this.assemble(link, payload);
+    }
+    this.wakeAt(link.ackDueAt);
+  }
+
+  remove(node: number): void {
+    this.links.delete(node);
+  }
+
+  close(): void {
+    this.links.clear();
+    this.own = [];
+    this.timer.stop();
+    this.nextTurn.stop();
+  }
+
+  private readHeader(link: Link, datagram: Uint8Array, now: number, isUnicast: boolean): void {
+    const { unacknowledged } = link;
+    const quorumMs = doubleAt(datagram, Field.QUORUM_MS);
+    const stamp = doubleAt(datagram, Field.SENT_AT);
+    if (stamp >= link.stamp) {
+      link.quorumMs = quorumMs;
+      link.stamp = stamp;
+      link.arrivedAt = isUnicast ? now : -Infinity;
+    }
+    // A link whose unicasts are blocked has to become impaired.
+    if (!isUnicast) return;
+    const echo = doubleAt(datagram, Field.ECHO);
+    if (!Number.isNaN(echo)) link.roundTrips.measured(Math.max(0, now - echo), now);
+    const ack = doubleAt(datagram, Field.ACK);
+    while (unacknowledged.length > 0 && unacknowledged.at(0)!.number <= ack)
+      link.backlogBytes -= unacknowledged.shift()!.payload.length;
+  }
+
+  private assemble(link: Link, payload: Uint8Array): void {
+    link.partial.push(payload);
+    link.missingBytes -= payload.length;
+    if (link.missingBytes > 0) return;
+    const bytes = joined(link.partial);
+    let at = 0;
+    for (; at + lengthAt(bytes, at) <= bytes.length; at += lengthAt(bytes, at))
+      this.deliver(decode(bytes, at), link.node);
+    link.partial = at < bytes.length ? [bytes.subarray(at)] : [];
+    link.missingBytes = at + lengthAt(bytes, at) - bytes.length;
+  }
+
+  private transmit(link: Link): void {
+    const bytes = joined(link.queued);
+    const sentAt = this.context.clock.now();
+    this.payloadBytes ||= (DATAGRAM_BYTES.find((size) => this.fits(size)) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
+    link.queued = [];
+    link.backlogBytes += bytes.length;
+    for (let at = 0; at < bytes.length; at += this.payloadBytes) {
+      const payload = bytes.length <= this.payloadBytes ? bytes : bytes.subarray(at, at + this.payloadBytes);
+      link.unacknowledged.push({ number: ++link.sent, payload, sentAt });
+      this.unicast(link, link.sent, payload);
+    }
+    this.wakeAt(link.timesOutAt);
+  }
+
+  /** The ring checks a unicast to this node, and drops it. */
+  private fits(bytes: number): boolean {
+    const { ring, nodeId } = this.context;
+    return ring.unicast?.(nodeId, Fn.DATAGRAM, this.datagram.subarray(0, bytes)) === true;
+  }
+
+  private unicast(link: Link, number: number, payload: Uint8Array): void {
+    this.context.ring.unicast?.(link.node, Fn.DATAGRAM, this.fill(link, 0, number, payload));
+    link.ackDueAt = Infinity;
+    link.arrivedAt = -Infinity;
+  }
+
+  private multicastAtRisk(link: Link): void {
+    for (let segment; (segment = link.atRisk) !== undefined;) {
+      link.multicast = segment.number;
+      this.context.outbox.send(Fn.DATAGRAM, this.fill(link, link.node, segment.number, segment.payload).slice());
+    }
+  }
+
+  /** The result is valid until the next call. */
+  private fill(link: Link, to: number, number: number, payload: Uint8Array): Uint8Array {
+    const { datagram } = this;
+    const now = this.context.clock.now();
+    const heldMs = now - link.arrivedAt;
+    setU32(datagram, Field.TO, to);
+    setDouble(datagram, Field.NUMBER, number);
+    setDouble(datagram, Field.ACK, link.received);
+    setDouble(datagram, Field.SENT_AT, now);
+    setDouble(datagram, Field.ECHO, heldMs <= MAX_ECHO_MS ? link.stamp + heldMs : NaN);
+    setDouble(datagram, Field.QUORUM_MS, this.quorumMs);
+    datagram.set(payload, Field.PAYLOAD);
+    return datagram.subarray(0, Field.PAYLOAD + payload.length);
+  }
+
+  private wakeAt(time: number): void {
+    if (time >= this.dueAt) return;
+    this.dueAt = time;
+    this.timer.start(Math.max(0, time - this.context.clock.now()));
+  }
+
+  private expire(): void {
+    const now = Math.max(this.dueAt, this.context.clock.now());
+    this.dueAt = Infinity;
+    for (const link of this.links.values()) {
+      if (link.ackDueAt <= now) this.unicast(link, 0, NO_BYTES);
+      if (link.timesOutAt <= now) {
+        link.roundTrips.timedOut();
+        this.multicastAtRisk(link);
+      }
+      this.wakeAt(Math.min(link.ackDueAt, link.timesOutAt));
+    }
+  }
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return parts.length === 1 ? parts[0]! : concat(parts);
+}

@@ -1,0 +1,63 @@
+import { u32At } from '../../../base/bytes.js';
+import { Fifo } from '../../../base/fifo.js';
+import { EntryField } from '../wire.js';
+import { Kind } from './messages.js';
+import type { Message } from './messages.js';
+
+/** An ordered message that waits for the leader. Unless it `needsIndex`, it only follows the earlier ones. */
+export interface Held {
+  readonly needsIndex: boolean;
+  handle(): void;
+}
+
+/** Merges the leader's entries with the ring's, in the order that the leader has chosen, and drops repetitions. */
+export class LogOrder {
+  private readonly held = new Fifo<Held>();
+  /** A `TAKE` can overtake its message, and the leader's later decisions then wait too. */
+  private readonly decisions = new Fifo<Message>();
+  /** By proposer. */
+  private readonly lastNumbers = new Map<number, number>();
+
+  constructor(private readonly accept: (entry: Uint8Array, waiter: number) => void) {}
+
+  get holdsMessages(): boolean {
+    return this.held.length > 0;
+  }
+
+  /** Returns false for a repetition. */
+  append(entry: Uint8Array, waiter: number): boolean {
+    const proposer = u32At(entry, EntryField.NODE);
+    const number = u32At(entry, EntryField.NUMBER);
+    const last = this.lastNumbers.get(proposer);
+    if (last !== undefined && ((number - last) | 0) <= 0) return false;
+    this.lastNumbers.set(proposer, number);
+    this.accept(entry, waiter);
+    return true;
+  }
+
+  hold(message: Held): void {
+    if (!message.needsIndex && !this.holdsMessages) return message.handle();
+    this.held.push(message);
+    this.proceed();
+  }
+
+  /** Handles the oldest message that is held. */
+  take(): void {
+    do this.held.shift()!.handle();
+    while (this.held.at(0)?.needsIndex === false);
+  }
+
+  follow(decision: Message): void {
+    this.decisions.push(decision);
+    this.proceed();
+  }
+
+  private proceed(): void {
+    for (let next; (next = this.decisions.at(0)) !== undefined;) {
+      if (next.kind === Kind.TAKE && !this.holdsMessages) return;
+      this.decisions.shift();
+      if (next.kind === Kind.TAKE) this.take();
+      else this.append(next.body, next.second);
+    }
+  }
+}

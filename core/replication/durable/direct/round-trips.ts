@@ -1,0 +1,55 @@
+import { RetransmissionTimeout } from '../../retransmission-timeout.js';
+
+const MARGIN_MS = 3;
+const MIN_ACK_DELAY_MS = 2;
+/** The shortest round trip is that of the last two windows, so that it follows a change of the route. */
+const WINDOW_MS = 2000;
+const WINDOW_SAMPLES = 3;
+/** A pause of either node looks like a loss, so only a higher share counts. */
+const TOLERATED_LOSS = 0.2;
+
+/** The measurements of the path to one member. */
+export class RoundTrips {
+  private readonly timeout = new RetransmissionTimeout(MARGIN_MS);
+  private earlierMs = Infinity;
+  private recentMs = Infinity;
+  private samples = 0;
+  private windowEndsAt = -Infinity;
+  private loss = 0;
+
+  /** Infinity before the first sample. */
+  get shortestMs(): number {
+    return Math.min(this.earlierMs, this.recentMs);
+  }
+
+  /** The round trip, with the time for the repair of losses. */
+  get expectedMs(): number {
+    return this.shortestMs + (this.loss > TOLERATED_LOSS ? this.loss * this.timeoutMs : 0);
+  }
+
+  /** An acknowledgement waits this long for a message that carries it. */
+  get ackDelayMs(): number {
+    return this.samples === 0 ? MIN_ACK_DELAY_MS : Math.max(MIN_ACK_DELAY_MS, this.shortestMs);
+  }
+
+  get timeoutMs(): number {
+    return this.ackDelayMs + this.timeout.ms;
+  }
+
+  measured(roundTripMs: number, now: number): void {
+    if (this.samples >= WINDOW_SAMPLES && now >= this.windowEndsAt) {
+      this.earlierMs = this.recentMs;
+      this.recentMs = Infinity;
+      this.samples = 0;
+      this.windowEndsAt = now + WINDOW_MS;
+    }
+    this.samples++;
+    this.recentMs = Math.min(this.recentMs, roundTripMs);
+    this.timeout.measured(roundTripMs);
+    this.loss -= this.loss / 16;
+  }
+
+  timedOut(): void {
+    this.loss += (1 - this.loss) / 16;
+  }
+}

@@ -1,0 +1,21 @@
+// @simulation
+// @minutes 4
+import { expect } from 'chai';
+import { runDirect } from '../sim/mutations/direct-run.js';
+import { LAYOUTS, runHops } from '../sim/mutations/durable-hops-run.js';
+import { LONG, seeds } from '../support/effort.js';
+
+describe('the direct path', () => {
+  for (const [at, { size, distant }] of LAYOUTS.entries()) {
+    if (size > 8 && !LONG) continue;
+    it(`keeps its hop counts on ${size} nodes, ${distant.length} of them distant`, async () => {
+      expect((await runHops(at + 1)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of seeds(96)) {
+    it(`holds the durable properties with seed ${seed}`, async () => {
+      expect((await runDirect(seed)).violations).to.deep.equal([]);
+    });
+  }
+});
