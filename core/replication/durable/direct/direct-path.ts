@@ -164,7 +164,9 @@ export class DirectPath<S> {
   private review(): void {
     const { epoch } = this;
     if (this.chooser !== this.context.nodeId || this.isEnding || epoch.committed < epoch.first) return;
-    const successor = this.hasStoppedMember ? NO_LEADER : this.choice.successorOf(this.leader);
+    // The ring is about to change. A `LEAD` would come too late, and the stopped member's last entries would wait for it.
+    if (this.hasStoppedMember) return;
+    const successor = this.choice.successorOf(this.leader);
     if (successor !== this.leader) this.endTerm(successor, epoch.lastIndex);
   }
 
@@ -178,7 +180,6 @@ export class DirectPath<S> {
     this.hasStoppedMember = true;
     this.links.remove(node);
     if (node === this.leader) this.beginTerm(NO_LEADER);
-    else this.review();
   }
 
   private beginTerm(leader: number): void {

@@ -15,7 +15,7 @@ const CHOICE_MS = 200;
 
 interface Question {
   readonly number: number;
-  /** By voter: its answer, or Infinity. */
+  /** By voter in the epoch: its answer, or Infinity. */
   readonly stored: Map<number, number>;
   /** Infinity until enough voters have answered. */
   index: number;
@@ -35,6 +35,8 @@ export class ReadIndex {
   private nearest: readonly Peer[] = [];
   private chosenAt = -Infinity;
   private readonly voters: Voters;
+  /** An absent voter has none of the epoch's entries, so no commit can have counted it. */
+  private readonly present: readonly number[];
   private readonly timeout: Timer;
   private readonly pause: Timer;
 
@@ -44,7 +46,9 @@ export class ReadIndex {
     private readonly links: Links,
     private readonly choice: LeaderChoice,
   ) {
-    this.voters = epoch.plan.start.voters;
+    const { voters, members } = epoch.plan.start;
+    this.voters = voters;
+    this.present = voters.nodes.filter((voter) => members.some(({ node }) => node === voter));
     this.timeout = context.clock.timer(() => this.repeat());
     this.pause = context.clock.timer(() => {
       this.askedAt = -Infinity;
@@ -62,10 +66,10 @@ export class ReadIndex {
   }
 
   ask(number: number): void {
-    const { context, epoch, voters, open } = this;
+    const { context, epoch, present, open } = this;
     const now = context.clock.now();
     this.askedAt = now;
-    const question = { number, stored: new Map(voters.nodes.map((node) => [node, Infinity])), index: Infinity };
+    const question = { number, stored: new Map(present.map((node) => [node, Infinity])), index: Infinity };
     open.push(question);
     this.note(question, context.nodeId, epoch.announcedIndex);
     const message = encode(Kind.QUESTION, number);
@@ -108,7 +112,7 @@ export class ReadIndex {
     const { stored } = question;
     if (stored.get(node) !== Infinity) return;
     stored.set(node, index);
-    if (confirmsEpoch(this.voters, (voter) => stored.get(voter)! < Infinity))
+    if (confirmsEpoch(this.voters, (voter) => Number.isFinite(stored.get(voter))))
       question.index = quorumIndex(this.voters, stored);
   }
 
@@ -121,7 +125,7 @@ export class ReadIndex {
       this.nearest = this.choice.nearest((has) => confirmsEpoch(this.voters, has));
       this.chosenAt = now;
     }
-    return isUnchanged ? this.nearest.map(({ node }) => node) : this.voters.nodes;
+    return isUnchanged ? this.nearest.map(({ node }) => node) : this.present;
   }
 
   private startTimeout(): void {
