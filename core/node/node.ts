@@ -186,7 +186,7 @@ export class ChoraleNode {
     this.life = 'leaving';
     const sentBefore = this.packing.counters.sent;
     this.services.stop();
-    if (this.packing.counters.sent > sentBefore) await this.nextToken();
+    if (this.packing.counters.sent > sentBefore) await this.lastMessagesSent();
     if (this.life === 'leaving') this.farewell();
   }
 
@@ -393,14 +393,16 @@ export class ChoraleNode {
     return durable.every(({ state }) => state === 'serving') ? 'serving' : 'recovering';
   }
 
-  private nextToken(): Promise<void> {
+  private lastMessagesSent(): Promise<void> {
     return new Promise((resolve) => {
       const deadline = this.clock.timer(resolve);
       deadline.start(LEAVE_TIMEOUT_MS);
-      this.services.router.whenRoom(() => {
+      const check = (): void => {
+        if (this.ring.awaitsSequencer) return this.services.router.whenRoom(check);
         deadline.stop();
         resolve();
-      });
+      };
+      this.services.router.whenRoom(check);
     });
   }
 

@@ -14,6 +14,7 @@ import type { RingParameters } from './parameters.js';
 import { RingPhases } from './phases.js';
 import type { RingPort, RingPortListener } from './port.js';
 import { RingState, type RingPhase, type SingleRingOptions } from './ring-state.js';
+import { before } from './sequence.js';
 import type { RingStatistics } from './statistics.js';
 
 /**
@@ -71,6 +72,13 @@ export class SingleRing implements RingPort, FrameReceiver {
     const { flow, parameters, payloadBytes, members, statistics } = this.ring;
     const byLength = flow.longFrameQueueTarget(payloadBytes, members.length, statistics.rotationMs);
     return this.waiting >= Math.min(flow.queueTarget(parameters), byLength);
+  }
+
+  /** @internal A frame of this node waits for its number, or follows an unfilled one. It would be lost if the node left now. */
+  get awaitsSequencer(): boolean {
+    const { isSequenced, hasSequencer, order } = this.ring;
+    if (isSequenced && this.phases.visit.sequencer.requests.waiting > 0) return true;
+    return hasSequencer && before(order.aru, order.lastUsed);
   }
 
   get statistics(): Readonly<RingStatistics> {
