@@ -242,7 +242,7 @@ export class FenceCluster {
     return {
       files: () => files,
       machine: () => ({ userId: () => 0, processName: () => 'program' }),
-      configuration: () => ({}),
+      configuration: () => ({ get: () => undefined, keys: () => [], follow: () => undefined }),
       sockets: (user): Sockets => ({
         listen: ({ path }, listener) => {
           const socket = {
