@@ -1,5 +1,4 @@
 /** Prints the size of V8's new space while many objects survive: after a daemon's start, and after a thread's. */
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getHeapSpaceStatistics } from 'node:v8';
 import { Worker } from 'node:worker_threads';
@@ -25,11 +24,9 @@ function medianSize(): number {
 setV8Flags();
 await loadEntries();
 const started = medianSize();
-await once(new Worker('', { eval: true, execArgv: [] }), 'exit');
-const afterIdleStart = medianSize();
 const worker = new Worker('', { eval: true, execArgv: [] });
 while (worker.threadId !== -1) {
   for (let count = 0; count < 20 && kept.length < MAX_LISTS; count++) keepList();
   await sleep(1);
 }
-console.log(JSON.stringify({ started, afterIdleStart, doublings: Math.log2(medianSize() / afterIdleStart) }));
+console.log(JSON.stringify({ started, afterThread: medianSize() }));

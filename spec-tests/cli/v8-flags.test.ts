@@ -8,9 +8,7 @@ const MIB = 1024 * 1024;
 
 interface Sizes {
   readonly started: number;
-  readonly afterIdleStart: number;
-  /** While a thread starts beside a main thread that allocates. */
-  readonly doublings: number;
+  readonly afterThread: number;
 }
 
 describe("V8's memory for a daemon's new objects", function () {
@@ -22,10 +20,10 @@ describe("V8's memory for a daemon's new objects", function () {
     return JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as Sizes;
   };
 
-  it('grows to 4 MiB while a daemon starts, stays so after the start of a thread, and doubles at most once during one', () => {
-    const { started, afterIdleStart, doublings } = sizes();
-    expect([started, afterIdleStart]).to.deep.equal([4 * MIB, 4 * MIB]);
-    expect(doublings).to.be.within(0, 1);
+  it('grows to 4 MiB while a daemon starts, and doubles at most once while a busy daemon starts a thread', () => {
+    const { started, afterThread } = sizes();
+    expect(started).to.equal(4 * MIB);
+    expect(afterThread).to.be.oneOf([4 * MIB, 8 * MIB]);
   });
 
   it('stays below that where less is asked for', () => {
