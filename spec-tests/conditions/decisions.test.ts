@@ -1,6 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { execute } from '../../core/coordination/daemon/http/thread/execute.js';
+import { DefinedOperations, NOT_HERE } from '../../core/coordination/protocol/defined.js';
 import { ClusterError } from '../../core/protocol/cluster-error.js';
 import { PUSH_FAILURES } from '../../core/protocol/management.js';
 import { recordedOperation, releasedRefusal, releasedUnavailability } from '../../core/protocol/released-texts.js';
@@ -28,7 +29,8 @@ describe('decisions beside released daemons', () => {
     const call = (error: Error) =>
       execute(command as never, {
         key: { key: 'k', file: 'f', token: 't', retentionMs: 1 },
-        call: () => Promise.reject(error),
+        call: (_service, operation: unknown) =>
+          Promise.reject(operation === DefinedOperations.read ? new ClusterError(NOT_HERE, 'it is a change') : error),
       });
     await rejects(call(unknownOperation(40)), { code: 'NOT_SUPPORTED', message: /release after 0.4.0/ });
     await rejects(call(new ClusterError('NOT_SUPPORTED', 'service a has no operation "b"')), {
