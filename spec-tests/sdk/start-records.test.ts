@@ -23,7 +23,7 @@ describe('start records on a real disk', () => {
       recording += JSON.stringify(event);
       dispatch();
     });
-    const user = { run: (_what, callback) => callback(), onEnd: (_end) => {} } as CapabilityUser;
+    const user = { run: (_what, callback) => callback(), onEnd: (end) => void end } as CapabilityUser;
     const disk = recordDiskOf(user, ports, new RecordDirectory(path('started'), path('boot_id')));
     const records = new StartRecords({ disk, clock, log: silentLogger, changed: () => undefined });
     records.load();
