@@ -54,7 +54,7 @@ describe('budgets on real daemons', function () {
       .and.match(/service tickets uses 11\d %/);
 
     edit('64 KiB', '1M');
-    expect((await cluster.command(1, 'reload')).code).to.equal(0);
+    expect((await cluster.command(1, 'cfg', 'reload')).code).to.equal(0);
     await eventually('the new budgets', async () => (await grow(80)) === '200 200', 60_000);
     expect(await sold()).to.equal(2);
     const metrics = await (await fetch(`${api.url(2)}/metrics`)).text();
