@@ -117,6 +117,10 @@ describe('an effect', () => {
     cluster.partition();
     await cluster.formed(1, 2, 3);
     expect(await aborted()).to.deep.equal([true, false]);
+    cluster.partition([1], [2, 3]);
+    await cluster.formed(2, 3);
+    expect(await aborted()).to.deep.equal([true, false]);
+    cluster.partition();
     cluster.crash(1);
     cluster.start(1);
     await cluster.formed(1, 2, 3);

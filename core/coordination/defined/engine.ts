@@ -103,7 +103,7 @@ export class DefinedEngine extends SessionEngine {
   private readonly host = this.part(StatePart).host;
   private readonly replica = this[DURABLE]!.replica;
   private readonly reads: Reads = new Reads(this.host, this);
-  private readonly submissions: Submissions = new Submissions(this.nodeId, this.clock, this);
+  private readonly submissions: Submissions = new Submissions(this.nodeId, this.clock, this.ring, this);
   private readonly inlineLog = new HandlerLog(
     () => this.clock.now(),
     (line) => this.writeLine(line),

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NO_USER } from '../../base/grant.js';
+import type { ServiceRing } from '../../host/service-engine.js';
 import { MAX_DIRECT_BYTES } from '../../replication/durable/direct/forwarder.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
@@ -32,14 +33,17 @@ export class Submissions {
   private ownBatches = 0;
   private stallMs = STALL_MS;
   private stalledExecutor: number | undefined;
+  /** The token since the first timeout in a row. */
+  private token: 'awaited' | 'seen' | undefined;
   private readonly timer: Timer;
 
   constructor(
     private readonly nodeId: number,
     clock: Clock,
+    private readonly ring: Pick<ServiceRing, 'whenRoom'>,
     private readonly host: DefinedEngine,
   ) {
-    this.timer = clock.timer(() => this.stalled());
+    this.timer = clock.timer(() => this.timedOut());
   }
 
   get executor(): number | undefined {
@@ -80,6 +84,7 @@ export class Submissions {
     if (!isApplied) return isOwn ? this.repeat() : undefined;
     this.preferred = executor;
     this.stallMs = STALL_MS;
+    this.token = undefined;
     if (tag !== 0) this.ownBatches = isOwn ? this.ownBatches + 1 : 0;
     // A takeover would repeat the work of a busy executor.
     if (!last) this.ownBatches = 0;
@@ -95,7 +100,7 @@ export class Submissions {
   restart(keepsExecutor: boolean): void {
     if (!keepsExecutor) this.preferred = 0;
     this.ownBatches = 0;
-    this.stalledExecutor = undefined;
+    this.stalledExecutor = this.token = undefined;
     this.timer.stop();
     this.repeat();
   }
@@ -130,7 +135,21 @@ export class Submissions {
     else if (!this.timer.running) this.timer.start(this.timeoutMs);
   }
 
+  /** A takeover aborts the executor's effects, so it must not be blamed for a ring that waits for a silent member. */
+  private timedOut(): void {
+    if (this.host.current.dueEffects.size === 0 || this.token === 'seen') return this.stalled();
+    if (this.token === 'awaited') return;
+    this.token = 'awaited';
+    this.ring.whenRoom(() => {
+      if (this.token !== 'awaited') return;
+      this.token = 'seen';
+      this.timer.stop();
+      this.expectProgress();
+    });
+  }
+
   private stalled(): void {
+    this.token = undefined;
     const { candidates } = this.host;
     this.stalledExecutor = this.executor;
     const next = candidates[candidates.indexOf(this.executor!) + 1] ?? 0;
