@@ -52,7 +52,7 @@ export async function measureLargeState(
   const megabytes = (field: string): number[] =>
     NODES.map((node) => statusField(readFileSync(`/proc/${servers.pid(node)}/status`, 'utf8'), field)! / 1e6);
   const resident = megabytes('VmRSS');
-  // Node 2 has only served reads, so its thread for changes has no keys yet when node 1 fails.
+  // Node 2 has only served reads, so it has never run a change when node 1 fails.
   const remote = second.service(storeNamed('large'));
   await remote.summary();
   const pause = await longestCall([large, () => remote.summary()], () => deploy('large', 2));

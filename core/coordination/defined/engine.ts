@@ -190,6 +190,11 @@ export class DefinedEngine extends SessionEngine {
     return this.submissions.executor === this.nodeId;
   }
 
+  /** Whether calls would wait for a copy of the keys if this node took over. */
+  get isLoadingKeys(): boolean {
+    return this.current.isLarge && !this.executor.runner.isLoaded;
+  }
+
   /** A timer or a migration waits for an executor. */
   get hasDueWork(): boolean {
     return this.candidates.length > 0 && (this.current.due.size > 0 || this.isMigrating);
@@ -311,6 +316,7 @@ export class DefinedEngine extends SessionEngine {
   proceed(): void {
     this.effectRuns.closeOldThreads();
     this.executor.wake();
+    this.reads.wake();
     this.submissions.expectProgress();
     this[SESSIONS].sendForwarded();
   }
@@ -448,9 +454,11 @@ export class DefinedEngine extends SessionEngine {
   /** The members, the code or the state have changed, so any submission may be lost. */
   private restart(keepsExecutor = this.current.header.pieces.length > 0 || this.current.dueEffects.size > 0): void {
     const before = this.obstacle;
+    if (!this.replica.isReplaying && this.candidates.some((node) => !this.isMember(node))) this.reads.memberLeft();
     this.candidates = this.fittingMembers;
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
-    this.submissions.restart(keepsExecutor);
+    // The thread of a member that has just returned lacks the keys.
+    this.submissions.restart(keepsExecutor || this.current.isLarge);
     if (this.obstacle !== before) super.availabilityChanged();
     this.proceed();
   }
@@ -502,7 +510,7 @@ export class DefinedEngine extends SessionEngine {
     for (const write of effects.writes) {
       const { key, value } = write;
       current.put(new Entry(key, value, 0));
-      this.reads.written(key);
+      this.reads.written(write);
       if (key.startsWith(TIMER_PREFIX)) this.timerWritten(write);
     }
     this.executor.committed(id, effects.writes);

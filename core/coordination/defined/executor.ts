@@ -5,7 +5,7 @@ import { lastNumber } from '../../replication/sessions/table.js';
 import type { Entry } from '../engine/map/entry.js';
 import { HANDLER_FAILED, NO_BYTES, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
-import type { Submission } from '../protocol/defined.proto.js';
+import type { Submission, Write } from '../protocol/defined.proto.js';
 import { decodeValue } from '../protocol/values.js';
 import { BatchPlan } from './batch-plan.js';
 import type { Progress } from './batch-plan.js';
@@ -67,7 +67,7 @@ export class Executor {
 
   /** Looks for work in a later turn. */
   wake(): void {
-    const hasWork = this.job ? this.job.end !== undefined : this.inbox.size > 0 || this.host.hasDueWork;
+    const hasWork = this.job ? this.job.end !== undefined : this.inbox.size > 0 || this.host.hasDueWork || this.runner.needsUpdate;
     if (hasWork && !this.timer.running) this.timer.start(0);
   }
 
@@ -77,7 +77,7 @@ export class Executor {
   }
 
   /** The writes of a piece of any node are in the state. */
-  committed(id: number, writes: readonly { readonly key: string }[]): void {
+  committed(id: number, writes: readonly Write[]): void {
     this.runner.commit(this.draft?.proposed.get(id)?.serial ?? 0, writes);
   }
 
@@ -119,7 +119,7 @@ export class Executor {
     this.job = undefined;
     job?.finish(job.end!);
     const runner = (this.runner = this.runner.current());
-    if (inbox.size === 0 && !(host.hasDueWork && host.isInCharge)) return;
+    if (inbox.size === 0 && !(host.hasDueWork && host.isInCharge)) return this.standBy();
     if (!host.runsHandlers || host.code.version !== host.current.agreedVersion) return this.refuseAll();
     runner.open();
     const draft = (this.draft ??= new Draft(host));
@@ -133,6 +133,13 @@ export class Executor {
     this.failTimers(draft);
     if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
     if (this.job === undefined) this.runChanges(draft);
+  }
+
+  /** Any member may be the next executor. */
+  private standBy(): void {
+    if (!this.runner.needsUpdate) return;
+    this.job = { finish: () => undefined };
+    this.runner.run([], 0);
   }
 
   private start(draft: Draft, groups: Group[], finish: (end: JobEnd) => void): void {

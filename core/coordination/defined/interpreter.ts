@@ -271,7 +271,7 @@ export class Interpreter {
   }
 }
 
-export function costOf({ key, length }: Entry): number {
+export function costOf({ key, length }: Pick<Entry, 'key' | 'length'>): number {
   return KEY_COST + key.length + length;
 }
 

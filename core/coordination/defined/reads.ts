@@ -7,6 +7,7 @@ import type { OpenCall, PartHost } from '../../replication/sessions/part.js';
 import { SESSIONS } from '../../replication/sessions/session-engine.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, own } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
+import type { Write } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST } from './interpreter.js';
 import { GroupKind } from './jobs.proto.js';
@@ -23,6 +24,8 @@ const TURN_READS = 64;
 const RETRY_MS = 10;
 /** The most comparisons of one watch's prefixes with the keys that were written while its read ran. */
 const MAX_COMPARISONS = 2000;
+/** The time in which the clients of a failed member arrive on the others. */
+const FAILOVER_MS = 10_000;
 /** A watch whose read runs on another node can only poll. */
 const ELSEWHERE: Dependencies = { keys: [], prefixes: [], usesTime: true };
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -43,6 +46,9 @@ export class Reads {
   private running: Read[] = [];
   /** Since the last job began. */
   private hasNewCode = false;
+  /** A node has no thread for reads until its first one, and `loading` lasts until that thread has the keys. */
+  private phase: 'unused' | 'loading' | 'serving' = 'unused';
+  private failoverEndsAt = -Infinity;
   private readonly timer: Timer;
 
   constructor(
@@ -56,9 +62,18 @@ export class Reads {
     part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
   }
 
-  written(key: string): void {
-    this.runner.written(key);
-    this.watches.written(key);
+  written(write: Write): void {
+    this.runner.written(write);
+    this.watches.written(write.key);
+  }
+
+  /** Updates an idle thread in a later turn, if it needs that. */
+  wake(): void {
+    if (this.needsUpdate && !this.timer.running) this.timer.start(0);
+  }
+
+  memberLeft(): void {
+    this.failoverEndsAt = this.host.context.clock.now() + FAILOVER_MS;
   }
 
   /** A snapshot or a migration has replaced the keys. */
@@ -73,7 +88,23 @@ export class Reads {
     this.timer.start(0);
   }
 
+  private get needsUpdate(): boolean {
+    return this.phase !== 'unused' && this.runner.needsUpdate;
+  }
+
+  /** The executor has the keys already. It gets reads only during a failover, because a slow one delays the changes there. */
+  private get prefersExecutor(): boolean {
+    const { host } = this;
+    if (this.phase === 'serving' || !host.current.isLarge) return false;
+    return host.mayExecute && host.context.clock.now() < this.failoverEndsAt;
+  }
+
   private add(invocation: Invocation, call: OpenCall<object>, isWatch: boolean): typeof LATER {
+    if (this.phase === 'unused' && own(this.host.code.reads, invocation.name) !== undefined) this.phase = 'loading';
+    if (!isWatch && this.prefersExecutor) {
+      this.wake();
+      throw new ClusterError(NOT_HERE, '');
+    }
     const end = call.connection as ClientEnd;
     const request = Invocation.encode(invocation);
     const read = { operation: 0, request, name: invocation.name, isWatch, call, isOver: false };
@@ -90,7 +121,7 @@ export class Reads {
     if (this.runner.isBusy) return;
     const runner = (this.runner = this.runner.current());
     this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
-    if (this.running.length === 0) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
+    if (this.running.length === 0 && !this.needsUpdate) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
     const groups = this.running.map((read): Group => {
       const end = read.call.connection as ClientEnd;
       const caller = { nodeId: end.satellite || host.context.nodeId, pid: end.pid, ...uidOf(end) };
@@ -134,6 +165,7 @@ export class Reads {
   private ended({ groups, blamed }: JobEnd): void {
     const { queues } = this;
     const isPaused = this.host[SESSIONS].ends.isPaused;
+    if (this.runner.isLoaded) this.phase = 'serving';
     const served = new Set<ClientEnd>();
     this.running.forEach((read, at) => {
       const result = isPaused ? undefined : groups[at]?.results[0];

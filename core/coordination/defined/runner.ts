@@ -3,6 +3,7 @@ import type { Budget } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { NO_BYTES, own } from '../protocol/defined.js';
 import { Invocation, NodeCode } from '../protocol/defined.proto.js';
+import type { Write } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST, costOf } from './interpreter.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
@@ -18,6 +19,10 @@ const MAX_DEATHS = 3;
 const UPDATE_BYTES = 4096;
 /** A copy is dropped when it lacks this many updates more than a new one is worth, so that an idle thread stops costing a lookup per write. */
 const MAX_SURPLUS_UPDATES = 10_000;
+/** An idle thread gets the writes to a large state in batches of this cost, which take a few milliseconds. */
+const MAX_LAG = JOB_COST / 2;
+/** A thread that ends twice within this time is started only by calls for as long, so that it does not keep a CPU busy with copies. */
+const BACKOFF_MS = 60_000;
 
 /** The end of a job. A task without a result that is not blamed has to be given again. */
 export interface JobEnd extends Pick<Outcome, 'groups'> {
@@ -25,7 +30,7 @@ export interface JobEnd extends Pick<Outcome, 'groups'> {
   readonly blamed?: { readonly tasks: ReadonlySet<Task>; readonly text: string };
 }
 
-/** The engine's end of one thread. It updates the thread's copy of the keys when there is work, so an idle thread costs little. */
+/** The engine's end of one thread. Each job updates the thread's copy of the keys, so an idle thread costs little. */
 export class Runner {
   /** The keys that were written since the thread was last updated. */
   readonly stale = new Set<string>();
@@ -49,6 +54,10 @@ export class Runner {
   /** The last task that has returned, which may have left work running. */
   private previous: Task | undefined;
   private deaths = 0;
+  private diedAt = -Infinity;
+  private backoffEndsAt = -Infinity;
+  /** The cost of the writes since the copy was last current. */
+  private lag = 0;
   private sentAt = 0;
   /** The runner with the next code. */
   private successor: Runner | undefined;
@@ -64,14 +73,27 @@ export class Runner {
     return this.groups !== undefined;
   }
 
+  /** Whether the thread has been sent all keys, apart from the `stale` ones. */
+  get isLoaded(): boolean {
+    return this.hasCopy && this.uncopied === undefined;
+  }
+
+  /** Whether the thread should get a job without tasks, so that the next call does not wait for a large state. */
+  get needsUpdate(): boolean {
+    const { host } = this;
+    if (!host.current.isLarge || this.isBusy || (this.isLoaded && this.lag < MAX_LAG)) return false;
+    if (!host.runsHandlers || host.isMigrating || host.code.version !== host.current.header.version) return false;
+    return this.hasCopy || host.context.clock.now() >= this.backoffEndsAt;
+  }
+
   /**
    * Has a second thread import this code and get the keys while the first one serves, so that calls do not wait for that. Returns
-   * true when it has, or if no call has needed the first.
+   * true when it has, or if the first is not in use.
    */
   prepare(code: Code): boolean {
     if (this.successor?.standby!.code === code) return !this.successor.standby!.isLoading;
     this.dropSuccessor();
-    if (this.lastSerial === 0 || code === this.code) return true;
+    if ((this.lastSerial === 0 && !this.hasCopy) || code === this.code) return true;
     const next: Runner = new Runner(this.host, () => {
       next.standby!.isLoading = next.hasCopy && !next.wasCurrent;
       if (next.standby!.isLoading) next.run([], 0);
@@ -127,6 +149,7 @@ export class Runner {
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
     this.wasCurrent = isCurrent;
+    if (isCurrent) this.lag = 0;
     this.hasCopy = true;
     this.dropsDraft = false;
     this.groups = groups;
@@ -135,11 +158,11 @@ export class Runner {
   }
 
   /** A group's writes are committed. */
-  commit(serial: number, writes: readonly { readonly key: string }[]): void {
+  commit(serial: number, writes: readonly Write[]): void {
     const isInThread = serial >= this.firstSerial;
     if (isInThread) this.committed = serial;
     const lacking = isInThread ? this.successor : this;
-    if (lacking !== undefined) for (const { key } of writes) lacking.written(key);
+    if (lacking !== undefined) for (const write of writes) lacking.written(write);
   }
 
   /** The writes of all other groups so far are void. */
@@ -147,9 +170,11 @@ export class Runner {
     this.dropsDraft = true;
   }
 
-  written(key: string): void {
-    this.successor?.written(key);
+  written(write: Write): void {
+    this.successor?.written(write);
     if (!this.hasCopy) return;
+    const { key, value } = write;
+    this.lag += costOf({ key, length: value.length });
     if (this.stale.add(key).size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES)
       this.dropCopy();
   }
@@ -215,9 +240,16 @@ export class Runner {
     incidents.report(handler, `${handler} has run for more than ${SLOW_MS} ms, while other calls had to wait`);
   }
 
+  private threadEnded(): void {
+    const now = this.host.context.clock.now();
+    if (now - this.diedAt < BACKOFF_MS) this.backoffEndsAt = now + BACKOFF_MS;
+    this.diedAt = now;
+    this.dropCopy();
+  }
+
   private lost(): void {
     const { isBusy } = this;
-    this.dropCopy();
+    this.threadEnded();
     this.groups = undefined;
     if (isBusy) this.ended({ groups: [] });
   }
@@ -229,7 +261,7 @@ export class Runner {
     const text = `${subject}${!culprit && previous ? `, after ${this.nameOf(previous)},` : ''} ${cause}`;
     if (!isPlanned) this.host.incidents.report(subject, text);
     if (culprit !== undefined) this.countDeath(culprit);
-    this.dropCopy();
+    this.threadEnded();
     this.groups = this.previous = undefined;
     if (!isBusy) return;
     if (culprit === undefined && ++this.deaths < MAX_DEATHS) return this.ended({ groups: [] });

@@ -8,6 +8,8 @@ import { TIMER_PREFIX, TimerIndex } from './timers.js';
 export const PAGE_BYTES = 128 * 1024;
 /** Only a migration has more bytes in its pieces. */
 const MAX_USUAL_PIECE_BYTES = 8 * 2 ** 20;
+/** A thread's copy of this much takes about 0.1 s. */
+const LARGE_BYTES = 32 * 2 ** 20;
 
 /** The replicated state of a defined service. */
 export class DefinedState {
@@ -33,6 +35,11 @@ export class DefinedState {
   /** The keys of the due timers whose effects have to run, by the name of the effect. */
   get dueEffects(): ReadonlyMap<string, ReadonlySet<string>> {
     return this.due.queues(this.keys).effects;
+  }
+
+  /** Whether a failover would take too long if a thread had to get the keys first. */
+  get isLarge(): boolean {
+    return this.keys.storedBytes >= LARGE_BYTES;
   }
 
   put(entry: Entry): void {

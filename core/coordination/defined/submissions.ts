@@ -96,7 +96,7 @@ export class Submissions {
     this.bytes -= submission.bytes;
   }
 
-  /** All nodes choose the same executor again, unless one is in the middle of its pieces. */
+  /** All nodes choose the same executor again, unless a change of executor would be costly. */
   restart(keepsExecutor: boolean): void {
     if (!keepsExecutor) this.preferred = 0;
     this.ownBatches = 0;
@@ -112,7 +112,7 @@ export class Submissions {
     const leader = direct?.leader ?? 0;
     const isNear = (node: number): boolean =>
       !host.candidates.includes(leader) || direct!.choice.isAsNear(node, leader);
-    if (this.ownBatches >= TAKEOVER_BATCHES && host.candidates.includes(nodeId) && isNear(nodeId))
+    if (this.ownBatches >= TAKEOVER_BATCHES && host.candidates.includes(nodeId) && isNear(nodeId) && !host.isLoadingKeys)
       this.preferred = nodeId;
     // A takeover would repeat the work of an executor that is in the middle of its pieces.
     if (leader === this.stalledExecutor || host.current.header.pieces.length > 0) return;

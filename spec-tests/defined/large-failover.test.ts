@@ -1,0 +1,107 @@
+// @simulation
+import { expect } from 'chai';
+import { connect } from 'chorale';
+import { defineService } from 'chorale/sdk';
+import type { Plugin } from 'chorale/sdk';
+import { SimulatedCluster } from 'chorale/testing';
+import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import type { ThreadListener } from '../../core/coordination/defined/thread.js';
+import { range } from '../support/effort.js';
+
+const VALUE_BYTES = 2 ** 19;
+const LARGE_KEYS = 66;
+/** A copy of the large state takes over 2 s. */
+const BYTES_PER_MS = 16_000;
+const COPY_MS = 3000;
+const PROMPT_MS = 300;
+
+const store = defineService({
+  name: 'store',
+  changes: { put: ({ state }, key: number, byte: number) => state.set(`${key}`, new Uint8Array(VALUE_BYTES).fill(byte)), 
+    peek: ({ state }, key: number): number => state.get(`${key}`)[0] },
+  reads: { get: ({ state }, key: number): number => state.get(`${key}`)[0] },
+});
+
+describe('the failover of a defined service', () => {
+  let cluster: SimulatedCluster;
+  /** By node: the bytes that its threads have got. */
+  let received: Record<number, number>;
+  /** The node on which each job ends its thread. */
+  let broken: number | undefined;
+  afterEach(() => cluster.close());
+
+  const create: NonNullable<Plugin['create']> = (context) => {
+    const engine = store.create!(context) as DefinedEngine;
+    const { openThread } = engine;
+    const { nodeId, clock } = context;
+    engine.openThread = (code, listener: ThreadListener) => {
+      const thread = openThread(code, listener);
+      const run = (job: Uint8Array): void =>
+        nodeId === broken ? listener({ kind: 'died', task: -1, cause: 'has exited' }) : thread.send(job);
+      const send = (job: Uint8Array): void => {
+        received[nodeId] = (received[nodeId] ?? 0) + job.length;
+        clock.timer(() => run(job)).start(job.length / BYTES_PER_MS);
+      };
+      return { ...thread, send };
+    };
+    return engine;
+  };
+
+  const clientOf = async (node: number) => (await cluster.settled(connect(cluster.program(node)))).service(store);
+
+  async function fill(node: number, keys: number, byte: number): Promise<void> {
+    const client = await clientOf(node);
+    for (const key of range(1, keys)) await cluster.settled(client.put(key, byte));
+    await cluster.run(COPY_MS);
+  }
+
+  async function start(nodes: number[], keys: number): Promise<void> {
+    received = {};
+    broken = undefined;
+    cluster = new SimulatedCluster({ nodes, plugins: () => [{ ...store, create }], checkServices: false });
+    cluster.start();
+    await cluster.formed(...nodes);
+    await fill(1, keys, 1);
+  }
+
+  async function expectPromptAnswers(node: number, byte: number): Promise<void> {
+    const client = await clientOf(node);
+    let answers: number[] | undefined;
+    void Promise.all([client.peek(1), client.get(1)]).then((all) => (answers = all));
+    await cluster.run(PROMPT_MS);
+    expect(answers, `a change and a read on node ${node}`).to.deep.equal([byte, byte]);
+  }
+
+  it('copies no small state in advance', async () => {
+    await start([1, 2, 3], 2);
+    expect(received).to.have.all.keys('1');
+  });
+
+  it('waits for no copy of a large state', async () => {
+    await start([1, 2, 3, 4, 5], LARGE_KEYS);
+    await cluster.settled((await clientOf(5)).get(1));
+    await fill(1, 12, 2);
+
+    cluster.crash(1);
+    await cluster.formed(2, 3, 4, 5);
+    await expectPromptAnswers(5, 2);
+    await expectPromptAnswers(4, 2);
+    cluster.crash(2);
+    await cluster.formed(3, 4, 5);
+    await expectPromptAnswers(3, 2);
+
+    // The member that returns must not take over before its thread has the keys.
+    received = {};
+    cluster.start(1);
+    await cluster.formed(1, 3, 4, 5);
+    for (let round = 0; round < COPY_MS / PROMPT_MS; round++) await expectPromptAnswers(5, 2);
+    expect(received[1]).to.be.above(LARGE_KEYS * VALUE_BYTES);
+
+    // A thread that keeps ending is not started again and again.
+    broken = 1;
+    await fill(3, 2, 3);
+    received = {};
+    await fill(3, 2, 4);
+    expect(received).to.have.all.keys('3', '4', '5');
+  }).timeout(120_000);
+});
