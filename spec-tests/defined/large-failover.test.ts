@@ -5,20 +5,22 @@ import { defineService } from 'chorale/sdk';
 import type { Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
-import type { ThreadListener } from '../../core/coordination/defined/thread.js';
+import { DefinedState } from '../../core/coordination/defined/state.js';
 import { range } from '../support/effort.js';
 
-const VALUE_BYTES = 2 ** 19;
-const LARGE_KEYS = 66;
+const VALUE_BYTES = 2 ** 18;
+const LARGE_KEYS = 12;
 /** A copy of the large state takes over 2 s. */
-const BYTES_PER_MS = 16_000;
+const BYTES_PER_MS = 1400;
 const COPY_MS = 3000;
 const PROMPT_MS = 300;
 
 const store = defineService({
   name: 'store',
-  changes: { put: ({ state }, key: number, byte: number) => state.set(`${key}`, new Uint8Array(VALUE_BYTES).fill(byte)), 
-    peek: ({ state }, key: number): number => state.get(`${key}`)[0] },
+  changes: {
+    put: ({ state }, key: number, byte: number) => state.set(`${key}`, new Uint8Array(VALUE_BYTES).fill(byte)),
+    peek: ({ state }, key: number): number => state.get(`${key}`)[0],
+  },
   reads: { get: ({ state }, key: number): number => state.get(`${key}`)[0] },
 });
 
@@ -28,13 +30,16 @@ describe('the failover of a defined service', () => {
   let received: Record<number, number>;
   /** The node on which each job ends its thread. */
   let broken: number | undefined;
+  const { largeBytes } = DefinedState;
+  before(() => void (DefinedState.largeBytes = 4 * VALUE_BYTES));
+  after(() => void (DefinedState.largeBytes = largeBytes));
   afterEach(() => cluster.close());
 
   const create: NonNullable<Plugin['create']> = (context) => {
     const engine = store.create!(context) as DefinedEngine;
     const { openThread } = engine;
     const { nodeId, clock } = context;
-    engine.openThread = (code, listener: ThreadListener) => {
+    engine.openThread = (code, listener) => {
       const thread = openThread(code, listener);
       const run = (job: Uint8Array): void =>
         nodeId === broken ? listener({ kind: 'died', task: -1, cause: 'has exited' }) : thread.send(job);
@@ -80,11 +85,15 @@ describe('the failover of a defined service', () => {
   it('waits for no copy of a large state', async () => {
     await start([1, 2, 3, 4, 5], LARGE_KEYS);
     await cluster.settled((await clientOf(5)).get(1));
-    await fill(1, 12, 2);
+    await fill(1, 4, 2);
 
+    let early: number | undefined;
+    void (await clientOf(2)).get(1).then((byte) => (early = byte));
+    await cluster.run(50);
     cluster.crash(1);
     await cluster.formed(2, 3, 4, 5);
     await expectPromptAnswers(5, 2);
+    expect(early, 'a first read from before the ring changed').to.equal(2);
     await expectPromptAnswers(4, 2);
     cluster.crash(2);
     await cluster.formed(3, 4, 5);

@@ -67,7 +67,9 @@ export class Executor {
 
   /** Looks for work in a later turn. */
   wake(): void {
-    const hasWork = this.job ? this.job.end !== undefined : this.inbox.size > 0 || this.host.hasDueWork || this.runner.needsUpdate;
+    const hasWork = this.job
+      ? this.job.end !== undefined
+      : this.inbox.size > 0 || this.host.hasDueWork || this.runner.needsUpdate;
     if (hasWork && !this.timer.running) this.timer.start(0);
   }
 

@@ -67,9 +67,9 @@ export class Reads {
     this.watches.written(write.key);
   }
 
-  /** Updates an idle thread in a later turn, if it needs that. */
+  /** Looks for work in a later turn, after a change of the state or of the members. */
   wake(): void {
-    if (this.needsUpdate && !this.timer.running) this.timer.start(0);
+    if ((this.needsUpdate || this.prefersExecutor) && !this.timer.running) this.timer.start(0);
   }
 
   memberLeft(): void {
@@ -95,16 +95,12 @@ export class Reads {
   /** The executor has the keys already. It gets reads only during a failover, because a slow one delays the changes there. */
   private get prefersExecutor(): boolean {
     const { host } = this;
-    if (this.phase === 'serving' || !host.current.isLarge) return false;
+    if (this.phase !== 'loading' || !host.current.isLarge) return false;
     return host.mayExecute && host.context.clock.now() < this.failoverEndsAt;
   }
 
   private add(invocation: Invocation, call: OpenCall<object>, isWatch: boolean): typeof LATER {
     if (this.phase === 'unused' && own(this.host.code.reads, invocation.name) !== undefined) this.phase = 'loading';
-    if (!isWatch && this.prefersExecutor) {
-      this.wake();
-      throw new ClusterError(NOT_HERE, '');
-    }
     const end = call.connection as ClientEnd;
     const request = Invocation.encode(invocation);
     const read = { operation: 0, request, name: invocation.name, isWatch, call, isOver: false };
@@ -112,12 +108,13 @@ export class Reads {
     if (!this.queues.has(end)) this.queues.set(end, new Fifo());
     this.queues.get(end)!.push(read);
     this.host[SESSIONS].ends.charge(end, KEY_COST + request.length);
-    if (!this.runner.isBusy) this.timer.start(0);
+    if (!this.runner.isBusy || this.prefersExecutor) this.timer.start(0);
     return LATER;
   }
 
   private work(): void {
     const { host, queues } = this;
+    if (this.prefersExecutor && !host[SESSIONS].ends.isPaused) this.passToExecutor();
     if (this.runner.isBusy) return;
     const runner = (this.runner = this.runner.current());
     this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
@@ -129,6 +126,18 @@ export class Reads {
     });
     this.hasNewCode = false;
     runner.run(groups, host.timeAfter(host.current.header.time));
+  }
+
+  /** Reads may be waiting already, because a failed member's clients can arrive before the ring has changed. */
+  private passToExecutor(): void {
+    for (const queue of this.queues.values()) {
+      for (let at = 0; at < queue.length; at++) {
+        const read = queue.at(at)!;
+        if (read.isOver || read.isWatch) continue;
+        read.isOver = true;
+        read.call.fail(new ClusterError(NOT_HERE, ''));
+      }
+    }
   }
 
   private choose(): Read[] {

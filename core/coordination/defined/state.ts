@@ -8,11 +8,11 @@ import { TIMER_PREFIX, TimerIndex } from './timers.js';
 export const PAGE_BYTES = 128 * 1024;
 /** Only a migration has more bytes in its pieces. */
 const MAX_USUAL_PIECE_BYTES = 8 * 2 ** 20;
-/** A thread's copy of this much takes about 0.1 s. */
-const LARGE_BYTES = 32 * 2 ** 20;
 
 /** The replicated state of a defined service. */
 export class DefinedState {
+  /** A thread's copy of this much takes about 0.1 s. Tests lower it. */
+  static largeBytes = 32 * 2 ** 20;
   keys = new BaseLayer();
   timers = new TimerIndex();
   header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
@@ -39,7 +39,7 @@ export class DefinedState {
 
   /** Whether a failover would take too long if a thread had to get the keys first. */
   get isLarge(): boolean {
-    return this.keys.storedBytes >= LARGE_BYTES;
+    return this.keys.storedBytes >= DefinedState.largeBytes;
   }
 
   put(entry: Entry): void {

@@ -112,7 +112,12 @@ export class Submissions {
     const leader = direct?.leader ?? 0;
     const isNear = (node: number): boolean =>
       !host.candidates.includes(leader) || direct!.choice.isAsNear(node, leader);
-    if (this.ownBatches >= TAKEOVER_BATCHES && host.candidates.includes(nodeId) && isNear(nodeId) && !host.isLoadingKeys)
+    if (
+      this.ownBatches >= TAKEOVER_BATCHES &&
+      host.candidates.includes(nodeId) &&
+      isNear(nodeId) &&
+      !host.isLoadingKeys
+    )
       this.preferred = nodeId;
     // A takeover would repeat the work of an executor that is in the middle of its pieces.
     if (leader === this.stalledExecutor || host.current.header.pieces.length > 0) return;

@@ -44,7 +44,7 @@ export const definedMutations: readonly Mutation[] = [
     "header.failure = '';\n    this.current.due.clear();",
     ['defined: a timer runs once'],
   ),
-  mutation('does-not-wake-watches', 'a watch gets the latest result', 'engine.ts', 'this.reads.written(key);', '', [
+  mutation('does-not-wake-watches', 'a watch gets the latest result', 'engine.ts', 'this.reads.written(write);', '', [
     'defined: a watch follows',
   ]),
   ofHandlers(
