@@ -15,7 +15,8 @@ type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
 
 /** The directory of Chorale's own code, which is never reloaded. */
-const OWN_CODE = dirname(import.meta.dirname);
+// A program's CommonJS bundle has no `import.meta`, and must still load.
+const ownCode = (): string => dirname(import.meta.dirname);
 /** CommonJS modules are cached by file name, not by URL. */
 const CACHE: CommonJs = createRequire(import.meta.url).cache;
 /** The load time of installed CommonJS packages, by directory. Those without an entry were loaded no later than the first plugin. */
@@ -27,7 +28,7 @@ let imports = 0;
 
 /** Imports a file through the module cache. */
 export async function importOnce(url: string): Promise<Exports> {
-  rules ??= { ownCode: OWN_CODE, sinceMs: Date.now() };
+  rules ??= { ownCode: ownCode(), sinceMs: Date.now() };
   // On Node.js 20 the hooks cost a thread, so only a plugin that may need them gets them.
   if (url.startsWith('file:') && !findsChorale(url)) markModules(rules);
   return (await import(url)) as Exports;
@@ -39,7 +40,7 @@ export async function importOnce(url: string): Promise<Exports> {
  */
 export async function importFresh(file: string): Promise<Exports> {
   const startedMs = Date.now();
-  rules ??= { ownCode: OWN_CODE, sinceMs: startedMs };
+  rules ??= { ownCode: ownCode(), sinceMs: startedMs };
   markModules(rules);
   const entry = realpathSync(file);
   const old = dropCommonJs(packageFolder(entry), rules.sinceMs);
@@ -98,7 +99,7 @@ function dropCommonJs(home: string | undefined, sinceMs: number): CommonJs {
   };
   const old: CommonJs = {};
   for (const [file, loaded] of Object.entries(CACHE)) {
-    if (file.endsWith('.node') || file.startsWith(OWN_CODE + sep)) continue;
+    if (file.endsWith('.node') || file.startsWith(ownCode() + sep)) continue;
     const folder = packageFolder(file);
     if (folder !== home && (folder === undefined || !isStale(folder))) continue;
     old[file] = loaded;
