@@ -109,7 +109,7 @@ describe('the threads of a defined service in a daemon', () => {
     expect(await load('wrapped.mjs', text)).to.include({ stderr: '', code: 0 });
     const wrapped = defineService({ name: 'wrapped', id: 59, reads: { created: () => 0 } });
     expect(await client.service(wrapped).created()).to.equal(1);
-    expect((await cluster.command(1, 'status')).stdout).to.include("on the node's own thread");
+    expect((await cluster.command(1, 'status', '--all')).stdout).to.include("on the node's own thread");
   });
 
   it('ends a watch whose read exits, and replays all of this', async () => {
