@@ -19,14 +19,17 @@ export type EntryInfo = Pick<Entry, 'length' | 'revision' | 'session'>;
 export class Page {
   /** The tables and snapshots that have this page. It changes in place only if that is one. */
   holders = 1;
+  private bytes: Buffer;
 
   /** @param offsets of the records, and of their end. A page from another thread finds them when it is first used */
   constructor(
-    private bytes: Buffer = Buffer.alloc(0),
+    bytes: Uint8Array = new Uint8Array(0),
     public count = 0,
     public length = bytes.length,
     private offsets?: number[],
-  ) {}
+  ) {
+    this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
 
   /** All records. Like the other views, it is valid until the page changes. */
   get contents(): Uint8Array {

@@ -37,7 +37,11 @@ export class Entry implements Item {
     return typeof this.stored === 'string' ? Buffer.from(this.stored, 'latin1') : this.stored;
   }
 
-  copyValue(target: Buffer, offset: number): void {
+  /** The target is a Buffer. The SDK's declarations reach this class, and must not need the types of Node.js. */
+  copyValue(
+    target: Uint8Array & { write(text: string, offset: number, length: number, encoding: 'latin1'): number },
+    offset: number,
+  ): void {
     const { stored } = this;
     if (typeof stored === 'string') target.write(stored, offset, stored.length, 'latin1');
     else target.set(stored, offset);
