@@ -14,11 +14,11 @@ type RegisterHooks = (hooks: { resolve(...all: [...Parameters<Resolve>, Resolve]
 type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
 
+// These two are functions because a program's CommonJS bundle has no `import.meta`, and must still load.
 /** The directory of Chorale's own code, which is never reloaded. */
-// A program's CommonJS bundle has no `import.meta`, and must still load.
 const ownCode = (): string => dirname(import.meta.dirname);
 /** CommonJS modules are cached by file name, not by URL. */
-const CACHE: CommonJs = createRequire(import.meta.url).cache;
+const requireCache = (): CommonJs => createRequire(import.meta.url).cache;
 /** The load time of installed CommonJS packages, by directory. Those without an entry were loaded no later than the first plugin. */
 const loadedMs = new Map<string, number>();
 
@@ -44,21 +44,21 @@ export async function importFresh(file: string): Promise<Exports> {
   markModules(rules);
   const entry = realpathSync(file);
   const old = dropCommonJs(packageFolder(entry), rules.sinceMs);
-  const kept = new Set(Object.keys(CACHE).map(packageFolder));
+  const kept = new Set(Object.keys(requireCache()).map(packageFolder));
   try {
     const exports = (await import(markedUrl(pathToFileURL(entry).href, String(++imports)))) as Exports;
-    for (const folder of Object.keys(CACHE).map(packageFolder)) {
+    for (const folder of Object.keys(requireCache()).map(packageFolder)) {
       if (folder !== undefined && !kept.has(folder)) loadedMs.set(folder, startedMs);
     }
     // Restore the modules of other plugins, which may require them again.
     const own = dirname(findUp(dirname(entry), 'package.json') ?? entry);
     for (const [file, loaded] of Object.entries(old)) {
-      if (packageFolder(file) === undefined && !file.startsWith(own + sep)) CACHE[file] ??= loaded;
+      if (packageFolder(file) === undefined && !file.startsWith(own + sep)) requireCache()[file] ??= loaded;
     }
     return exports;
   } catch (error) {
     // The old version keeps running and may still require its modules.
-    Object.assign(CACHE, old);
+    Object.assign(requireCache(), old);
     throw error;
   }
 }
@@ -98,12 +98,12 @@ function dropCommonJs(home: string | undefined, sinceMs: number): CommonJs {
     return changed > (loadedMs.get(folder) ?? sinceMs);
   };
   const old: CommonJs = {};
-  for (const [file, loaded] of Object.entries(CACHE)) {
+  for (const [file, loaded] of Object.entries(requireCache())) {
     if (file.endsWith('.node') || file.startsWith(ownCode() + sep)) continue;
     const folder = packageFolder(file);
     if (folder !== home && (folder === undefined || !isStale(folder))) continue;
     old[file] = loaded;
-    Reflect.deleteProperty(CACHE, file);
+    Reflect.deleteProperty(requireCache(), file);
   }
   return old;
 }
