@@ -69,7 +69,7 @@ export interface StatusOptions {
 
 /** The output of `chorale status --json`. */
 export function statusData(overview: Overview): unknown {
-  const { status, plugins: views, rings, conditions: _own, ...rest } = overview;
+  const { status, plugins: views, rings, ...rest }: Omit<Overview, 'conditions'> = overview;
   const plugins = views
     .map(({ service, fields, warnings, commands, notifications }) => ({
       service,
