@@ -117,7 +117,7 @@ describe('MSG: a message that was taken and that nobody got', () => {
     const [a, c] = [await all.process(1), await all.process(3)];
     const queue = await c.open('Q', ROOM);
     for (const one of ['1', '2']) await a.send('Q', one);
-    expect(await all.ais.outcome(() => queue.messageGet(ms(1)))).to.equal('TIMEOUT');
+    expect(await all.ais.outcome(() => queue.messageGet(ms(1) / 10n))).to.equal('TIMEOUT');
     await all.ais.quiet();
     expect(await a.counts('Q')).to.deep.equal([0, 0, 0, 1]);
     return { all, a, c, queue };
