@@ -178,6 +178,8 @@ class ProgramRun extends ClusterRun {
     await sleep(ms);
     end();
     await refreshed;
+    // On the direct path the refresh can commit before a silent node stops the writes. This one waits for the outage's end.
+    await map.set('refreshed', 3, { ifRevision: revision }).catch(() => undefined);
     await sleep(200);
     const keys = async (): Promise<string> => (await map.list()).map(({ key }) => key).join();
     if ((await keys()) !== 'left,refreshed,session')
