@@ -19,8 +19,18 @@ export interface ServiceCode {
   readonly byNode: ReadonlyMap<number, Definition>;
 }
 
-/** Unlike that of a service's thread, it sets no global, and finds the test's copy of Chorale. */
-const OWN_REQUIRE = `var require = process.getBuiltinModule('module').createRequire(${JSON.stringify(import.meta.url)});`;
+/**
+ * Unlike the `require` of a service's thread, it sets no global, and finds the test's copy of Chorale. That is imported, because
+ * Node.js cannot require an ES module that a test runner's failed `require` has left unlinked.
+ */
+function ownRequire(bundle: string): string {
+  const imports = Array.from(
+    bundle.matchAll(/require\(("chorale(?:\/[\w/]+)?")\)/g),
+    ([, name]) => `[${name}, await import(${name})]`,
+  );
+  const other = `process.getBuiltinModule('module').createRequire(${JSON.stringify(import.meta.url)})`;
+  return `var require = ((own, other) => Object.assign((name) => own.get(name) ?? other(name), other))(new Map([${imports.join()}]), ${other});`;
+}
 
 export function isFile(service: unknown): service is string | URL {
   return typeof service === 'string' || service instanceof URL;
@@ -48,9 +58,8 @@ export class ServiceCodes {
     const bundle = await bundleService(file);
     for (const warning of bundle.warnings) process.emitWarning(warning);
     checkSize(bundle);
-    const text = Buffer.from(bundle.code)
-      .toString()
-      .replace(REQUIRE, () => OWN_REQUIRE);
+    const code = Buffer.from(bundle.code).toString();
+    const text = code.replace(REQUIRE, () => ownRequire(code));
     const byNode = new Map<number, Definition>();
     const directory = await mkdtemp(join(tmpdir(), 'chorale-deployed-'));
     process.setSourceMapsEnabled(true);
