@@ -374,6 +374,7 @@ export class DefinedEngine extends SessionEngine {
       this.effectRuns.suspend();
     }
     if (this.availability.state === 'serving') {
+      this.executor.beganServing();
       this.attempts.asks = false;
       this.prepareCode();
     }

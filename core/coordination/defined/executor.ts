@@ -21,6 +21,8 @@ import { KEY_COST } from './transaction.js';
 
 /** Two of these are well within the time after which a node passes over an executor. */
 const HEARTBEAT_MS = 200;
+/** How long a migration waits for the first candidate to acknowledge a new epoch. */
+const GRACE_MS = 200;
 /** More than the calls of one job. */
 const MAX_VERDICTS = 10_000;
 /** The pieces of a migration that are proposed at a time. */
@@ -49,10 +51,12 @@ export class Executor {
   private lastHeartbeat = 0;
   private readonly timer: Timer;
   private readonly heartbeat: Timer;
+  private readonly grace: Timer;
 
   constructor(private readonly host: DefinedEngine) {
     this.timer = host.context.clock.timer(() => this.work());
     this.heartbeat = host.context.clock.timer(() => this.beat());
+    this.grace = host.context.clock.timer(() => this.wake());
     this.runner = new Runner(host, (end) => {
       this.job!.end = end;
       this.work();
@@ -71,6 +75,16 @@ export class Executor {
       ? this.job.end !== undefined
       : this.inbox.size > 0 || this.host.hasDueWork || this.runner.needsUpdate;
     if (hasWork && !this.timer.running) this.timer.start(0);
+  }
+
+  /** An epoch serves once a quorum has it. If the first candidate is only a moment late, both it and the next would migrate. */
+  beganServing(): void {
+    if (this.isFirstMigratorBehind) this.grace.start(GRACE_MS);
+  }
+
+  private get isFirstMigratorBehind(): boolean {
+    const { isMigrating, candidates, hasCaughtUp } = this.host;
+    return isMigrating && candidates.length > 1 && !hasCaughtUp(candidates[0]!);
   }
 
   /** Every member keeps a thread ready, so that it can take over at once. */
@@ -171,6 +185,7 @@ export class Executor {
     };
     const known = draft.isOpen ? undefined : attempts.failure(current);
     if (known !== undefined) return end(encodeWrites([known.write]), known.text);
+    if (!draft.isOpen && this.grace.running && this.isFirstMigratorBehind) return;
     if (draft.proposed.size >= MIGRATION_WINDOW) return;
     const kind = draft.isOpen ? GroupKind.MIGRATED : GroupKind.MIGRATION;
     const tasks = [{ operation: 0, request: Invocation.encode(invocationOf('migrate', [from])) }];
