@@ -54,6 +54,8 @@ export function backboneParameters(rotationMs: number, minTokenMs: number): Ring
   const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, tokenMs / RETRANSMITS_PER_TIMEOUT));
   return {
     ...DEFAULT_RING_PARAMETERS,
+    // The congestion control paces frames by the visits of the token, so none may leave between them.
+    sequencer: false,
     tokenMs,
     tokenRetransmitMs,
     holdMs: Math.floor(0.75 * (tokenRetransmitMs - rotation)),

@@ -107,7 +107,8 @@ export class SimulatedRings {
       slots,
       random: random.split('backbone'),
       nodeIds: options.candidates ?? this.nodeIds,
-      parameters: options.backboneParameters ?? parameters,
+      // The real backbone has no sequencer: see core/rings/backbone/timeouts.ts.
+      parameters: { ...(options.backboneParameters ?? parameters), sequencer: false },
       latencyMs: options.backboneLatencyMs ?? LATENCY_MS,
       dependenciesOf: (nodeId) => ({
         plugins: () => [{ plugin: this.backbonePluginOf(nodeId) }],

@@ -11,7 +11,7 @@ const CATCH_UP_MS = 50;
 const MIN_BURST = 2;
 /** A packet is lost if a later one has arrived, and it is this many round trips old. */
 const LOSS_ROUND_TRIPS = 9 / 8;
-/** Without any acknowledgement for this many round trips, a packet is sent again as a probe. */
+/** After this many round trips without an acknowledgement, or without a transmission, a packet is sent again as a probe. */
 const PROBE_ROUND_TRIPS = 1.25;
 /** The path limits the rate if it was congested, and packets have waited `LIMITING_QUEUE_MS` for it, within `LIMITING_MS`. */
 const LIMITING_MS = 5000;
@@ -146,7 +146,9 @@ export class Stream {
   }
 
   private get probeAt(): number {
-    const since = Math.max(this.heardAt, this.probedAt, this.sentAt[this.oldest % HISTORY]!);
+    const silentSince = Math.max(this.heardAt, this.probedAt, this.sentAt[this.oldest % HISTORY]!);
+    // A long queue yields acknowledgements for a round trip after it has dropped the last packets. They must not delay the probe.
+    const since = Math.min(silentSince, this.sentAt[(this.next - 1) % HISTORY]!);
     return since + PROBE_ROUND_TRIPS * this.controller.roundTripMs + 2 * ACK_DELAY_MS;
   }
 
