@@ -21,7 +21,7 @@ import { KEY_COST } from './transaction.js';
 
 /** Two of these are well within the time after which a node passes over an executor. */
 const HEARTBEAT_MS = 200;
-/** How long a migration waits for the first candidate to acknowledge a new epoch. */
+/** The time that a migration waits for the first candidate to acknowledge a new epoch. */
 const GRACE_MS = 200;
 /** More than the calls of one job. */
 const MAX_VERDICTS = 10_000;
