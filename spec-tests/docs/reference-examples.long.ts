@@ -15,7 +15,7 @@ describe('the examples of the API reference', function () {
     for (const { call, code } of EXAMPLES) project.write(`${call}.ts`, code);
     const compilerOptions = { target: 'es2022', module: 'nodenext', types: ['node'], skipLibCheck: true };
     project.write('tsconfig.json', JSON.stringify({ compilerOptions }));
-    // Those that run may be JavaScript without type arguments. The others need a cluster with more than the development node has.
+    // Examples that run may lack type arguments. The others need more than a development node, and are only compiled.
     const { stdout } = await project.run('tsc');
     for (const { call, output } of EXAMPLES) if (output === undefined) expect(stdout).not.to.include(`${call}.ts(`);
     await project.develop();

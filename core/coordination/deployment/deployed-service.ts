@@ -58,7 +58,7 @@ export class DeployedService {
     if (failure !== undefined) return `it has failed in ${failure}; ${remedy}`;
     const { state, reason, text } = this.replica.requests.availability;
     const { members, followers } = this.deployments;
-    // Those members are about to load it.
+    // The members that lack the service are about to load it.
     if (reason === 'too-few-members' && followers.length === members.length) return undefined;
     return state === 'unavailable' ? text : undefined;
   }
