@@ -54,7 +54,8 @@ export function backboneParameters(rotationMs: number, minTokenMs: number): Ring
   const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, tokenMs / RETRANSMITS_PER_TIMEOUT));
   return {
     ...DEFAULT_RING_PARAMETERS,
-    // The congestion control paces frames by the visits of the token, so none may leave between them.
+    // The congestion control paces frames by the visits of the token, so none may leave between them. A gateway also infers from
+    // the token's order which batches it can lack (wide/sequencer.ts), and would take an unfilled number for a lost batch.
     sequencer: false,
     tokenMs,
     tokenRetransmitMs,

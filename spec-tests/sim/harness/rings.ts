@@ -1,6 +1,7 @@
 import type { Capabilities, CapabilityUser } from '../../../core/host/capabilities.js';
 import type { Plugin } from '../../../core/host/plugin.js';
 import type { ChoraleNode } from '../../../core/node/node.js';
+import { backboneParameters } from '../../../core/rings/backbone/timeouts.js';
 import type { WideStatus } from '../../../core/rings/protocol/wide.js';
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
 import { backbonePlugin } from '../../../core/rings/wide/backbone-engine.js';
@@ -107,8 +108,10 @@ export class SimulatedRings {
       slots,
       random: random.split('backbone'),
       nodeIds: options.candidates ?? this.nodeIds,
-      // The real backbone has no sequencer: see core/rings/backbone/timeouts.ts.
-      parameters: { ...(options.backboneParameters ?? parameters), sequencer: false },
+      parameters: {
+        ...(options.backboneParameters ?? parameters),
+        sequencer: backboneParameters(0, 0).sequencer === true,
+      },
       latencyMs: options.backboneLatencyMs ?? LATENCY_MS,
       dependenciesOf: (nodeId) => ({
         plugins: () => [{ plugin: this.backbonePluginOf(nodeId) }],
