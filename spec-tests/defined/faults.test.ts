@@ -2,6 +2,7 @@
 // @minutes 2
 import { expect } from 'chai';
 import { runDefined } from '../sim/mutations/defined-run.js';
+import { runExecutor } from '../sim/mutations/executor-run.js';
 import { runHandlers } from '../sim/mutations/handlers-run.js';
 import { seeds } from '../support/effort.js';
 
@@ -10,6 +11,14 @@ describe('a defined service under faults and a rolling upgrade', () => {
   for (const seed of [5_694_104, ...seeds(48)]) {
     it(`keeps its promises with seed ${seed}`, async () => {
       expect((await runDefined(seed)).violations).to.deep.equal([]);
+    });
+  }
+});
+
+describe("a defined service's executor, with one distant node", () => {
+  for (const seed of seeds(9)) {
+    it(`is near a quorum, and keeps its long work, with seed ${seed}`, async () => {
+      expect((await runExecutor(seed)).violations).to.deep.equal([]);
     });
   }
 });

@@ -24,6 +24,8 @@ export class Draft {
   time: number;
   /** The pieces so far are a part of some effects. */
   isOpen = false;
+  /** The piece that has to be applied before a migration begins. */
+  claim = 0;
   /** The piece that ends a migration. Nothing runs until it is applied. */
   migration = 0;
   head: number;
@@ -42,9 +44,10 @@ export class Draft {
     this.split(concat([writes, Effects.encode({ writes: [], time: this.time, results: [], ...more })]), true, origin);
   }
 
-  /** An empty piece. The owner's node counts it as progress, also with release 0.4.0. */
-  proposeHeartbeat(owner: string): void {
+  /** An empty piece. The owner's node counts it as progress, also with release 0.4.0. Returns its id. */
+  proposeHeartbeat(owner: string): number {
     this.add(NO_BYTES, false, { owner });
+    return this.head;
   }
 
   applied(id: number): void {

@@ -21,8 +21,6 @@ import { KEY_COST } from './transaction.js';
 
 /** Two of these are well within the time after which a node passes over an executor. */
 const HEARTBEAT_MS = 200;
-/** The time that a migration waits for the first candidate to acknowledge a new epoch. */
-const GRACE_MS = 200;
 /** More than the calls of one job. */
 const MAX_VERDICTS = 10_000;
 /** The pieces of a migration that are proposed at a time. */
@@ -51,12 +49,10 @@ export class Executor {
   private lastHeartbeat = 0;
   private readonly timer: Timer;
   private readonly heartbeat: Timer;
-  private readonly grace: Timer;
 
   constructor(private readonly host: DefinedEngine) {
     this.timer = host.context.clock.timer(() => this.work());
     this.heartbeat = host.context.clock.timer(() => this.beat());
-    this.grace = host.context.clock.timer(() => this.wake());
     this.runner = new Runner(host, (end) => {
       this.job!.end = end;
       this.work();
@@ -75,16 +71,6 @@ export class Executor {
       ? this.job.end !== undefined
       : this.inbox.size > 0 || this.host.hasDueWork || this.runner.needsUpdate;
     if (hasWork && !this.timer.running) this.timer.start(0);
-  }
-
-  /** An epoch serves once a quorum has it. If the first candidate is only a moment late, both it and the next would migrate. */
-  beganServing(): void {
-    if (this.isFirstMigratorBehind) this.grace.start(GRACE_MS);
-  }
-
-  private get isFirstMigratorBehind(): boolean {
-    const { isMigrating, candidates, hasCaughtUp } = this.host;
-    return isMigrating && candidates.length > 1 && !hasCaughtUp(candidates[0]!);
   }
 
   /** Every member keeps a thread ready, so that it can take over at once. */
@@ -107,7 +93,6 @@ export class Executor {
   /** A piece of any node has been applied, or was void. */
   settled(id: number, isApplied: boolean): void {
     const isOwn = this.draft?.proposed.has(id) === true;
-    if (isOwn && isApplied) this.host.effectRuns.isAuthor = true;
     if (isOwn && isApplied) this.draft!.applied(id);
     else if (isOwn || isApplied) this.dropDraft();
   }
@@ -144,7 +129,8 @@ export class Executor {
     // The thread, or the need for it, has ended in the middle of a migration's pieces.
     if (!runner.hasCopy || !host.isMigrating) draft.isOpen = false;
     draft.time = host.timeAfter(draft.time);
-    if (host.isMigrating) return this.migrate(draft);
+    if (host.isMigrating) return host.isInCharge ? this.migrate(draft) : this.refuseAll();
+    draft.claim = 0;
     this.runEffects();
     this.failTimers(draft);
     if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
@@ -169,23 +155,27 @@ export class Executor {
     return host.current.dueEffects.size > 0 && host.isInCharge && !host.isMigrating;
   }
 
-  /** The first heartbeat makes this node the author of the last piece, if it is not. */
+  /** Only the author starts effects, so that their limits hold for the cluster. The first heartbeat makes this node the author. */
   private runEffects(): void {
     if (!this.hasDueEffects) return;
-    this.host.effectRuns.startDue();
+    if (this.host.author === this.host.context.nodeId) this.host.effectRuns.startDue();
     if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);
   }
 
   private migrate(draft: Draft): void {
-    const { attempts, current, code } = this.host;
+    const { current, code } = this.host;
+    const { attempts } = this.host.agreement;
     const [from, to] = [current.header.version, code.version];
     const end = (writes: Uint8Array, failure: string): void => {
       draft.propose(writes, { version: failure === '' ? to : from, failure });
       draft.migration = draft.head;
+      draft.claim = 0;
     };
     const known = draft.isOpen ? undefined : attempts.failure(current);
     if (known !== undefined) return end(encodeWrites([known.write]), known.text);
-    if (!draft.isOpen && this.grace.running && this.isFirstMigratorBehind) return;
+    // Of the nodes that take themselves for the executor, the log accepts one claim.
+    draft.claim ||= draft.proposeHeartbeat('');
+    if (draft.proposed.has(draft.claim)) return;
     if (draft.proposed.size >= MIGRATION_WINDOW) return;
     const kind = draft.isOpen ? GroupKind.MIGRATED : GroupKind.MIGRATION;
     const tasks = [{ operation: 0, request: Invocation.encode(invocationOf('migrate', [from])) }];
@@ -324,10 +314,7 @@ export class Executor {
     if (!host.mayExecute || this.draft?.proposed.has(this.lastHeartbeat)) return;
     if (this.draft === undefined && !host.isInCharge) return this.refuseAll();
     if (owners.size === 0 && isQuiet && host.hasDueWork) owners.add('');
-    for (const owner of owners) {
-      (this.draft ??= new Draft(host)).proposeHeartbeat(owner);
-      this.lastHeartbeat = this.draft.head;
-    }
+    for (const owner of owners) this.lastHeartbeat = (this.draft ??= new Draft(host)).proposeHeartbeat(owner);
   }
 
   private refuseAll(): void {

@@ -2,4 +2,6 @@
 export const SINCE = {
   /** The state names the deployed release that serves: see releases.ts. */
   loggedReleases: 1,
+  /** An idle executor stays through a new epoch. */
+  lastingExecutor: 1,
 } as const;

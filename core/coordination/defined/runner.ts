@@ -138,7 +138,7 @@ export class Runner {
     if (this.uncopied?.isComplete) this.uncopied = undefined;
     const updates = this.uncopied === undefined ? this.takeUpdates() : [];
     const isCurrent = this.uncopied === undefined && this.stale.size === 0;
-    const voters = this.host.votersFor(this.code!);
+    const voters = this.host.agreement.votersFor(this.code!);
     for (const group of groups) group.serial = ++this.lastSerial;
     const job: Job = { clears, committed, dropsDraft, updates, now, voters: [], groups: isCurrent ? groups : [] };
     if (clears || voters !== this.voters) job.voters = voters.map((voter) => NodeCode.encode(voter));

@@ -82,7 +82,8 @@ export class DefinedState {
   /** A record is valid until the next one is taken, or until the state changes if that is later. */
   snapshot(isForDigest = false): Iterable<Uint8Array> {
     const pieces = isForDigest && this.hasLargeHeader ? [] : this.header.pieces;
-    const header = Header.encode({ ...this.header, pieces, due: [...this.due] });
+    const { author, ...shared } = this.header;
+    const header = Header.encode({ ...shared, pieces, due: [...this.due], ...(author && !isForDigest && { author }) });
     return recordsOf(header, this.keys.entries.snapshot());
   }
 

@@ -99,7 +99,7 @@ export class DeployedService {
     const { log, nodeId } = this.deployments.context;
     this.hosted.runCallback('a deployment', () => {
       setCharter(this.engine, this.charter);
-      this.engine.install(this.readCode());
+      this.engine.agreement.install(this.readCode());
       if (this.replica.awaitsFirstRound) this.beginFirstRound();
     });
     this.endFounding();
@@ -223,7 +223,7 @@ function deployedPlugin(first: LocalCode | undefined, charter: LocalCharter | un
       const engine = new DefinedEngine(context, local().latest.code);
       if (last !== undefined) restarted.add(engine);
       setCharter(engine, last ? last[DURABLE]!.replica.charter : charter);
-      engine.install(local());
+      engine.agreement.install(local());
       first = undefined;
       return (last = engine);
     },

@@ -62,6 +62,7 @@ export interface Mutation {
     | 'durable'
     | 'direct'
     | 'durable-hops'
+    | 'executor'
     | 'mistakes'
     | 'joins'
     | 'ais-quorum'

@@ -65,6 +65,7 @@ const SCENARIOS: Record<
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   direct: async (seed) => (await import('./direct-run.js')).runDirect(seed),
+  executor: async (seed) => (await import('./executor-run.js')).runExecutor(seed),
   'durable-hops': async (seed) => (await import('./durable-hops-run.js')).runHops(seed),
   'ais-quorum': async (seed) => (await import('./ais-quorum-run.js')).runAisQuorum(seed),
   joins: async (seed) => (await import('./join-run.js')).runJoin(seed),

@@ -14,8 +14,6 @@ const ENDS_PER_RUN = 4;
 export class EffectScheduler implements EffectListener {
   /** By the timer's key, until the executor has committed them. */
   readonly ends = new Map<string, EffectEnd>();
-  /** The last piece in the log is from this engine. Only such a node starts effects, so that their limits hold for the cluster. */
-  isAuthor = false;
   private readonly running = new Map<string, { readonly name: string; readonly abort: () => void }>();
   /** They ran when a thread died. Each runs alone next, so that only the one at fault loses an attempt. */
   private readonly suspects = new Map<string, string>();
@@ -29,7 +27,6 @@ export class EffectScheduler implements EffectListener {
   }
 
   startDue(): void {
-    if (!this.isAuthor) return;
     const [suspect] = this.suspects;
     if (suspect === undefined) for (const [name, keys] of this.host.current.dueEffects) this.startQueue(name, keys);
     else if (this.running.size === 0) this.start(...suspect);
@@ -46,8 +43,7 @@ export class EffectScheduler implements EffectListener {
 
   /** Another node runs the effects, or may. The ends stay, because this node may yet commit them. */
   suspend(): void {
-    if (!this.isAuthor) return;
-    this.isAuthor = false;
+    if (this.running.size === 0) return;
     // The latest first, so that no abort sends the start of another run.
     for (const key of [...this.running.keys()].reverse()) this.drop(key);
   }

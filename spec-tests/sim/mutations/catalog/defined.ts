@@ -3,6 +3,7 @@ import type { Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('defined', 'core/coordination/defined', 'defined', ['defined: once and in order']);
 const ofHandlers = mutationsOf('defined', 'core/coordination/defined', 'handlers');
+const ofChoice = mutationsOf('defined', 'core/coordination/defined', 'executor', ['executor: long work']);
 
 /** Bugs in defined services. */
 export const definedMutations: readonly Mutation[] = [
@@ -16,14 +17,14 @@ export const definedMutations: readonly Mutation[] = [
   mutation(
     'applies-stale-effects',
     'effects build on the last ones',
-    'engine.ts',
+    'applier.ts',
     'piece.base === header.head',
     'piece.base !== 0',
   ),
   mutation(
     'forgets-absent-voters',
     'a migration waits for all listed nodes',
-    'engine.ts',
+    'code-agreement.ts',
     '[...present, ...absent]',
     'present',
     ['defined: one migration'],
@@ -39,12 +40,12 @@ export const definedMutations: readonly Mutation[] = [
   mutation(
     'loses-due-timers',
     'a timer survives a change of the members',
-    'engine.ts',
+    'code-agreement.ts',
     "header.failure = '';",
-    "header.failure = '';\n    this.current.due.clear();",
+    "header.failure = '';\n    this.host.current.due.clear();",
     ['defined: a timer runs once'],
   ),
-  mutation('does-not-wake-watches', 'a watch gets the latest result', 'engine.ts', 'this.reads.written(write);', '', [
+  mutation('does-not-wake-watches', 'a watch gets the latest result', 'applier.ts', 'this.host.reads.written(write);', '', [
     'defined: a watch follows',
   ]),
   ofHandlers(
@@ -106,4 +107,8 @@ export const definedMutations: readonly Mutation[] = [
     '',
     ['handlers: the status'],
   ),
+  ofChoice('migrates-without-a-claim', 'the log decides who migrates', 'executor.ts', 'if (draft.proposed.has(draft.claim)) return;', ''),
+  ofChoice('snapshot-lacks-the-author', 'a member that returns leaves the executor alone', 'state.ts', 'author && !isForDigest', 'false'),
+  ofChoice('blames-the-executor-for-the-ring', 'the timeout follows the ring', 'submissions.ts', 'host[DURABLE]!.replica.requests.probe(done, done)', 'done()'),
+  ofChoice('keeps-a-distant-executor-under-load', 'a member with a near quorum runs the handlers', 'executor-choice.ts', 'leader !== this.lastStalled', '!hasOpenBatches', ['executor: a call waits']),
 ];

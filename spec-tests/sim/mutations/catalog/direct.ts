@@ -111,8 +111,8 @@ export const directMutations: readonly Mutation[] = [
   defined(
     'keeps-a-distant-executor',
     'a member with a near quorum runs the handlers',
-    'submissions.ts',
-    'this.preferred = leader;',
+    'executor-choice.ts',
+    'this.successor = leader;',
     ';',
   ),
 ];
