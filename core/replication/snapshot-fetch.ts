@@ -6,7 +6,7 @@ import type { Piece } from './messages.proto.js';
 import { loadFrom, wholeRecords } from './snapshot-chunks.js';
 import { TransferWindow } from './transfer-window.js';
 
-/** The most chunks that are on their way from the donor, to all joiners together. */
+/** The chunks that are on their way from the donor at first, to all joiners together. */
 const WINDOW = 4;
 /** The shortest wait for a piece before the requests are repeated. It doubles each time. */
 const RETRY_MS = 20;
@@ -121,7 +121,7 @@ export class SnapshotFetch {
     if (this.isComplete) return;
     const askedAt = this.options.clock.now();
     if (this.incoming.size === 0) this.heardAt = askedAt;
-    while (this.incoming.size < this.window.size && this.asked < this.loaded + 2 * WINDOW) {
+    while (this.incoming.size < this.window.size && this.asked < this.loaded + 2 * Math.max(WINDOW, this.window.size)) {
       const incoming = { askedAt, bytes: undefined, filled: 0, ends: new Map<number, number>(), byRing: false };
       this.incoming.set(this.asked, incoming);
       this.ask(this.asked++, incoming);

@@ -6,37 +6,46 @@ const TARGET_MS = 30;
 const TOLERANCE = 1.25;
 /** The first round after a reduction still waits behind the chunks before it. */
 const PROBE_ROUNDS = 3;
+/** The initial window fills a fast link with this round trip. */
+const LAN_ROUND_MS = 2;
+/** Bounds the memory and the bursts on a long link. */
+const MAX_GROWTH = 8;
 
 /**
  * The number of chunks that a state transfer has in flight, by delay-based congestion control. On a slow link a larger window only
- * delays all other messages. On a long one it adds no delay, and so stays large.
+ * delays all other messages. On a long one it adds no delay, and so grows with the round trip.
  */
 export class TransferWindow {
   size: number;
   private deliveries = 0;
   private roundBegan: number | undefined;
-  /** These two count from the first slow round on. */
+  /** It counts from the first slow round on. */
   private rounds = 0;
   private shortestMs = Infinity;
 
   constructor(
     private readonly clock: Pick<Clock, 'now'>,
-    private readonly maximum: number,
+    private readonly initial: number,
   ) {
-    this.size = maximum;
+    this.size = initial;
   }
 
   /** A round ends when a window of chunks has been delivered. */
   delivered(): void {
     if (++this.deliveries < this.size) return;
     const now = this.clock.now();
-    const roundMs = now - (this.roundBegan ?? now);
+    const { size, initial, roundBegan } = this;
     this.deliveries = 0;
     this.roundBegan = now;
-    if (this.rounds === 0 && roundMs <= TARGET_MS) return;
-    this.shortestMs = Math.min(this.shortestMs, roundMs);
-    if (++this.rounds <= PROBE_ROUNDS) this.size = 1;
-    else if (roundMs > Math.max(TARGET_MS, TOLERANCE * this.shortestMs)) this.size = Math.max(1, this.size >> 1);
-    else this.size = Math.min(this.maximum, this.size + 1);
+    if (roundBegan === undefined) return;
+    const roundMs = now - roundBegan;
+    const isSlow = roundMs > TARGET_MS;
+    // The earlier rounds may have used a burst allowance of the link.
+    this.shortestMs = isSlow && this.rounds === 0 ? roundMs : Math.min(this.shortestMs, roundMs);
+    const maximum = Math.floor(initial * Math.min(MAX_GROWTH, Math.max(1, this.shortestMs / LAN_ROUND_MS)));
+    if ((isSlow || this.rounds > 0) && ++this.rounds <= PROBE_ROUNDS) this.size = 1;
+    else if (roundMs <= TOLERANCE * this.shortestMs) this.size = Math.min(maximum, size + 1);
+    else if (isSlow) this.size = Math.max(1, size >> 1);
+    else this.size += Math.sign(initial - size);
   }
 }

@@ -4,20 +4,22 @@ import { TransferWindow } from '../../core/replication/transfer-window.js';
 describe('the window of a state transfer', () => {
   const links: [name: string, rotationMs: number, chunkMs: number, sizes: number[]][] = [
     ['stays full on a LAN', 0.3, 0.3, [6]],
-    ['is full on a fast link with a long round trip', 100, 0.3, [6]],
+    ['grows on a fast link with a long round trip', 100, 0.3, [48]],
+    ['grows until it adds a quarter to the round trip', 20, 0.3, [24, 25]],
+    ['hardly grows where the CPU is the limit', 0.3, 2, [7, 8]],
     ['is small on a slow link', 0.3, 50, [1, 2]],
   ];
   for (const [name, rotationMs, chunkMs, expected] of links) {
     it(name, () => {
       let now = 0;
       const window = new TransferWindow({ now: () => now }, 6);
-      const sizes = Array.from({ length: 40 }, () => {
+      const sizes = Array.from({ length: 80 }, () => {
         const { size } = window;
         now += rotationMs + size * chunkMs;
         for (let chunk = 0; chunk < size; chunk++) window.delivered();
         return size;
       });
-      expect([...new Set(sizes.slice(15))]).to.have.members(expected);
+      expect([...new Set(sizes.slice(60))]).to.have.members(expected);
     });
   }
 });

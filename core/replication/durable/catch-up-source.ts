@@ -7,7 +7,7 @@ import { PartStream } from './transfers.js';
 import { Fn, comparePositions, pair } from './wire.js';
 import type { Fetch } from './wire.js';
 
-/** The most parts on their way to one member. Other messages of this node wait behind no more than these. */
+/** The parts on their way to one member at first. Other messages of this node wait behind them. */
 const WINDOW = 6;
 
 interface Transfer {
