@@ -1,4 +1,6 @@
+import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
+import { membersLacking } from '../../core/daemon/members-lacking.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import { DeployingCluster, serviceOf } from './simulated.js';
 
@@ -36,6 +38,32 @@ describe('the deployment service', () => {
     expect(await settled(rig.deploy(2, { ...FIRST, version: 2, mark: 'second' }))).to.deep.include({ nodes: NODES });
     expect(await settled(rig.add(1, 'a'))).to.include({ count: 3, mark: 'second' });
     expect(rig.engine(1).loader.definedEngine('a')!.local.releases).to.have.length(1);
+  });
+
+  it('takes no member for outdated while a ring forms', async () => {
+    await start();
+    const { sim } = rig;
+    const node = sim.node(1);
+    rig.engine(1).context.synchronizeAgain!();
+    for (const end = sim.now + 5000; node.host.featureLevelOf(2) !== undefined && sim.now < end;) await sim.run(0.1);
+    expect(node.host.featureLevelOf(2)).to.equal(undefined);
+    const lacking = membersLacking(node, 'effects', new AbortController().signal);
+    await sim.formed(...NODES);
+    expect(await lacking).to.deep.equal([]);
+  });
+
+  it('fails a read that a node without the code has passed on with UNAVAILABLE', async () => {
+    await start();
+    const { sim } = rig;
+    await settled(rig.deploy(1, FIRST));
+    rig.broken.add(3);
+    sim.crash(3);
+    sim.start(3);
+    await sim.until(() => rig.engine(3).loader.service('a')?.problem !== undefined, 'the failed import');
+    const { get } = (await settled(rig.connect(3))).service(serviceOf(FIRST), { timeoutMs: 2000 });
+    expect(await settled(get())).to.equal(0);
+    for (const node of NODES) sim.disk(node).trouble = 'hangs';
+    await settled(Promise.all([get(), get.watch().next()].map((call) => rejects(call, { code: 'UNAVAILABLE' }))));
   });
 
   it('does not count a founder whose service is restarted without its files', async () => {

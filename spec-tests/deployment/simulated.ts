@@ -37,6 +37,7 @@ export function serviceOf({ name, version, mark, failsMigration }: Source, id?: 
     migrate() {
       if (failsMigration) throw new Error('the migration fails');
     },
+    reads: { get: ({ state }): number => state.get('count') ?? 0 },
     changes: {
       add({ state }): Added {
         state.set('count', (state.get('count') ?? 0) + 1);

@@ -14,6 +14,8 @@ export interface CallOptions<R> {
   readonly perConnection?: boolean | undefined;
   /** @internal A short query that is sent before the others, also while the window is full. */
   readonly isUrgent?: boolean | undefined;
+  /** @internal It changes nothing, even if it travels as a change. */
+  readonly isRead?: boolean | undefined;
   /** The call does not keep the process alive. */
   readonly background?: boolean | undefined;
   /** Called when the reply arrives, before any later reply or notice is handled. */
@@ -57,7 +59,8 @@ export class PendingCall<R = unknown> {
   /** Rejects with `code` if the call cannot have had an effect, and else with OUTCOME_UNKNOWN. */
   giveUp(code: string, cause: string): void {
     const { kind } = this.operation;
-    if (!this.wasSent || kind === 'read' || kind === 'query') this.fail(new ClusterError(code, cause));
+    if (!this.wasSent || kind === 'read' || kind === 'query' || this.options.isRead)
+      this.fail(new ClusterError(code, cause));
     else this.fail(new ClusterError('OUTCOME_UNKNOWN', `the call may have taken effect; ${cause}`));
   }
 

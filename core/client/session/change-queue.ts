@@ -67,7 +67,8 @@ export class ChangeQueue {
     while (this.acknowledged < upTo && this.acknowledged < this.sent) {
       const slot = this.slotOf(this.acknowledged + 1)!;
       const why = 'the cluster no longer knows this session, so it cannot tell whether the change took effect';
-      slot.call.fail(new ClusterError('OUTCOME_UNKNOWN', `${why}: read the state to find out`));
+      if (slot.call.options.isRead) slot.call.giveUp('UNAVAILABLE', 'the cluster no longer knows this session');
+      else slot.call.fail(new ClusterError('OUTCOME_UNKNOWN', `${why}: read the state to find out`));
       this.release(slot);
     }
   }

@@ -67,13 +67,13 @@ export class Services {
     }
     for (const name of Object.keys(code.reads ?? {})) {
       const call = async (...args: unknown[]) =>
-        decodeOptional(await read(link, code.name, await prepare(code, name, args), options));
+        decodeOptional(await read(link, code.name, await prepare(code, name, args), { ...options, isRead: true }));
       const watch = (...args: unknown[]) =>
         untilStopped(link, options.signal, async function* (signal) {
           const invocation = await prepare(code, name, args);
           // Only the first read has a timeout, so that a service which cannot serve at all is reported.
           for (let { timeoutMs } = options, known = -1; ; timeoutMs = Infinity) {
-            const result = await read(link, code.name, invocation, { signal, timeoutMs });
+            const result = await read(link, code.name, invocation, { signal, timeoutMs, isRead: true });
             const hash = hashOf(result);
             if (hash !== known) yield decodeOptional(result);
             known = hash;
@@ -151,7 +151,7 @@ async function read(
   link: SessionClient,
   service: string,
   invocation: Invocation,
-  options: WaitOptions,
+  options: WaitOptions & { readonly isRead?: boolean },
   first = invocation,
 ): Promise<Uint8Array> {
   try {

@@ -1,5 +1,5 @@
 import { loadConfig } from '../../config/load.js';
-import { membersLacking } from '../../node/members-lacking.js';
+import { membersLacking } from '../../daemon/members-lacking.js';
 import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
 import { Refusal } from '../../protocol/refusals.js';
 import { MANAGED_CONFIG, codeOf, refused } from '../engine/contract.js';
@@ -95,7 +95,7 @@ class Management {
     try {
       if (request.kind === 'ready') return { version: (await this.change({ kind: 'ready' }, caller)).version };
       if (request.kind === 'remove') return await this.remove(request, caller);
-      const outdated = membersLacking(this.daemon.node, 'effects');
+      const outdated = () => membersLacking(this.daemon.node, 'effects', gone);
       return await push(request, this.config, (one) => this.request(one, caller), outdated);
     } finally {
       this.progress.delete(ticket);

@@ -20,7 +20,7 @@ export async function push(
   config: NodeConfig,
   request: (request: Request) => Promise<Outcome>,
   /** The members that do not know `service_settings`. */
-  outdated: readonly number[] = [],
+  findOutdated: () => Promise<readonly number[]> = () => Promise.resolve([]),
 ): Promise<PushReply> {
   if (!['push', 'rollback', 'check'].includes(kind))
     throw new Refusal('request-unknown', `this daemon does not know "${kind}": upgrade it`);
@@ -31,7 +31,8 @@ export async function push(
     throw new Error(`this node has no earlier file (${file}.previous): try another node, or push a file`);
   const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
   const written = checkedVersion(bytes, name ?? file);
-  if (outdated.length > 0 && new ConfigText(bytes, name ?? file).hasSection(SERVICE_SETTINGS))
+  const outdated = new ConfigText(bytes, name ?? file).hasSection(SERVICE_SETTINGS) ? await findOutdated() : [];
+  if (outdated.length > 0)
     throw new Error(`releases up to 0.5.0 would show ${SERVICE_SETTINGS} in cmap: upgrade ${nodeList(outdated)} first`);
   // Another copy with the same content is more likely out of date than meant to undo a change.
   const isRollback = old?.equals(bytes) === true;

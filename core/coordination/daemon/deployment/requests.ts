@@ -6,7 +6,7 @@ import { nodeList } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
-import { membersLacking } from '../../../node/members-lacking.js';
+import { membersLacking } from '../../../daemon/members-lacking.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
 import { CHUNK_BYTES, DEPLOYMENTS, MAX_BUNDLE_BYTES, describeRelease } from '../../../protocol/deployment.js';
 import type { Change, ChangeResult, DeploymentReply, DeploymentRequest } from '../../../protocol/deployment.js';
@@ -110,7 +110,7 @@ export class Requests {
     const { deployments } = this;
     let change: Change;
     try {
-      change = request.kind === 'deploy' ? await this.prepare(request.hash, chunks, progress) : request;
+      change = request.kind === 'deploy' ? await this.prepare(request.hash, chunks, progress, closed) : request;
       if (change.kind !== 'deploy' && deployments.hosted === undefined) throw new Error(notDeployed(change.service));
       closed.throwIfAborted();
       deployments.load();
@@ -135,7 +135,12 @@ export class Requests {
   }
 
   /** Refuses what it can before the cluster stores anything. */
-  private async prepare(hash: string, chunks: readonly Uint8Array[], progress: Progress): Promise<Change> {
+  private async prepare(
+    hash: string,
+    chunks: readonly Uint8Array[],
+    progress: Progress,
+    closed: AbortSignal,
+  ): Promise<Change> {
     const { deployments } = this;
     for (const member of deployments.daemon.node.members) {
       const refusal = deployments.refusalOf(member);
@@ -147,7 +152,8 @@ export class Requests {
     });
     if (RESERVED_NAMES.includes(outline.name))
       throw new Error(`Chorale has a service "${outline.name}": choose another name`);
-    const outdated = outline.effects ? membersLacking(deployments.daemon.node, 'effects') : [];
+    progress.waiting = 'the ring to form';
+    const outdated = outline.effects ? await membersLacking(deployments.daemon.node, 'effects', closed) : [];
     if (outdated.length > 0)
       throw new Error(`releases up to 0.5.0 cannot run effects: upgrade ${nodeList(outdated)} first`);
     if (JSON.stringify(outline).length > MAX_OUTLINE_LENGTH)
