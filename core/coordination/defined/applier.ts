@@ -24,7 +24,10 @@ export class Applier {
   private staged: StagedEffects | undefined;
   private timerLoggedAt = -Infinity;
 
-  constructor(private readonly part: PartHost<DefinedState>, private readonly host: DefinedEngine) {}
+  constructor(
+    private readonly part: PartHost<DefinedState>,
+    private readonly host: DefinedEngine,
+  ) {}
 
   /** Returns false if the piece is void. */
   apply(piece: Piece, ordering: OrderedContext): boolean {
@@ -33,7 +36,8 @@ export class Applier {
     if (isApplied) {
       if (piece.first) this.dropPieces();
       header.pieces.push(piece.bytes);
-      if (!piece.last && piece.bytes.length > 0 && this.host.isMigrating) this.staged ??= new StagedEffects(this.host.current);
+      if (!piece.last && piece.bytes.length > 0 && this.host.isMigrating)
+        this.staged ??= new StagedEffects(this.host.current);
       this.staged?.advance(header.pieces);
       if (piece.last) isApplied = this.applyEffects(piece, ordering);
     }
@@ -111,5 +115,4 @@ export class Applier {
       `A timer of ${this.host.name}.${timer.name} has failed in attempt ${timer.attempts!}, and ${next}: ${timer.error!}`,
     );
   }
-
 }

@@ -23,7 +23,11 @@ export class CodeAgreement {
   private loggedWarning: string | undefined;
 
   /** @param send logs an `OFFER` */
-  constructor(private readonly host: DefinedEngine, installed: Code, private readonly send: (announcement: Uint8Array) => void) {
+  constructor(
+    private readonly host: DefinedEngine,
+    installed: Code,
+    private readonly send: (announcement: Uint8Array) => void,
+  ) {
     const { context } = host;
     this.nodeId = context.nodeId;
     this.local = LocalCode.ofFile(installed, context);
@@ -143,7 +147,8 @@ export class CodeAgreement {
     const { warning, isMigrating } = this.host.upgrade;
     if (isMigrating || warning === this.loggedWarning) return;
     this.loggedWarning = warning;
-    if (warning !== undefined) this.host.context.log.log('warning', `Service ${this.host.name} on node ${this.nodeId}: ${warning}`);
+    if (warning !== undefined)
+      this.host.context.log.log('warning', `Service ${this.host.name} on node ${this.nodeId}: ${warning}`);
   }
 
   private get replica() {
@@ -155,4 +160,3 @@ function includes<M>({ encode }: { encode(message: M): Uint8Array }, messages: r
   const bytes = encode(wanted);
   return messages.some((one) => sameBytes(encode(one), bytes));
 }
-

@@ -368,5 +368,4 @@ export class DefinedEngine extends SessionEngine {
     if (node !== this.author) this.current.header.author = { node, run: this.participants.get(node)?.run ?? 0 };
     if (node !== this.nodeId) this.effectRuns.suspend();
   }
-
 }

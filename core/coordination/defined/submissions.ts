@@ -28,7 +28,10 @@ export class Submissions {
   private readonly choice: ExecutorChoice;
   private readonly detector: StallDetector;
 
-  constructor(private readonly host: DefinedEngine, clock: Clock) {
+  constructor(
+    private readonly host: DefinedEngine,
+    clock: Clock,
+  ) {
     this.choice = new ExecutorChoice(host);
     this.detector = new StallDetector(clock, {
       isMigrating: () => host.isMigrating,

@@ -38,6 +38,8 @@ export interface ServiceReport extends Omit<MemberView, 'nodeId'> {
   readonly revision: number;
   /** The deployment has replaced a service from a file. */
   readonly hasReplacedFile?: true;
+  /** Its disk does not list the service's files, so the others go on without it. */
+  readonly awaitsDisk?: true;
   /** The sequence number of the ring on which its replica has started without synchronization. */
   readonly startedOn?: number;
   /** While the service is being founded: the history of the charter under which its replica serves. */

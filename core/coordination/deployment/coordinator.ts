@@ -166,10 +166,13 @@ export class Coordinator {
     const { service, notes } = job;
     const deployment = engine.current.services.get(service);
     if (deployment?.revision !== job.revision) return this.fail(job, 'another command has changed the service since');
-    const nodes = engine.followers;
+    const hanging = engine.followers.filter((node) => engine.reportOf(node, service)?.awaitsDisk);
+    const nodes = engine.followers.filter((node) => !hanging.includes(node));
+    if (nodes.length === 0) return void (job.progress.waiting = 'the disks of the members');
     const states = nodes.map((node) => engine.viewOn(node, service).state);
     const causes = byText(nodes, (node) => engine.viewOn(node, service).text);
     if (states.every((state) => state === 'serving')) {
+      if (hanging.length > 0) notes.push(`It starts on ${nodeList(hanging)} when the disk there works again.`);
       const fromFile = nodes.filter((node) => engine.reportOf(node, service)!.hasReplacedFile);
       if (fromFile.length > 0)
         notes.push(

@@ -33,6 +33,7 @@ export class DeployedService {
   private code: LocalCode | undefined;
   private loggedProblem: string | undefined;
   private foundedAt = -Infinity;
+  private leftHistory: number | undefined;
 
   constructor(
     private readonly name: string,
@@ -71,6 +72,7 @@ export class DeployedService {
     return {
       ...{ name, revision: deployment.revision, ...this.state },
       ...(this.replacedFile === deployment.revision && { hasReplacedFile: true }),
+      ...(this.replica.abstains && { awaitsDisk: true }),
       ...(start && { startedOn: start.ring }),
       ...(hasFounded && { founded: charters.of(name)!.history!.id }),
     };
@@ -81,10 +83,10 @@ export class DeployedService {
     const { name, deployments } = this;
     const { log, nodeId, clock } = deployments.context;
     const host = deployments.node.host();
+    if (replacesFile) this.replacedFile = this.deployment.revision;
     const plugin = deployedPlugin(this.readCode(), this.charter);
     host.exchange(replacesFile ? [name] : [], [{ plugin, isDeployed: true }], 'is being upgraded');
     if (replacesFile) {
-      this.replacedFile = this.deployment.revision;
       const remedy = 'remove its "service" section, if it has one';
       log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: ${remedy}`);
     } else if (deployments.current.charters.isFounding(name)) {
@@ -103,6 +105,7 @@ export class DeployedService {
       if (this.replica.awaitsFirstRound) this.beginFirstRound();
     });
     this.endFounding();
+    this.leaveFounders();
     if (problem !== undefined && problem !== this.loggedProblem)
       log.log('error', `The deployed service ${name} does not run on node ${nodeId}, because ${problem}`);
     this.loggedProblem = problem;
@@ -132,6 +135,7 @@ export class DeployedService {
     const { upgrade, current, runsHandlers } = this.engine;
     const failure = this.problem ?? this.obstacle;
     if (failure !== undefined) return { state: 'failed', text: failure };
+    if (this.replica.abstains) return { state: 'starting', text: 'its disk hangs or fails: check the state directory' };
     if (!this.isServing) return { state: 'starting', text: this.replica.requests.availability.text };
     if (this.deployments.current.charters.isFounding(this.name))
       return { state: 'starting', text: 'its state is being created' };
@@ -144,7 +148,8 @@ export class DeployedService {
 
   private get charter(): LocalCharter | undefined {
     const { current, context } = this.deployments;
-    return current.charters.forNode(this.name, context.nodeId);
+    const charter = current.charters.forNode(this.name, context.nodeId);
+    return charter && { ...charter, replacesFile: this.replacedFile !== undefined };
   }
 
   private readCode(): LocalCode {
@@ -184,6 +189,16 @@ export class DeployedService {
     const isLate = start === undefined || context.clock.now() - start.at > FIRST_ROUND_MS;
     if (isLate || followers.length < members.length || reports.some((report) => report && !isAlike(report)))
       context.synchronizeAgain!();
+  }
+
+  /** Unanimous voters drop a node only when a write of theirs waits for its disk. An entry for another history has no other effect. */
+  private leaveFounders(): void {
+    const { deployments, name } = this;
+    const { voters, history } = deployments.current.charters.of(name) ?? {};
+    const isNeeded = voters?.unanimous === true && voters.nodes.includes(deployments.context.nodeId);
+    if (!isNeeded || !this.replica.abstains || this.leftHistory === history!.id) return;
+    this.leftHistory = history!.id;
+    deployments.order(Operations.founded, { service: name, history: 0, isNew: false });
   }
 
   /** A service that an earlier release has deployed gets its charter here, so that it does not begin empty again either. */

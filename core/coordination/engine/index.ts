@@ -11,6 +11,7 @@ import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engi
 import type { WideTopics } from '../../rings/wide/topics.js';
 import { AgreedBudget } from '../budget/agreed-budget.js';
 import type { Usage } from '../budget/budget.js';
+import { mayDifferFromFixed } from '../budget/downgrade.js';
 import { BUDGET_METRICS, budgetConditions } from '../budget/monitoring.js';
 import { KeyedMapPart } from '../idempotency/map-part.js';
 import { lockList } from './locks/list.js';
@@ -41,6 +42,10 @@ class CoordinationEngine extends SessionEngine {
       isKnown: () => rules.has('budget'),
       outdated: () => this[DURABLE]!.replica.nodesBefore(SINCE.budget)?.filter(isListed),
     });
+    const [map, keyed] = [this.part(MapPart), this.part(KeyedMapPart)];
+    this[DURABLE]!.replica.refuseDowngradeWhile(() =>
+      mayDifferFromFixed(this.budget.current, map.used, keyed.host.state),
+    );
     this[SESSIONS].parts.rights = new CallRights(this.name, this.log, coordinationRights(this.part(QueuePart).host));
   }
 

@@ -39,7 +39,7 @@ export class KeyedMapPart implements Part<Results> {
   };
 
   constructor(
-    private readonly host: PartHost<Results>,
+    readonly host: PartHost<Results>,
     private readonly map: MapPart,
   ) {
     map.results = host;

@@ -8,6 +8,8 @@ import type { Report } from './wire.js';
 export interface LocalCharter extends Charter {
   /** This node has had no part in the service before, so it has lost nothing if it has no files. */
   readonly isNewcomer: boolean;
+  /** This node has run the service from a file, so its disk may have the only state. */
+  readonly replacesFile?: boolean;
 }
 
 /** Whether the history belongs to a founding that was given up before it had a client. */
@@ -33,6 +35,13 @@ export function charteredHistory(reports: readonly Report[]): History | 'wait' |
     !charters.some((other) => isAbandoned(other, history?.id)) &&
     isQuorum(voters!, among(reports.filter(({ charter }) => charter?.history?.id === history?.id)));
   return charters.find(isBacked)?.history ?? 'wait';
+}
+
+/** Whether the members that have read their disks may begin a charter's history without the others. */
+export function mayFoundWithoutLoading(all: readonly Report[]): boolean {
+  const isEmpty = ({ history, damaged, acceptsLoss }: Report): boolean => !history && !damaged && !acceptsLoss;
+  if (!all.every((report) => (report.loading ? report.abstains : isEmpty(report)))) return false;
+  return typeof charteredHistory(all.filter(({ loading }) => !loading)) === 'object';
 }
 
 function knowCharters(reports: readonly Report[]): boolean {

@@ -2,7 +2,7 @@ import { nodeList } from '../../base/node-list.js';
 import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters } from './authority.js';
 import { AWAITING_DEVICE, NO_QUORUM, recovering, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
-import { charteredHistory } from './charter.js';
+import { charteredHistory, mayFoundWithoutLoading } from './charter.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
 import { configuredVoters, nextVoters } from './next-voters.js';
@@ -53,7 +53,8 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   if (continued !== undefined) return planOf(ring, continued);
   // Everything below begins a history or asks the operator to, and an unread disk may make that unnecessary.
   const loading = all.filter((report) => report.loading).map(nodeOf);
-  if (loading.length > 0) return recovering(`the state is being read from disk on ${nodeList(loading)}`);
+  if (loading.length > 0 && !mayFoundWithoutLoading(all))
+    return recovering(`the state is being read from disk on ${nodeList(loading)}`);
 
   const histories = rivalHistories(reports);
   const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);

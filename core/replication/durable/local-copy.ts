@@ -4,6 +4,7 @@ import { DurableLog } from '../storage/durable-log.js';
 import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
 import { isAbandoned } from './charter.js';
 import type { LocalCharter } from './charter.js';
+import { DOWNGRADE_MARK, DowngradeGuard } from './downgrade-guard.js';
 import { Metadata } from './messages.proto.js';
 import { promisedEpochOf } from './metadata.js';
 import { ReplayCheck } from './replay-check.js';
@@ -17,6 +18,8 @@ import type { Report } from './wire.js';
 const KEPT_LOG_BYTES = 64 * 1024 * 1024;
 /** A membership change blocks the clients of all nodes for dozens of token rotations, and each would wait for a step of the replay. */
 const REPLAY_PAUSE_MS = 100;
+/** A founding waits this long for the disk to list the service's files. */
+const LISTING_MS = 2000;
 
 export interface LocalCopyListener extends StateMachineListener {
   /** More of the log is on disk, or the disk's health has changed. */
@@ -33,6 +36,7 @@ export class LocalCopy<S> {
   readonly log: DurableLog;
   readonly machine: StateMachine<S>;
   readonly replay: ReplayCheck<S>;
+  readonly downgrade: DowngradeGuard = new DowngradeGuard(this);
   metadata: Metadata = Metadata.decode(new Uint8Array(0));
   /** The problem with the files, until they are replaced. */
   damage: string | undefined;
@@ -45,6 +49,7 @@ export class LocalCopy<S> {
   /** See `Metadata.seenHistory`. It is known here even while the disk is being read. */
   private seenHistory: number | undefined;
   private loadedRecords = 0;
+  private openedAt = Infinity;
   private phase: 'reading' | 'replaying' | 'loaded' = 'reading';
 
   constructor(
@@ -81,6 +86,12 @@ export class LocalCopy<S> {
     return this.phase !== 'loaded';
   }
 
+  /** See `Report.abstains`. */
+  get abstains(): boolean {
+    if (this.log.isListed || this.charter === undefined || this.charter.replacesFile) return false;
+    return this.context.clock.now() - this.openedAt >= LISTING_MS;
+  }
+
   /** Changes while the state is being read from disk or written to it. */
   get diskWork(): number {
     const { log, machine } = this;
@@ -114,7 +125,19 @@ export class LocalCopy<S> {
     });
   }
 
+  /** Prepares the files for a start with other code. */
+  checkpoint(done: () => void): void {
+    const { machine, downgrade } = this;
+    if (!downgrade.awaitsSnapshot || this.isLoading || !this.mayCompact() || this.log.health.state !== 'ok')
+      return this.replay.storeNow(done);
+    machine.save(() => {
+      downgrade.update(machine.applied);
+      this.log.sync(done);
+    });
+  }
+
   open(): void {
+    this.openedAt = this.context.clock.now();
     const staged = new StagedSnapshot(this.service);
     this.log.open(
       (record) => {
@@ -152,7 +175,8 @@ export class LocalCopy<S> {
     this.metadata = { ...this.metadata, ...change, skipped: this.service.failures.skipped };
     if (this.seenHistory === undefined) delete this.metadata.seenHistory;
     else this.metadata.seenHistory = this.seenHistory;
-    this.log.setMetadata(Metadata.encode(this.metadata));
+    const stopped = this.metadata.stopped || (this.downgrade.isMarked ? DOWNGRADE_MARK : '');
+    this.log.setMetadata(Metadata.encode({ ...this.metadata, stopped }));
     if (this.damage === undefined) return;
     // The metadata now says that the log is not intact, so the files need not show the damage any longer.
     this.damage = undefined;
@@ -191,6 +215,10 @@ export class LocalCopy<S> {
   private opened({ state, problem }: OpenedLog, staged: StagedSnapshot<S>): void {
     const { log, machine, context } = this;
     this.metadata = Metadata.decode(log.metadata);
+    if (this.metadata.stopped === DOWNGRADE_MARK) {
+      this.metadata.stopped = '';
+      this.downgrade.foundMark();
+    }
     this.seenHistory ??= this.metadata.seenHistory;
     if (this.metadata.restored) this.metadata.backup ||= log.last.epoch + log.last.index;
     if (state === 'damaged') {
@@ -220,6 +248,7 @@ export class LocalCopy<S> {
   }
 
   private progressed(): void {
+    this.downgrade.update(this.machine.applied);
     if (this.replay.isPending) return;
     if (this.phase === 'replaying' && this.machine.completed === this.machine.committed) {
       this.phase = 'loaded';

@@ -1,7 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
-import type { TurnTask } from '../../base/turns.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
   AuthorityLease,
@@ -17,13 +16,13 @@ import { turnsOf } from '../../host/turns/scheduler.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
-import { TieRule, blocksOthers, dependsOn, isUnsucceeded, needsDevice, trustsQuorum } from './authority.js';
+import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
 import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
 import type { Availability } from './availability.js';
+import { Candidacy } from './candidacy.js';
 import { CatchUpProgress } from './catch-up-progress.js';
 import { isAbandoned, withoutRemovedStates } from './charter.js';
 import type { LocalCharter } from './charter.js';
-import { Continuity } from './continuity.js';
 import { Departures } from './departures.js';
 import { Divergence } from './divergence.js';
 import { elect } from './election.js';
@@ -34,29 +33,17 @@ import { EpochLease } from './epoch-lease.js';
 import { ObservedEpoch } from './epoch-view.js';
 import { Handover } from './handover.js';
 import { LocalCopy } from './local-copy.js';
-import { Comparison, Promised, Report, Round } from './messages.proto.js';
+import { Comparison, Promised, Round } from './messages.proto.js';
+import { ReadRunner } from './read-runner.js';
 import { DISKS_FAIL, Requests } from './requests.js';
 import { Rounds } from './rounds.js';
 import type { DurableService } from './service.js';
-import { areConfigured, standingOf } from './standing.js';
-import type { Standing } from './standing.js';
+import { areConfigured } from './standing.js';
 import type { CurrentEntry } from './state-machine.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
-import { sameVoters } from './voters.js';
-import {
-  COMPARISON,
-  ELECTION_VERSION,
-  EPOCH_BYTES,
-  Fn,
-  NO_EPOCH,
-  PAIR_BYTES,
-  STOPPED_RUN,
-  decodeFetch,
-  decodeReport,
-  doubleAt,
-} from './wire.js';
-import type { EpochStart, Report as DecodedReport } from './wire.js';
+import { COMPARISON, EPOCH_BYTES, Fn, NO_EPOCH, PAIR_BYTES, decodeFetch, decodeReport, doubleAt } from './wire.js';
+import type { EpochStart, Report } from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;
@@ -68,19 +55,18 @@ function assumedContact(clock: Clock): RingContact {
   return { ...unknown, leaseMs: 0, timeoutMs: CHECK_MS, confirmedAt: () => clock.now() };
 }
 
-/** One node's part in durable replication. core/replication/durable/README.md describes the protocol. */
+/** Takes one node through the rounds and epochs of a service. core/replication/durable/README.md describes the protocol. */
 export class Replica<S> implements Durability {
   /** The handlers of the ring functions, from `Fn.REPORT` on. */
   readonly messages: readonly MessageReceiver[];
   readonly requests: Requests;
   private readonly epochLease: EpochLease;
-  private readonly contact: RingContact;
   private readonly divergence: Divergence<S>;
   private readonly copy: LocalCopy<S>;
   private readonly cluster: ClusterView;
   private readonly outbox: Outbox;
   private readonly rounds = new Rounds();
-  private readonly continuity: Continuity;
+  private readonly candidacy: Candidacy<S>;
   private readonly deadlineImport: DeadlineImport;
   private readonly transfers: Transfers<S>;
   private readonly founding: Founding;
@@ -88,18 +74,14 @@ export class Replica<S> implements Durability {
   private readonly progress: CatchUpProgress;
   private readonly handover: Handover;
   private readonly timer: Timer;
-  private readonly reading: TurnTask;
+  private readonly reading: ReadRunner;
   private epoch: Epoch<S> | undefined;
   private observed: ObservedEpoch | undefined;
   private isServing = false;
   /** Why there is no epoch. It stays until the next round has ended. */
   private verdict: Availability | undefined;
-  /** This node's report in the current round. */
-  private reported: Standing | undefined;
-  private reportedVote = 0;
   private wantsRound = false;
   private isUsed = false;
-  private accepted: ((error?: string) => void) | undefined;
 
   constructor(
     private readonly context: PluginContext,
@@ -117,11 +99,9 @@ export class Replica<S> implements Durability {
     this.departures = new Departures(service.name);
     this.progress = new CatchUpProgress(this.outbox);
     this.handover = new Handover(nodeId, clock);
-    this.reading = turnsOf(context).task(() => this.runRead());
     this.timer = clock.timer(() => this.tick());
-    this.contact = ring.extensions?.contact ?? assumedContact(clock);
-    this.epochLease = new EpochLease(clock, this.contact, cluster, () => this.requests.mayServe);
-    this.continuity = new Continuity(nodeId, clock, () => this.contact.timeoutMs);
+    const contact = ring.extensions?.contact ?? assumedContact(clock);
+    this.epochLease = new EpochLease(clock, contact, cluster, () => this.requests.mayServe);
     this.copy = new LocalCopy(context, service, limits, {
       ownEntry: (number) => this.requests.proposals.applied(number),
       progressed: () => this.progressed(),
@@ -134,7 +114,10 @@ export class Replica<S> implements Durability {
       },
       replacing: () => this.requests.proposals.forgetSent(),
     });
-    this.founding = new Founding(this.copy, this.rounds, () => this.reported && this.requestRound());
+    this.founding = new Founding(this.copy, this.rounds, () => this.candidacy.reported && this.requestRound());
+    const { rounds, founding, handover, divergence } = this;
+    this.candidacy = new Candidacy(this.copy, this.epochLease, { rounds, contact, founding, handover, divergence });
+    this.reading = new ReadRunner(turnsOf(context), this.requests, this.copy.machine);
     const inEpoch =
       (
         handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void,
@@ -166,7 +149,7 @@ export class Replica<S> implements Durability {
         if (doubleAt(body, EPOCH_BYTES) === COMPARISON) return this.onComparison(epoch, body, sender);
         const reads = body[PAIR_BYTES] === 1 ? this.requests.probes : this.requests.reads;
         if (sender === nodeId) reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
-        this.runReads();
+        this.reading.run();
       }),
       (message, sender) => {
         const fetch = decodeFetch(bodyOf(message));
@@ -241,9 +224,14 @@ export class Replica<S> implements Durability {
     return isAbandoned(this.charter, this.epoch?.plan.start.history.id);
   }
 
+  /** @internal See `Report.abstains`. */
+  get abstains(): boolean {
+    return this.copy.abstains;
+  }
+
   /** @internal See `startOnRing`. */
   get awaitsFirstRound(): boolean {
-    return this.rounds.isUnsynchronized && this.reported === undefined;
+    return this.rounds.isUnsynchronized && this.candidacy.reported === undefined;
   }
 
   get logged(): number {
@@ -276,7 +264,12 @@ export class Replica<S> implements Durability {
 
   get isSettled(): boolean {
     const voters = this.epoch?.plan.start.voters;
-    return this.isServing && !this.hasNewNodelist && voters !== undefined && areConfigured(voters, this.standing());
+    return (
+      this.isServing &&
+      !this.candidacy.hasNewNodelist &&
+      voters !== undefined &&
+      areConfigured(voters, this.candidacy.standing())
+    );
   }
 
   get status(): DurabilityStatus {
@@ -299,7 +292,8 @@ export class Replica<S> implements Durability {
     const { ringMembers } = this.rounds;
     const members = ringMembers.length > 0 ? ringMembers : [this.context.nodeId];
     const answer = this.departures.check(departure, members, this.isUsed || this.copy.machine.isUsed);
-    if (answer.isPermanent && this.hasNewNodelist) return { ...answer, obstacle: ELECTING.text, isPermanent: false };
+    if (answer.isPermanent && this.candidacy.hasNewNodelist)
+      return { ...answer, obstacle: ELECTING.text, isPermanent: false };
     const importing = this.requests.availability.state === 'serving' && this.deadlineImport.obstacleTo(departure);
     if (importing && answer.obstacle === undefined) return { ...answer, obstacle: importing };
     return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
@@ -319,18 +313,9 @@ export class Replica<S> implements Durability {
   }
 
   acceptLoss(done: (error?: string) => void, keep = false): void {
-    const { state, reason, text } = this.requests.availability;
-    if (state === 'serving') return done('it is serving, so there is no loss to accept');
-    if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return done(text);
-    if (text === this.divergenceText) return done(text);
-    // Discarding this node's state and imposing it are opposites, and the ring may have changed since the operator looked.
-    const isForeign = text === foreignState(this.service.name, this.context.nodeId).text;
-    if (keep && isForeign)
-      return done('the other nodes are serving another state; to keep this one, restore a backup of it on all nodes');
-    if (keep && reason !== 'conflict') return done('the members have no different states, so leave out --keep');
-    if (!keep && reason === 'conflict' && !isForeign) return done(text);
-    if (this.accepted !== undefined) return done('a loss is being accepted already');
-    this.accepted = done;
+    const refusal = this.candidacy.refusalOfLoss(this.requests.availability, keep);
+    if (refusal !== undefined) return done(refusal);
+    this.candidacy.acceptLoss(done);
     this.requestRound();
   }
 
@@ -339,7 +324,7 @@ export class Replica<S> implements Durability {
   }
 
   checkpoint(done: () => void): void {
-    this.service.timekeeper.record(() => this.copy.machine.betweenEntries(() => this.copy.replay.storeNow(done)));
+    this.service.timekeeper.record(() => this.copy.machine.betweenEntries(() => this.copy.checkpoint(done)));
   }
 
   /** @internal See `Operations.nodesBefore`. */
@@ -350,6 +335,11 @@ export class Replica<S> implements Durability {
   /** @internal See `DiskSpace.postponesSnapshot`. */
   postponeSnapshotsWhile(holds: () => boolean): void {
     this.copy.log.space.postponesSnapshot = holds;
+  }
+
+  /** @internal See `DowngradeGuard.mayDiffer`. */
+  refuseDowngradeWhile(holds: () => boolean): void {
+    this.copy.downgrade.mayDiffer = holds;
   }
 
   /** @internal Members compare their states only with those that report the same version. */
@@ -382,7 +372,7 @@ export class Replica<S> implements Durability {
   configurationChanged({ members }: Configuration): void {
     this.rounds.endRing();
     this.endRound();
-    this.endAcceptance('the membership has changed; check chorale status, and try again');
+    this.candidacy.endAcceptance('the membership has changed; check chorale status, and try again');
     this.ringLeft(members);
   }
 
@@ -401,7 +391,7 @@ export class Replica<S> implements Durability {
   setCharter(charter: LocalCharter | undefined): void {
     if (JSON.stringify(charter) === JSON.stringify(this.charter)) return;
     this.copy.charter = charter;
-    if (this.reported !== undefined && (this.epoch === undefined || this.isAbandoned)) this.requestRound();
+    if (this.candidacy.reported !== undefined && (this.epoch === undefined || this.isAbandoned)) this.requestRound();
   }
 
   /** @internal Takes the place of synchronization. Call `beginFirstRound` when all members have done the same. */
@@ -412,7 +402,7 @@ export class Replica<S> implements Durability {
 
   /** @internal */
   beginFirstRound(): void {
-    this.outbox.send(Fn.REPORT, this.report());
+    this.outbox.send(Fn.REPORT, this.candidacy.report());
   }
 
   syncInit(members: readonly number[], ringId: RingId): void {
@@ -420,17 +410,12 @@ export class Replica<S> implements Durability {
   }
 
   syncProcess(): boolean {
-    return this.context.ring.multicast(Fn.REPORT, [this.report()]);
+    return this.context.ring.multicast(Fn.REPORT, [this.candidacy.report()]);
   }
 
   syncActivate(): void {
     this.copy.isRingForming = false;
     this.decide();
-  }
-
-  /** The nodelist has changed since this node's report, so a new round is due. */
-  private get hasNewNodelist(): boolean {
-    return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
   }
 
   private get isTwoNode(): boolean {
@@ -443,85 +428,28 @@ export class Replica<S> implements Durability {
     return (copy.isLoading || epoch?.durable.has(context.nodeId) === false) && copy.log.health.state !== 'failing';
   }
 
-  private standing(): Standing {
-    const hasDiverged = this.divergence.refusal !== undefined;
-    return {
-      ...standingOf(this.copy, this.handover.isStopping),
-      acceptsLoss: this.accepted !== undefined,
-      hasDiverged,
-    };
-  }
-
-  /** A node of release 0.3 does not resign before it stops, so its exit has to do. */
-  private get hasOnlyLostEndedVoters(): boolean {
-    const voters = this.copy.machine.start?.voters;
-    const absent = voters?.nodes.filter((node) => !this.rounds.ringMembers.includes(node)) ?? [];
-    return absent.length > 0 && trustsQuorum(voters!) && absent.every((node) => this.contact.hasEnded(node));
-  }
-
-  private report(): Uint8Array {
-    const { context, service } = this;
-    const standing = (this.reported = this.standing());
-    const { quorumVotes, restartQuorumVotes } = this.cluster.rules();
-    this.epochLease.reporting(standing.resigns);
-    this.reportedVote = this.epochLease.vote;
-    this.copy.noteNewcomer();
-    return Report.encode({
-      ...standing,
-      ...this.copy.report(),
-      ...this.founding.report(),
-      ...(this.charter && { charter: this.charter }),
-      knowsCharters: true,
-      round: this.rounds.current!,
-      member: {
-        node: context.nodeId,
-        run: standing.hasDiverged ? STOPPED_RUN : service.run,
-        announcement: service.announcement(),
-        code: service.operations.own,
-        nodelist: { nodes: standing.configured.nodes },
-      },
-      skipped: service.failures.skipped,
-      applied: standing.hasDiverged ? 0 : this.copy.machine.completed,
-      unbroken:
-        this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
-      tieVote: this.reportedVote,
-      electionVersion: ELECTION_VERSION,
-      ...(context.ring.supports?.('directPath') && { direct: true }),
-      quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
-      generation: service.generation,
-      nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
-      now: Number(context.machine.epochNs() / 1000n),
-    });
-  }
-
   private tick(): void {
     const checkMs = this.cluster.rules().disjoint ? UNANIMOUS_CHECK_MS : CHECK_MS;
     this.timer.start(checkMs, checkMs / 2);
-    this.continuity.tick(checkMs);
+    this.candidacy.continuity.tick(checkMs);
     this.transfers.forgetUnused();
     this.founding.poll();
-    if (this.reported !== undefined) this.progress.announce(this.copy.diskWork, this.awaitsDisk);
+    if (this.candidacy.reported !== undefined) this.progress.announce(this.copy.diskWork, this.awaitsDisk);
     this.checkStanding();
     if (this.isServing && !this.wantsRound) this.divergence.proceed();
     if (this.handover.isPending) this.update();
   }
 
   private checkStanding(): void {
-    if (this.reported === undefined) return;
-    const hasNewVote = this.epoch === undefined && this.reportedVote !== this.epochLease.vote;
-    const standing = this.standing();
-    // An epoch that has begun before this node caught up does not wait for its disk.
-    const { resigns, lagging, storing } = this.reported;
-    if (standing.storing) Object.assign(standing, { resigns, lagging, storing });
-    if (hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(standing)) this.requestRound();
+    if (this.candidacy.isOutdated(this.epoch !== undefined)) this.requestRound();
   }
 
   private quorumChanged(): void {
     if (!this.context.quorum.quorate) {
-      this.continuity.lose();
+      this.candidacy.continuity.lose();
       this.verdict = NO_QUORUM;
       // Only a new round lifts the verdict, however soon quorum returns.
-      if (this.reported?.quorate === true) this.requestRound();
+      if (this.candidacy.reported?.quorate === true) this.requestRound();
     }
     this.checkStanding();
     this.update();
@@ -538,7 +466,7 @@ export class Replica<S> implements Durability {
     if (!this.rounds.isCurrent(round)) return;
     this.endRound();
     this.rounds.next();
-    this.outbox.send(Fn.REPORT, this.report());
+    this.outbox.send(Fn.REPORT, this.candidacy.report());
     this.update();
   }
 
@@ -546,7 +474,7 @@ export class Replica<S> implements Durability {
     this.epoch?.close();
     this.divergence.endEpoch();
     this.departures.endRound();
-    this.epoch = this.observed = this.reported = undefined;
+    this.epoch = this.observed = this.candidacy.reported = undefined;
     this.wantsRound = false;
     this.outbox.forget();
     this.setServing(undefined);
@@ -563,11 +491,11 @@ export class Replica<S> implements Durability {
     const plan = 'epoch' in outcome ? outcome : undefined;
     const before = this.verdict;
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
-    this.settleResignation(plan, reports);
+    this.candidacy.settleResignation(plan, reports);
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan, reports);
     else if (reports.some(({ member, loading }) => loading && member.node === context.nodeId)) this.verdict = LOADING;
-    else if (!this.reported!.quorate) this.verdict = NO_QUORUM;
+    else if (!this.candidacy.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     if (plan !== undefined && this.epoch === undefined) this.observed = new ObservedEpoch(plan);
@@ -578,24 +506,12 @@ export class Replica<S> implements Durability {
       this.epochLease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
       context.log.log('warning', `Service ${service.name} is unavailable on node ${context.nodeId}: ${verdict.text}`);
-    if (verdict !== undefined && this.reported!.acceptsLoss) this.endAcceptance(verdict.text);
+    if (verdict !== undefined && this.candidacy.reported!.acceptsLoss) this.candidacy.endAcceptance(verdict.text);
     this.founding.decided(reports, plan !== undefined);
     this.update();
   }
 
-  /** A resignation costs this node its say in a tie, unless the round shows that nobody goes on without it. */
-  private settleResignation(plan: Plan | undefined, reports: readonly DecodedReport[]): void {
-    const { nodeId, quorum } = this.context;
-    const own = reports.find(({ member }) => member.node === nodeId)!;
-    const isNeeded = plan !== undefined && dependsOn(plan.start.voters, nodeId);
-    this.continuity.decided(plan?.start.voters);
-    this.epochLease.decided(plan, this.copy.log.last.epoch, isNeeded);
-    if (!isNeeded || !own.resigns || !isUnsucceeded(own, reports)) return;
-    this.epochLease.regainTieVote();
-    if (quorum.quorate) this.continuity.joined(plan.start.voters);
-  }
-
-  private begin(plan: Plan, reports: readonly DecodedReport[]): void {
+  private begin(plan: Plan, reports: readonly Report[]): void {
     const { context, service, copy, outbox, transfers } = this;
     const { nodeId, clock, log: logger } = context;
     this.verdict = undefined;
@@ -615,7 +531,7 @@ export class Replica<S> implements Durability {
           restart: () => this.requests.reads.restart(),
           confirmed: (barrier, index) => {
             this.requests.reads.delivered(barrier, index);
-            this.runReads();
+            this.reading.run();
           },
         },
         store: (change) => copy.store(change),
@@ -625,7 +541,7 @@ export class Replica<S> implements Durability {
         joined: () => {
           copy.joined();
           if (plan.latecomers.includes(nodeId) && !plan.isNewCluster) this.storeCatchUp();
-          if (!this.wantsRound) this.continuity.joined(plan.start.voters);
+          if (!this.wantsRound) this.candidacy.continuity.joined(plan.start.voters);
           // A snapshot may have left no entry to apply.
           this.progressed();
         },
@@ -670,7 +586,7 @@ export class Replica<S> implements Durability {
     this.transfers.forget(sender);
     if (sender !== this.context.nodeId) return;
     // This node has caught up, and can now become a voter.
-    if (epoch.plan.latecomers.includes(sender) && !this.reported!.resigns) this.requestRound();
+    if (epoch.plan.latecomers.includes(sender) && !this.candidacy.reported!.resigns) this.requestRound();
   }
 
   private progressed(): void {
@@ -681,21 +597,7 @@ export class Replica<S> implements Durability {
       this.checkStanding();
       this.update();
     }
-    this.runReads();
-  }
-
-  /** The first does not wait for a turn, since each might begin within an entry. */
-  private runReads(): void {
-    if (this.runRead()) this.reading.run();
-  }
-
-  /** Returns true if another may be ready. `progressed` follows an entry that is half applied. */
-  private runRead(): boolean {
-    if (this.copy.machine.isMidEntry) return false;
-    let hasMore = false;
-    this.requests.probes.proceed(this.applied);
-    this.requests.reads.proceed(this.applied, () => (hasMore = true));
-    return hasMore;
+    this.reading.run();
   }
 
   private setServing(epoch: Epoch<S> | undefined): void {
@@ -714,16 +616,9 @@ export class Replica<S> implements Durability {
     );
     probes.open((barrier) => epoch.multicastBarrier(barrier, true));
     if (this.copy.machine.isUsed) epoch.direct?.choice.used();
-    this.endAcceptance(undefined);
+    this.candidacy.endAcceptance(undefined);
     if (this.divergence.refusal === undefined) this.deadlineImport.begin(epoch.plan);
     this.copy.machine.saveIfSkipped();
-  }
-
-  private endAcceptance(error: string | undefined): void {
-    const { accepted } = this;
-    this.accepted = undefined;
-    if (this.reported !== undefined) this.reported.acceptsLoss = false;
-    accepted?.(error);
   }
 
   private update(): void {
@@ -736,15 +631,16 @@ export class Replica<S> implements Durability {
     else if (!canCommit) availability = unavailable('disks', DISKS_FAIL);
     else if (epoch?.isCatchingUp === true) availability = CATCHING_UP;
     // After a repair, clients can own something only from the next epoch on.
-    const isRejoining = availability === SERVING && this.reported!.hasDiverged;
+    const isRejoining = availability === SERVING && this.candidacy.reported!.hasDiverged;
     const refusal = availability.state === 'unavailable' ? undefined : this.divergence.refusal;
     requests.update(refusal ?? (isRejoining ? ELECTING : availability), canCommit);
-    this.runReads();
+    this.reading.run();
     if (this.handover.isPending) this.handOver(availability);
   }
 
   private handOver(availability: Availability): void {
-    const { handover, epoch, reported } = this;
+    const { handover, epoch } = this;
+    const { reported } = this.candidacy;
     const hasNothingToGive = availability.state === 'unavailable' || this.copy.isLoading || this.copy.isStoring;
     if (hasNothingToGive || (epoch?.isCatchingUp && epoch.plan.latecomers.includes(this.context.nodeId)))
       return handover.end();

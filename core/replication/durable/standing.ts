@@ -7,6 +7,7 @@ import { sameVoters, votersOf } from './voters.js';
 export type Standing = Pick<
   Report,
   | 'loading'
+  | 'abstains'
   | 'quorate'
   | 'ownVotes'
   | 'disjointQuorums'
@@ -27,6 +28,7 @@ export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Sta
   const lagging = copy.isStoring || (disjoint && copy.log.health.state !== 'ok');
   return {
     loading: copy.isLoading,
+    ...(copy.abstains && { abstains: true }),
     quorate: quorum.quorate,
     configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
     ownVotes,

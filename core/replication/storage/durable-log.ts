@@ -63,6 +63,7 @@ export class DurableLog {
   metadata: Uint8Array = NOTHING;
   committed = 0;
   private entries = new Entries();
+  private recovery: Recovery | undefined;
   private readonly limits: LogLimits;
   private readonly writer: LogWriter;
   private readonly snapshotRetry: Timer;
@@ -99,11 +100,12 @@ export class DurableLog {
    */
   open(load: (record: Uint8Array) => void, done: (opened: OpenedLog) => void): void {
     const { disk, clock, rankOf, pauseMs } = this.options;
-    const found = new Recovery(rankOf);
+    const found = (this.recovery = new Recovery(rankOf));
     const reader = new RetryingReader(disk, clock, (error) => this.writer.disk.report(error), pauseMs);
     runSteps(reader, found.run(load), () => {
       invariant(this.files === 'closed' && this.writer.queue.sequence === 0, 'a log is read before it is changed');
       const { problem } = found;
+      this.recovery = undefined;
       this.entries = found.entries;
       this.snapshot = found.snapshot;
       this.metadata = found.metadata;
@@ -119,6 +121,11 @@ export class DurableLog {
         else done({ state: isEmpty ? 'empty' : 'intact' });
       });
     });
+  }
+
+  /** False while `open` waits for the names of the files. */
+  get isListed(): boolean {
+    return this.recovery === undefined || this.recovery.listing.files !== undefined;
   }
 
   /** The position before the first entry in memory. It is after `snapshot` only while the disk cannot keep up. */

@@ -79,7 +79,12 @@ class ExecutorRun extends ClusterRun {
     const latestMs = new Map<number, number>();
     const callers = [...nodeIds, ...nodeIds].map(async (node, at) => {
       const { quick } = (await this.connect(node)).service(serviceOf(1));
-      await new Promise<void>((resolve) => cluster.program(node).clock.timer(resolve).start((at * farMs) / 3));
+      await new Promise<void>((resolve) =>
+        cluster
+          .program(node)
+          .clock.timer(resolve)
+          .start((at * farMs) / 3),
+      );
       for (let calls = 0; calls < 40; calls++) {
         const began = cluster.now;
         await quick();
@@ -88,7 +93,6 @@ class ExecutorRun extends ClusterRun {
     });
     await cluster.settled(Promise.all(callers));
     for (const [node, ms] of latestMs) {
-      if (process.env['EX']) console.log({ distant, farMs, node, ms });
       if (ms > 4 * HOP_MS + SLACK_MS + (node === distant ? 2 * farMs : 0))
         this.violate(NEAR, `${ms.toFixed(1)} ms on node ${node}, with node ${distant} at ${farMs} ms`);
     }

@@ -53,7 +53,7 @@ class ReplicaRun extends ClusterRun {
     await this.heal();
     await this.deployed(1, 'a');
     const episodes = [this.duringChange, this.duringFounding, this.missedFounding, this.reusedName, this.withoutCode];
-    for (const episode of this.random.shuffled(episodes)) {
+    for (const episode of [...this.random.shuffled(episodes), this.hangingDisk]) {
       this.stage = episode.name;
       await episode.call(this);
       const survivors = await this.garbage.survivors();
@@ -90,6 +90,24 @@ class ReplicaRun extends ClusterRun {
     rules.crash(...random.shuffled(rules.running).slice(0, Math.floor((this.nodeIds.length - 1) / 2)));
     rules.start(absent);
     await this.expectService(await this.writers(rules.running));
+  }
+
+  /** A member's disk hangs before a deployment, or from its commit on. That member cannot look for an earlier state. */
+  private async hangingDisk(): Promise<void> {
+    const { rig, cluster, random } = this;
+    const [node, ...others] = random.shuffled(this.nodeIds) as [number, ...number[]];
+    if (others.length === 0) return;
+    const outcome = rig.deploy(others[0]!, this.source('d'));
+    const end = cluster.now + random.pick([0, 5000]);
+    while (!rig.engine(others[0]!).current.services.has('d') && cluster.now < end) await cluster.run(0.05);
+    cluster.disk(node).trouble = 'hangs';
+    await cluster.run(500);
+    const writers = (await this.writers(this.nodeIds)).filter((one) => one !== node);
+    if (writers.length > 0) await cluster.settled(outcome);
+    await this.expectService(writers);
+    cluster.disk(node).trouble = undefined;
+    const result = await cluster.settled(outcome);
+    if (result instanceof Error) throw result;
   }
 
   /** An absent node keeps the removed state, and may even go on running it. */

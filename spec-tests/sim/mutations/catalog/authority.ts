@@ -114,7 +114,7 @@ export const authorityMutations: readonly Mutation[] = [
   liveness(
     'loses-an-unused-tie-vote',
     'a resignation that no epoch has used costs no vote',
-    'replica.ts',
+    'candidacy.ts',
     'dependsOn(plan.start.voters, nodeId)',
     'false',
   ),

@@ -17,8 +17,8 @@ export const deploymentMutations: readonly Mutation[] = [
     'returns-early',
     'a deployment ends when it serves on all members',
     COORDINATOR,
-    'const nodes = engine.followers;',
-    'const nodes: number[] = [];',
+    "states.every((state) => state === 'serving')",
+    'true',
   ),
   mutation(
     'ignores-the-last-outcome',
@@ -74,8 +74,15 @@ export const deploymentMutations: readonly Mutation[] = [
   ofReplica(
     'takes-newcomer-for-damaged',
     'a node that has missed a founding has lost nothing',
-    'replication/durable/replica.ts',
+    'replication/durable/candidacy.ts',
     'this.copy.noteNewcomer();',
+    '',
+  ),
+  ofReplica(
+    'founding-waits-for-every-disk',
+    'a hanging disk does not stop a founding',
+    'replication/durable/election.ts',
+    ' && !mayFoundWithoutLoading(all)',
     '',
   ),
   ofReplica(

@@ -95,7 +95,7 @@ export const mistakeMutations: readonly Mutation[] = [
   mutation(
     'skip-stays-local',
     'one command has all nodes skip an entry',
-    'replica.ts',
+    'candidacy.ts',
     'skipped: service.failures.skipped,',
     'skipped: [],',
     SKIPPED,

@@ -79,7 +79,7 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     id: 'procedures-gives-up-the-tie-vote',
     breaks: 'a resignation that no epoch has used costs no tie vote',
     fault: 'full disks cost the tie vote',
-    file: 'core/replication/durable/replica.ts',
+    file: 'core/replication/durable/candidacy.ts',
     find: 'const isNeeded = plan !== undefined && dependsOn(plan.start.voters, nodeId);',
     replace: 'const isNeeded = false;',
     properties: [Property.COMPLETES],

@@ -1,0 +1,149 @@
+import type { RingContact } from '../../base/ring.js';
+import { dependsOn, isUnsucceeded, trustsQuorum } from './authority.js';
+import { foreignState } from './availability.js';
+import type { Availability } from './availability.js';
+import { Continuity } from './continuity.js';
+import type { Divergence } from './divergence.js';
+import type { Plan } from './election.js';
+import type { EpochLease } from './epoch-lease.js';
+import type { Founding } from './founding.js';
+import type { Handover } from './handover.js';
+import type { LocalCopy } from './local-copy.js';
+import { Report } from './messages.proto.js';
+import type { Rounds } from './rounds.js';
+import { standingOf } from './standing.js';
+import type { Standing } from './standing.js';
+import { sameVoters } from './voters.js';
+import { ELECTION_VERSION, STOPPED_RUN } from './wire.js';
+import type { Report as DecodedReport } from './wire.js';
+
+interface ReportSources<S> {
+  readonly rounds: Rounds;
+  readonly contact: RingContact;
+  readonly founding: Founding;
+  readonly handover: Handover;
+  readonly divergence: Divergence<S>;
+}
+
+/** Writes this node's report for each election, and knows whether the last one still holds. */
+export class Candidacy<S> {
+  readonly continuity: Continuity;
+  /** This node's report in the current round. */
+  reported: Standing | undefined;
+  private reportedVote = 0;
+  private accepted: ((error?: string) => void) | undefined;
+
+  constructor(
+    private readonly copy: LocalCopy<S>,
+    private readonly epochLease: EpochLease,
+    private readonly sources: ReportSources<S>,
+  ) {
+    const { nodeId, clock } = copy.context;
+    this.continuity = new Continuity(nodeId, clock, () => sources.contact.timeoutMs);
+  }
+
+  /** The nodelist has changed since this node's report, so a new round is due. */
+  get hasNewNodelist(): boolean {
+    return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
+  }
+
+  standing(): Standing {
+    const hasDiverged = this.sources.divergence.refusal !== undefined;
+    return {
+      ...standingOf(this.copy, this.sources.handover.isStopping),
+      acceptsLoss: this.accepted !== undefined,
+      hasDiverged,
+    };
+  }
+
+  report(): Uint8Array {
+    const { context, service } = this.copy;
+    const standing = (this.reported = this.standing());
+    const { quorumVotes, restartQuorumVotes } = context.cluster!.rules();
+    this.epochLease.reporting(standing.resigns);
+    this.reportedVote = this.epochLease.vote;
+    this.copy.noteNewcomer();
+    return Report.encode({
+      ...standing,
+      ...this.copy.report(),
+      ...this.sources.founding.report(),
+      ...(this.copy.charter && { charter: this.copy.charter }),
+      knowsCharters: true,
+      round: this.sources.rounds.current!,
+      member: {
+        node: context.nodeId,
+        run: standing.hasDiverged ? STOPPED_RUN : service.run,
+        announcement: service.announcement(),
+        code: service.operations.own,
+        nodelist: { nodes: standing.configured.nodes },
+      },
+      skipped: service.failures.skipped,
+      applied: standing.hasDiverged ? 0 : this.copy.machine.completed,
+      unbroken:
+        this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
+      tieVote: this.reportedVote,
+      electionVersion: ELECTION_VERSION,
+      ...(context.ring.supports?.('directPath') && { direct: true }),
+      quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
+      generation: service.generation,
+      nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),
+      now: Number(context.machine.epochNs() / 1000n),
+    });
+  }
+
+  /** Whether this node's report no longer holds, which calls for a new round. */
+  isOutdated(hasEpoch: boolean): boolean {
+    if (this.reported === undefined) return false;
+    const hasNewVote = !hasEpoch && this.reportedVote !== this.epochLease.vote;
+    const standing = this.standing();
+    // An epoch that has begun before this node caught up does not wait for its disk.
+    const { resigns, lagging, storing } = this.reported;
+    if (standing.storing) Object.assign(standing, { resigns, lagging, storing });
+    return hasNewVote || JSON.stringify(this.reported) !== JSON.stringify(standing);
+  }
+
+  /** A resignation costs this node its say in a tie, unless the round shows that nobody goes on without it. */
+  settleResignation(plan: Plan | undefined, reports: readonly DecodedReport[]): void {
+    const { nodeId, quorum } = this.copy.context;
+    const own = reports.find(({ member }) => member.node === nodeId)!;
+    const isNeeded = plan !== undefined && dependsOn(plan.start.voters, nodeId);
+    this.continuity.decided(plan?.start.voters);
+    this.epochLease.decided(plan, this.copy.log.last.epoch, isNeeded);
+    if (!isNeeded || !own.resigns || !isUnsucceeded(own, reports)) return;
+    this.epochLease.regainTieVote();
+    if (quorum.quorate) this.continuity.joined(plan.start.voters);
+  }
+
+  /** Why the operator may not accept a loss on this node now. */
+  refusalOfLoss({ state, reason, text }: Availability, keep: boolean): string | undefined {
+    if (state === 'serving') return 'it is serving, so there is no loss to accept';
+    if (state === 'recovering' || reason === 'disks' || reason === 'no-quorum') return text;
+    if (text === this.sources.divergence.refusal?.text) return text;
+    // Discarding this node's state and imposing it are opposites, and the ring may have changed since the operator looked.
+    const isForeign = text === foreignState(this.copy.service.name, this.copy.context.nodeId).text;
+    if (keep && isForeign)
+      return 'the other nodes are serving another state; to keep this one, restore a backup of it on all nodes';
+    if (keep && reason !== 'conflict') return 'the members have no different states, so leave out --keep';
+    if (!keep && reason === 'conflict' && !isForeign) return text;
+    return this.accepted && 'a loss is being accepted already';
+  }
+
+  /** The reports say so until `endAcceptance`. */
+  acceptLoss(done: (error?: string) => void): void {
+    this.accepted = done;
+  }
+
+  endAcceptance(error: string | undefined): void {
+    const { accepted } = this;
+    this.accepted = undefined;
+    if (this.reported !== undefined) this.reported.acceptsLoss = false;
+    accepted?.(error);
+  }
+
+  /** A node of release 0.3 does not resign before it stops, so its exit has to do. */
+  private get hasOnlyLostEndedVoters(): boolean {
+    const voters = this.copy.machine.start?.voters;
+    const absent = voters?.nodes.filter((node) => !this.sources.rounds.ringMembers.includes(node)) ?? [];
+    return absent.length > 0 && trustsQuorum(voters!) && absent.every((node) => this.sources.contact.hasEnded(node));
+  }
+}
