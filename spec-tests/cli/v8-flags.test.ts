@@ -8,6 +8,7 @@ const MIB = 1024 * 1024;
 
 interface Sizes {
   readonly started: number;
+  readonly duringThreadStart: number;
   readonly afterThread: number;
 }
 
@@ -15,15 +16,13 @@ describe("V8's memory for a daemon's new objects", function () {
   this.timeout(20_000);
 
   const sizes = (...options: readonly string[]): Sizes => {
-    const node = [...options, ...programFile(NEW_SPACE)];
+    const node = ['--expose-gc', ...options, ...programFile(NEW_SPACE)];
     const env = { ...process.env, NODE_OPTIONS: '' };
     return JSON.parse(execFileSync(process.execPath, node, { encoding: 'utf8', env })) as Sizes;
   };
 
-  it('grows to 4 MiB while a daemon starts, and doubles at most once while a busy daemon starts a thread', () => {
-    const { started, afterThread } = sizes();
-    expect(started).to.equal(4 * MIB);
-    expect(afterThread).to.be.oneOf([4 * MIB, 8 * MIB]);
+  it('grows to 4 MiB while a daemon starts, and stays so during and after the start of a thread', () => {
+    expect(sizes()).to.deep.equal({ started: 4 * MIB, duringThreadStart: 4 * MIB, afterThread: 4 * MIB });
   });
 
   it('stays below that where less is asked for', () => {
