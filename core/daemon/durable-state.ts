@@ -13,6 +13,10 @@ export type CurrentIndices = Required<Pick<DurableState, 'services' | 'missing'>
 export async function currentIndices(host: PluginHost, waitMs = 0): Promise<CurrentIndices> {
   const durable = host.services.filter((service) => service.durability !== undefined && !isUnfounded(service));
   const results = await Promise.all(durable.map((service) => currentIndex(service, waitMs)));
+  // A node that is new or was absent may have learned of these only during the wait.
+  for (const service of deployedNames(host))
+    if (!results.some((result) => result.service === service))
+      results.push({ service, reason: 'it is deployed, but this node has not loaded it yet' });
   const services = results.filter((result) => 'index' in result);
   const missing = results.filter((result) => 'reason' in result);
   if (missing.length === 0 || (waitMs > 0 && services.length > 0)) return { services, missing };
@@ -20,6 +24,12 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   throw new Error(
     `the state of ${service} may be out of date on this node: ${reason}. Use another node, or --state-dir`,
   );
+}
+
+/** A plugin for an earlier release may have the deployment service's name. */
+function deployedNames(host: PluginHost): string[] {
+  const hosted = host.service(DEPLOYMENTS);
+  return (hosted?.running && (hosted.engine as { deployedNames?: string[] }).deployedNames) || [];
 }
 
 /** The deployment service has no state until enough members run it, which some releases never do. */

@@ -11,6 +11,7 @@ import {
   statSync,
   write,
 } from 'node:fs';
+import type { Stats } from 'node:fs';
 import { open, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
@@ -50,6 +51,11 @@ export function namedFile(name: string, standard: 0 | 1): NamedFile {
     path = isAbsolute(target) ? target : `${directory}/${target}`;
   }
   throw new Error(`${name} is a loop of symbolic links: name another file`);
+}
+
+/** Undefined only if there is no such file. Unlike `existsSync`, it throws for any other error, so that no unseen file is replaced. */
+export function statIfPresent(path: string): Stats | undefined {
+  return statSync(path, { throwIfNoEntry: false });
 }
 
 /** The path to replace, for content that must stay in a file. */

@@ -1,6 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { membersLacking } from '../../core/daemon/members-lacking.js';
+import { currentIndices } from '../../core/daemon/durable-state.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import { DeployingCluster, serviceOf } from './simulated.js';
 
@@ -24,6 +25,24 @@ describe('the deployment service', () => {
     rig.sim.crash(3);
     rig.sim.start(3);
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
+  });
+
+  it('lets no backup pass for complete on a node that has missed a deployment', async () => {
+    await start();
+    const { sim } = rig;
+    sim.crash(3);
+    await sim.formed(1, 2);
+    await settled(rig.deploy(1, FIRST));
+    await settled(rig.add(1, 'a'));
+    sim.start(3);
+    const { host } = sim.node(3);
+    const isCatchingUp = (): boolean =>
+      sim.node(3).members.length === 3 && host.service(DEPLOYMENTS)?.durability?.status.state === 'recovering';
+    await sim.until(isCatchingUp, 'the catch-up');
+    const missing = async () => (await settled(currentIndices(host, 60_000))).missing.map(({ service }) => service);
+    expect(await missing()).to.deep.equal(['a']);
+    await settled(rig.add(3, 'a'));
+    expect(await missing()).to.deep.equal([]);
   });
 
   it('lets the file serve on if the migration of its first deployment fails', async () => {

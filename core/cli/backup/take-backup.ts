@@ -1,4 +1,4 @@
-import { open, rename, rm, stat } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,7 +7,7 @@ import { diskDirectoryOf } from '../../base/service-disk.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
 import { using } from '../../platform/file-system.js';
-import { isTerminal, namedFile, scratchFile, writeStream } from '../../platform/named-file.js';
+import { isTerminal, namedFile, scratchFile, statIfPresent, writeStream } from '../../platform/named-file.js';
 import type { Stream } from '../../platform/named-file.js';
 import { packageVersion } from '../../platform/version.js';
 import type { DurableState } from '../../protocol/control.js';
@@ -78,12 +78,12 @@ export async function takeBackup(options: BackupOptions): Promise<BackupSummary>
 type Fill = (handle: FileHandle) => Promise<BackupSummary>;
 
 async function toFile(path: string, fill: Fill): Promise<BackupSummary> {
-  const existing = await stat(path).catch(() => undefined);
-  if (existing?.isFile() === false) throw failed(`${path} is not a regular file: name the file to write`);
+  if (statIfPresent(path)?.isFile() === false) throw failed(`${path} is not a regular file: name the file to write`);
   const temporary = `${path}.${process.pid}.new`;
   try {
     const summary = await using(await open(temporary, 'wx', 0o600), fill);
-    const file = summary.missing !== undefined && (existing?.size ?? 0) > 0 ? `${path}.partial` : path;
+    // Another backup may have written the file meanwhile.
+    const file = summary.missing !== undefined && (statIfPresent(path)?.size ?? 0) > 0 ? `${path}.partial` : path;
     await rename(temporary, file);
     await syncDirectory(dirname(path));
     return file === path ? summary : { ...summary, file };

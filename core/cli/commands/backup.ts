@@ -3,7 +3,7 @@ import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { identityOf } from '../../platform/directory-disk.js';
-import { isStandardOutput, namedFile } from '../../platform/named-file.js';
+import { isStandardOutput, namedFile, statIfPresent } from '../../platform/named-file.js';
 import type { DurableState } from '../../protocol/control.js';
 import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
 import { backupSource } from '../backup/backup-source.js';
@@ -175,7 +175,7 @@ async function refuseRunningNode(stateDir: string, choice: DaemonChoice): Promis
   control.close();
   // A daemon that cannot tell its state directory may be using this one.
   const usesOther = await withControl(choice, (client) => client.stateDirIdentity())
-    .then(async (used) => used !== (await identityOf(stateDir).catch(() => undefined)))
+    .then(async (used) => used !== (statIfPresent(stateDir) && (await identityOf(stateDir))))
     .catch(() => false);
   if (!usesOther) throw failed(`the daemon is running, and uses ${stateDir}: stop it on every node first`);
 }

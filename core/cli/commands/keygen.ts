@@ -9,7 +9,14 @@ import { satelliteKey } from '../../base/satellite-keys.js';
 import type { CommandError } from '../../command/context.js';
 import { createFile, replaceFile } from '../../platform/durable-file.js';
 import { KeyFile } from '../../platform/key-file.js';
-import { isStandardOutput, isTerminal, namedFile, regularPath, writeStream } from '../../platform/named-file.js';
+import {
+  isStandardOutput,
+  isTerminal,
+  namedFile,
+  regularPath,
+  writeStream,
+  statIfPresent,
+} from '../../platform/named-file.js';
 import type { NamedFile, Stream } from '../../platform/named-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
@@ -125,7 +132,7 @@ async function writeKey(file: string, size: number, force: boolean): Promise<voi
   try {
     await mkdir(dirname(file), { recursive: true });
     if (!force) return await createFile(file, key, { mode: KEY_MODE });
-    if (existsSync(file)) {
+    if (statIfPresent(file) !== undefined) {
       const { previous } = new KeyFile(file);
       await rm(previous, { force: true });
       await link(file, previous);

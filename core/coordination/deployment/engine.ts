@@ -93,6 +93,11 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     return this.state;
   }
 
+  /** A backup is complete only with these. */
+  get deployedNames(): string[] {
+    return [...this.state.services.keys()];
+  }
+
   /** The state has every committed change, and the members' lists of services are known. */
   get isCurrent(): boolean {
     return this.availability.state === 'serving' && !this.ring.synchronizing;
