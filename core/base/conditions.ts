@@ -27,8 +27,10 @@ export interface ConditionDefinition {
   readonly notes?: string;
 }
 
+/** @internal */
 type Placeholder<Text> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Placeholder<Rest> : never;
 
+/** @internal */
 type PlaceholderValues<Text> = [Placeholder<Text>] extends [never]
   ? [values?: Readonly<Record<string, string | number>>]
   : [values: Readonly<Record<Placeholder<Text>, string | number>>];

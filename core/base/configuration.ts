@@ -10,3 +10,8 @@ export interface ConfigurationView {
   /** Reports each key with this prefix that is added, changed or deleted, until the engine stops. */
   follow(prefix: string, changed: (key: string) => void): void;
 }
+
+/** @internal Whether the configuration has a `service` section with this name. */
+export function listsService(view: Pick<ConfigurationView, 'get' | 'keys'>, name: string): boolean {
+  return view.keys('service.').some((key) => /^service\.\d+\.name$/.test(key) && view.get(key) === name);
+}

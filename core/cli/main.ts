@@ -53,10 +53,10 @@ function endWith(error: unknown, args: readonly string[]): number {
   const message = messageOf(error);
   const exitCode = error instanceof CommandError ? error.exitCode : CommandExit.FAILED;
   const code = error instanceof CommandError ? error.code : undefined;
-  const refusal = refusalOf(error);
+  const refusalCode = refusalOf(error);
   const json = (args.includes('--') ? args.slice(0, args.indexOf('--')) : args).includes('--json');
   process.stderr.write(
-    json ? `${JSON.stringify({ error: { exitCode, code, message, refusal } })}\n` : `chorale: ${message}\n`,
+    json ? `${JSON.stringify({ error: { exitCode, code, message, refusalCode } })}\n` : `chorale: ${message}\n`,
   );
   return exitCode;
 }

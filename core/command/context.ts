@@ -38,7 +38,7 @@ export class CommandError extends Error {
     /** The daemon's error code, such as CS_ERR_NOT_EXIST, for scripts. */
     readonly code?: string,
     /** The cause of the daemon's refusal, such as `config-outdated`. */
-    readonly refusal?: string,
+    readonly refusalCode?: string,
   ) {
     super(message);
   }

@@ -33,6 +33,13 @@ export const MEMBERSHIP = defineConditions({
     text: 'the configuration is unsafe: {hazard}',
     notes: 'The running file [allows two quorums](running.md#validation). Correct it, and push it.',
   },
+  'two-node-without-fencing': {
+    severity: 'warning',
+    text: 'with two_node and no fencing, a partition loses acknowledged changes of service {names}; use a quorum device, or set up fencing',
+    notes:
+      'It appears once [durable state](../concepts/guarantees.md#two_node-can-lose-changes) is in use, unless the fence ' +
+      "service, fenced or Pacemaker's fencer runs.",
+  },
   'packets-unlisted': {
     severity: 'critical',
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',
@@ -224,6 +231,11 @@ export const NETWORK = defineConditions({
       'cause: packet loss, a full receive buffer, or the MTU if only long frames are missing. The node leaves the ' +
       'ring if this persists. The others show `node … does not receive retransmitted messages`.',
   },
+  'relay-beside-drbd': {
+    severity: 'critical',
+    text: 'the relay hides a broken path on which DRBD stops replicating, so work can move to outdated data; set totem.relay to no',
+    notes: 'See [programs with their own connections](links.md#programs-with-their-own-connections).',
+  },
   'leases-beside-sbd': {
     severity: 'warning',
     text: 'leases are in force beside sbd, so resources can run twice if a killed daemon restarts within the watchdog timeout; remove totem.host_timeout',
@@ -234,7 +246,7 @@ export const NETWORK = defineConditions({
     text: "there is no TCP connection to node {nodes}; open the ring's ports for TCP",
     notes:
       'Without [these ports](ports.md), empty nodes cannot ask an absent node for its state, and only a timeout detects ' +
-      'a killed daemon. On a ring without leases, only `chorale doctor` reports this.',
+      'a killed daemon. Without `host_timeout`, only `chorale doctor` reports this.',
   },
   'path-broken': {
     severity: 'warning',

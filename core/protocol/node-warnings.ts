@@ -1,5 +1,6 @@
 import { bySeverity } from '../base/conditions.js';
 import type { Condition } from '../base/conditions.js';
+import { KNOWN_GROUPS, hasGroup } from '../base/known-groups.js';
 import { duration } from '../base/duration.js';
 import { conditionsIn } from './condition-views.js';
 import { MEMBERSHIP, NETWORK, NODE } from './node-conditions.js';
@@ -12,8 +13,6 @@ const SLOW_ROTATION = 0.25;
 /** A membership change is reported for this long. */
 const RECENT_MS = 60_000;
 const MAX_LISTED_PATHS = 8;
-/** The overview escapes the NUL at the name's end. */
-const SBD_GROUP = 'sbd:cluster\\x00';
 
 /** A condition, and the service that reports it, unless the node itself does. */
 export type NodeCondition = Condition & { readonly service?: string };
@@ -228,13 +227,21 @@ function leaseWarnings({ failover }: Overview): Condition[] {
   return [NETWORK.raise('lease-too-short', { nodeId, roundTripMs: Math.round(slowestMs), leaseMs, neededMs })];
 }
 
-/** Only on a ring with leases are all members known to listen on TCP. */
-function detectionWarnings({ failover, groups, lastChange, nowMs }: Overview): Condition[] {
-  if (failover === undefined || failover.leaseMs === 0) return [];
+/** A cluster with Corosync's file may have Corosync's firewall rules too, so only `chorale doctor` reports its TCP ports. */
+function detectionWarnings({ failover, groups, nodes, lastChange, nowMs }: Overview): Condition[] {
+  if (failover === undefined) return [];
+  const hasLeases = failover.leaseMs > 0;
   const isSettled = lastChange !== undefined && nowMs - lastChange.timeMs >= RECENT_MS;
-  const blocked = failover.members.flatMap(({ nodeId, process }) => (isSettled && !process ? nodeId : []));
+  // Every release that announces its full version listens.
+  const shouldListen = (id: number): boolean =>
+    hasLeases ||
+    (failover.hostTimeoutMs > 0 &&
+      nodes.some(({ nodeId, version = '' }) => nodeId === id && /^\d+\.\d+\.\d/.test(version)));
+  const blocked = failover.members.flatMap(({ nodeId, process }) =>
+    isSettled && !process && shouldListen(nodeId) ? nodeId : [],
+  );
   return [
-    ...(groups.some(({ name }) => name === SBD_GROUP) ? [NETWORK.raise('leases-beside-sbd')] : []),
+    ...(hasLeases && hasGroup(groups, KNOWN_GROUPS.sbd) ? [NETWORK.raise('leases-beside-sbd')] : []),
     ...(blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: blocked.join(', ') })] : []),
   ];
 }

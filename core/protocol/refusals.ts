@@ -35,7 +35,7 @@ export type RefusalCode = keyof typeof REFUSALS;
 /** The daemon throws this to give the command a more specific code than that of its request. */
 export class Refusal extends Error {
   constructor(
-    readonly refusal: RefusalCode,
+    readonly refusalCode: RefusalCode,
     message: string,
   ) {
     super(message);
@@ -45,7 +45,7 @@ export class Refusal extends Error {
 /** A refusal as a client gets it. A later daemon may have further codes. */
 export class RefusedRequest extends CsError {
   constructor(
-    readonly refusal: string,
+    readonly refusalCode: string,
     advice: string,
   ) {
     super('ERR_FAILED_OPERATION', advice);
@@ -54,6 +54,6 @@ export class RefusedRequest extends CsError {
 
 /** The code that an error carries, in the daemon, a client or a command. */
 export function refusalOf(thrown: unknown): RefusalCode | undefined {
-  const code: unknown = thrown instanceof Error && Reflect.get(thrown, 'refusal');
+  const code: unknown = thrown instanceof Error && Reflect.get(thrown, 'refusalCode');
   return typeof code === 'string' ? (code as RefusalCode) : undefined;
 }

@@ -32,6 +32,7 @@ export { addressText } from '../client/cfg/address-text.js';
 export { decodeConfig } from '../config/text/decode.js';
 export { ConfigText } from '../config/config-text.js';
 export { editClusterConfig, editClusterFile } from '../cli/commands/edit-cluster-file.js';
+export type { ConfigEditOptions } from '../cli/commands/edit-cluster-file.js';
 
 // The machine, for commands that run beside the daemon
 export { readClusterConf } from '../cli/commands/cluster-conf-file.js';

@@ -11,6 +11,8 @@ const MAIN_CALLS: Readonly<Record<string, readonly string[]>> = {
   'programming/connection': ['chorale Cluster.topic'],
   'programming/embedded': ['chorale startNode'],
   'programming/services': ['chorale/sdk defineService', 'chorale Cluster.service'],
+  'programming/effects': ['chorale/sdk defineEffect'],
+  'programming/plugin-configuration': ['chorale/sdk/engine parseConfig', 'chorale/sdk/cli ConfigText'],
   'programming/testing-services': ['chorale/testing runWithFaults'],
   'programming/replicated-engine': [
     'chorale/sdk definePlugin',

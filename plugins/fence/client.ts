@@ -7,6 +7,7 @@ import type { FenceEvent } from './state.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 export type { FenceEvent, FenceNodeStatus, FenceStatus, Port, PortStatus };
+export type { MethodEvidence, MethodStatus } from './evidence/verdict.js';
 
 /** A node's name in the configuration, or its id. */
 export type NodeName = string | number;

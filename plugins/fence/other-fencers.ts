@@ -1,3 +1,4 @@
+import { KNOWN_GROUPS } from 'chorale/sdk/engine';
 import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { FenceStatus } from './status.js';
@@ -7,10 +8,13 @@ export function runDirectoryOf({ settings }: PluginContext): string {
   return settings['run_dir'] ?? '/var/run';
 }
 
-/** Finds other fencers by their process groups, whose names end with a NUL. */
+/** Finds other fencers by their process groups. */
 export function otherFencersOf(context: PluginContext): FenceStatus['otherFencers'] {
   const cpg = context.service?.<{ nodesOf(group: string): number[] }>('cpg');
-  return { fenced: cpg?.nodesOf('fenced:daemon\0') ?? [], pacemaker: cpg?.nodesOf('stonith-ng\0') ?? [] };
+  return {
+    fenced: cpg?.nodesOf(KNOWN_GROUPS.fenced) ?? [],
+    pacemaker: cpg?.nodesOf(KNOWN_GROUPS.pacemakerFencer) ?? [],
+  };
 }
 
 /** Throws if the original fenced runs on this node or on its ring. The two would fence each victim twice, and disagree on its state. */

@@ -61,7 +61,7 @@ export interface FenceStatus {
   readonly otherFencers: { readonly fenced: readonly number[]; readonly pacemaker: readonly number[] };
   /** Errors in the configuration. */
   readonly problems: readonly string[];
-  /** The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
+  /** @internal The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
   readonly quorumWarnings?: readonly Condition[];
 }
 

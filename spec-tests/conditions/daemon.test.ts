@@ -2,6 +2,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { connect } from 'chorale';
+import { openCpg } from 'chorale/cpg';
+import { ControlClient } from '../../core/client/control-client.js';
+import { conditionsOf } from '../../core/protocol/node-warnings.js';
 import { reservePort } from '../../core/platform/free-port.js';
 import { CHORALE, TestCluster, start } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
@@ -75,10 +79,47 @@ describe('codes on a daemon', () => {
     expect((await json('config', 'push', old)).error).to.include({
       exitCode: 1,
       code: 'CS_ERR_FAILED_OPERATION',
-      refusal: 'config-outdated',
+      refusalCode: 'config-outdated',
     });
     expect(await json('config', 'push', '--dry-run', old)).to.include({ refusalCode: 'config-outdated' });
-    expect((await json('node', 'remove', '1')).error).to.include({ refusal: 'node-is-last' });
-    expect((await json('plugin', 'unload', 'none')).error).to.include({ refusal: 'plugin-refused' });
+    expect((await json('node', 'remove', '1')).error).to.include({ refusalCode: 'node-is-last' });
+    expect((await json('plugin', 'unload', 'none')).error).to.include({ refusalCode: 'plugin-refused' });
   });
+});
+
+describe('two nodes with two_node and host_timeout', () => {
+  let cluster: TestCluster;
+  let path: string;
+  let control: ControlClient;
+
+  before(async () => {
+    cluster = await TestCluster.make({ nodes: 2, quorum: ['provider: corosync_votequorum', 'two_node: 1'] });
+    for (const node of [1, 2]) cluster.configure(node, ['host_timeout: 500']);
+    await cluster.formed();
+    path = join(cluster.runDirectory, 'choraled-n1.sock');
+    control = await ControlClient.connect({ path });
+  });
+  after(() => {
+    control?.close();
+    return cluster.close();
+  });
+
+  async function endsWithGroup(group: string, holds: () => Promise<boolean>): Promise<void> {
+    expect(await holds()).to.equal(true);
+    const cpg = await openCpg({ path });
+    await cpg.join(group);
+    await eventually(`the effect of ${group}`, async () => !(await holds())).finally(() => cpg.close());
+  }
+
+  it('warn only of durable state that nothing fences for', async () => {
+    const warns = async () =>
+      conditionsOf(await control.overview()).some(({ code }) => code === 'two-node-without-fencing');
+    expect(await warns()).to.equal(false);
+    const client = await connect({ path });
+    await client.map.set('color', 'red').finally(() => client.close());
+    await endsWithGroup('stonith-ng\0', warns);
+  });
+
+  it('leave a killed daemon to the timeouts beside sbd', () =>
+    endsWithGroup('sbd:cluster\0', async () => (await control.overview()).failover!.detectsExits));
 });

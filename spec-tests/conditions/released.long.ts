@@ -39,7 +39,7 @@ describe('commands and daemons with and without codes', () => {
         const { error } = await json(oldCommand, 'config', 'push', file);
         expect((await json(CHORALE, 'config', 'push', file)).error).to.deep.equal({
           ...error,
-          refusal: 'config-outdated',
+          refusalCode: 'config-outdated',
         });
 
         await daemons[1]!.kill();

@@ -1,3 +1,4 @@
+import { KNOWN_GROUPS, hasGroup } from '../../base/known-groups.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
@@ -13,8 +14,6 @@ const REPEAT_MS = 10_000;
 /** The daemon replies to a waiting drain well within this time. */
 const REPLY_MS = 1000;
 const NO_ANSWER = 'the daemon does not respond, so the node is not drained: see its log';
-/** Their names end with a NUL, which the overview escapes. */
-const PACEMAKER_GROUP = /^(crmd|pacemakerd|cib)(\\x00)?$/;
 const NODE_ARGUMENT = ['[node]', 'its name, id or address (default: this node)'] as const;
 
 interface DrainOptions extends JsonOption {
@@ -72,7 +71,7 @@ async function drain(name: string | undefined, options: DrainOptions, context: C
   );
   const notes = [
     ...(keepsWorkloads ? ['It runs Corosync or a release without drains, so its workloads were not moved.'] : []),
-    ...(groups.some((group) => PACEMAKER_GROUP.test(group.name))
+    ...(hasGroup(groups, KNOWN_GROUPS.pacemakerController)
       ? ['Pacemaker\'s resources were not moved: Pacemaker does that when it stops, or with "pcs node standby".']
       : []),
   ];

@@ -2,7 +2,9 @@ import type { CommandContext } from '../../command/command-io.js';
 import { failed } from '../../command/context.js';
 import { ConfigText } from '../../config/config-text.js';
 import { ConfigError } from '../../config/errors.js';
-import type { EditOptions, editFile } from '../../management/cli/edit-file.js';
+import type { ConfigEditOptions, editFile } from '../../management/cli/edit-file.js';
+
+export type { ConfigEditOptions };
 
 /**
  * Changes the managed corosync.conf of all nodes, as `chorale config push` does. `edit` gets the local node's file, one character for
@@ -22,7 +24,7 @@ export const editClusterFile: typeof editFile = async (...args) =>
 export function editClusterConfig(
   context: CommandContext,
   edit: (file: ConfigText) => void,
-  options: EditOptions = {},
+  options: ConfigEditOptions = {},
 ): Promise<{ readonly version: number; readonly notes: readonly string[]; readonly refusal?: string } | undefined> {
   const change = (text: string): string => {
     try {

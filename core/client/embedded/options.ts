@@ -108,6 +108,11 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
   };
 }
 
+/** Whether a node on a network lacks a state directory. Nodes on loopback are for development, where that is intended. */
+export function losesState({ stateDir, nodes }: ReturnType<typeof settingsOf>): boolean {
+  return stateDir === undefined && !nodes.every(({ addresses }) => addresses.every(isLoopback));
+}
+
 function peersOf({ nodes, name = 'local' }: EmbeddedOptions): EmbeddedPeer[] {
   if (nodes === undefined) return [peerOf(name, { id: 1, address: '127.0.0.1' })];
   const isList = Array.isArray(nodes) && nodes.every(isText);

@@ -11,9 +11,9 @@ export interface ParsedConfig {
   readonly root: ParsedSection;
   /** The syntax errors, each with its cause and remedy. */
   readonly problems: readonly { readonly line: number; readonly text: string }[];
-  /** Whether every section is closed exactly once. */
+  /** @internal Whether every section is closed exactly once. */
   readonly isBalanced: boolean;
-  /** The text as the parser has divided it. Line 1 is at index 0. */
+  /** @internal The text as the parser has divided it. Line 1 is at index 0. */
   readonly lines: readonly string[];
 }
 

@@ -1,3 +1,4 @@
+import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import { loadEncryption } from '../../config/load.js';
 import type { Answers } from '../../net/failure-detector/liveness-connections.js';
 import { AloneTransport } from '../../net/alone-transport.js';
@@ -23,13 +24,13 @@ export function cfgOf({ node }: Composition): CfgEngine | undefined {
   return node.host.service('cfg')?.engine as CfgEngine | undefined;
 }
 
-function nodesIn(group: string, { node }: Composition): number[] {
+export function nodesIn(group: string, { node }: Composition): number[] {
   return (node.host.service('cpg')?.engine as CpgEngine | undefined)?.nodesOf(group) ?? [];
 }
 
 /** The DLM has its own connections, and would hang on a path that the relay hides, where otherwise a node is fenced. */
 function relayObstacle(daemon: Composition): string | undefined {
-  const [user] = nodesIn('dlm:controld\0', daemon);
+  const [user] = nodesIn(KNOWN_GROUPS.dlm, daemon);
   return user === undefined ? undefined : `dlm_controld runs on node ${user}`;
 }
 
@@ -150,7 +151,7 @@ export const failureDetectorPart = definePart('failure detector', (daemon) => {
   const { unlisted, onUnlisted } = daemon.get(peersPart);
   const answers: Answers = { report: reporter(daemon) };
   // Pacemaker would count on a reset at once, which sbd omits if the daemon restarts within its watchdog timeout.
-  const hasSbd = (): boolean => daemon.config.totem.hostTimeoutMs === 0 && nodesIn('sbd:cluster\0', daemon).length > 0;
+  const hasSbd = (): boolean => nodesIn(KNOWN_GROUPS.sbd, daemon).length > 0;
   const witness = new TcpFailureDetector(failureDetectorOptionsOf(daemon.config), daemon.log, answers, hasSbd);
   const configure = (config = daemon.config): void => witness.configure(failureDetectorOptionsOf(config, unlisted));
   onUnlisted(configure);

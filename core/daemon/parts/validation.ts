@@ -1,3 +1,5 @@
+import type { Condition } from '../../base/conditions.js';
+import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
@@ -5,17 +7,17 @@ import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
 import type { Candidate, Restart } from '../../config/validation/validator-process.js';
 import { runsDrbd } from '../../platform/drbd.js';
+import { MEMBERSHIP, NETWORK } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';
+import { nodesIn } from './network.js';
 import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
 import { pluginsPart } from './reload.js';
 
 const MAX_RUN_MS = 60_000;
-const RELAY_BESIDE_DRBD =
-  'the relay hides a broken path on which DRBD stops replicating, so work can move to outdated data; set totem.relay to no';
 
 export const validationPart = definePart('validation', (daemon) => new Validation(daemon));
 
@@ -37,8 +39,14 @@ export class Validation implements Part {
   }
 
   extendOverview(overview: Overview): Overview {
-    const hazards = [...this.hazards, ...(this.daemon.config.totem.relay && runsDrbd() ? [RELAY_BESIDE_DRBD] : [])];
-    return hazards.length === 0 ? overview : { ...overview, configHazards: hazards.join('\n') };
+    return this.hazards.length === 0 ? overview : { ...overview, configHazards: this.hazards.join('\n') };
+  }
+
+  conditions(): Condition[] {
+    const { daemon } = this;
+    // The ring of an embedded node does not decide where its host's DRBD is promoted.
+    const isEmbedded = daemon.get(dependencies.options).invocation === undefined;
+    return [...(isEmbedded ? [] : relayBesideDrbd(daemon.config)), ...unfencedTwoNode(daemon)];
   }
 
   basicFaults(config: ClusterConfig): Fault[] {
@@ -74,4 +82,19 @@ export class Validation implements Part {
       });
     });
   }
+}
+
+/** The file alone cannot tell this: Pacemaker may fence, and most clusters with `two_node` have no durable state. */
+function unfencedTwoNode(daemon: Composition): Condition[] {
+  const { config, node } = daemon;
+  if (!config.quorum.twoNode || config.nodes.length === 1 || node.host.service('fence') !== undefined) return [];
+  if ([KNOWN_GROUPS.pacemakerFencer, KNOWN_GROUPS.fenced].some((group) => nodesIn(group, daemon).length > 0)) return [];
+  const used = node.host.services.filter(({ running, durability }) => running && durability?.status.isUsed);
+  const names = used.map(({ name }) => name).join(', ');
+  return names === '' ? [] : [MEMBERSHIP.raise('two-node-without-fencing', { names })];
+}
+
+/** Two nodes have no third one that could relay. */
+export function relayBesideDrbd({ totem, nodes }: ClusterConfig, root = '/'): Condition[] {
+  return totem.relay && nodes.length > 2 && runsDrbd(root) ? [NETWORK.raise('relay-beside-drbd')] : [];
 }

@@ -12,7 +12,8 @@ import { ask } from './manage.js';
 /** Each lost round means that another push has succeeded. */
 const MAX_ROUNDS = 16;
 
-export interface EditOptions {
+/** As the options of `chorale config push`. */
+export interface ConfigEditOptions {
   readonly allowDown?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
@@ -21,7 +22,7 @@ export interface EditOptions {
 export async function editFile(
   context: CommandContext,
   edit: (text: string) => string,
-  { allowDown = false, force = false, dryRun = false }: EditOptions,
+  { allowDown = false, force = false, dryRun = false }: ConfigEditOptions,
 ): Promise<PushReply | undefined> {
   const { configFile: name } = await withControl(context.daemon(), (control) => control.overview());
   if (name === EMBEDDED_SOURCE)

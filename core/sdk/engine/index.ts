@@ -105,6 +105,7 @@ export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 export { directiveWord, itemsBelow, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
 export type { ParsedConfig } from '../../config/syntax/tree.js';
 export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
+export { listsService } from '../../base/configuration.js';
 export type { DirectivePath } from '../../config/directives/index.js';
 
 // cluster.conf
@@ -122,6 +123,7 @@ export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js
 export type { ClusterPorts } from '../../base/cluster-ports.js';
 export type { ConfigurationView } from '../../base/configuration.js';
 export type { FabricPort, FenceState, Fencing, LocalWork } from '../../base/fencing.js';
+export { KNOWN_GROUPS } from '../../base/known-groups.js';
 export type { Files } from '../../base/files.js';
 export type { Machine } from '../../base/machine.js';
 export type { Arming, Power, Watchdog } from '../../base/power.js';

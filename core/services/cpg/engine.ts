@@ -1,6 +1,7 @@
 import { setU32 } from '../../base/bytes.js';
 import type { Clock } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
+import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
@@ -22,7 +23,7 @@ import { Holds } from './holds.js';
 import { checkList } from './lists.js';
 import type { Lists } from './lists.js';
 import { Membership } from './membership.js';
-import { CONTROLLER_GROUP, checkPacemaker } from './pacemaker.js';
+import { checkPacemaker } from './pacemaker.js';
 import type { Group } from './processes.js';
 import { NO_MARK, markOf } from './outside.js';
 import type { DeliveredMessage, OutsideNodes, ProxyAccess } from './outside.js';
@@ -235,7 +236,7 @@ export class CpgEngine implements ServiceEngine {
   }
 
   checkDeparture(departure: Departure): DepartureAnswer {
-    return checkPacemaker(this.nodesOf(CONTROLLER_GROUP), departure);
+    return checkPacemaker(this.nodesOf(KNOWN_GROUPS.pacemakerController), departure);
   }
 
   dump(): unknown {

@@ -2,9 +2,6 @@ import { nodeList } from '../../base/node-list.js';
 import { stays } from '../../host/departure.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 
-/** The group of Pacemaker's controllers. */
-export const CONTROLLER_GROUP = 'crmd\0';
-
 /** A rebooted node is a member before its Pacemaker has started, and can take no resources until then. */
 export function checkPacemaker(controllers: readonly number[], departure: Departure): DepartureAnswer {
   if (departure.kind !== 'stop' || controllers.length === 0) return {};

@@ -23,6 +23,8 @@ export async function takeoverHazard(
   if (status.services.some(({ service }) => service === 'fence')) return undefined;
   const runsOnBothSides = quorum.provider === 'none' || quorum.flags.includes('2Node');
   if (runsOnBothSides || usesAgents(configuration)) return NO_FENCING;
+  // With a quorum device, holder leases take the place of ring leases.
+  if (quorum.qdevice !== undefined || quorum.qdeviceMissing) return undefined;
   if (failover?.leaseMs !== 0 || configuration.takeoverDelay > failover.timeoutsMs) return undefined;
   return `${NO_LEASES} ${failover.timeoutsMs} ms`;
 }

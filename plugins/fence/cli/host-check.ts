@@ -12,6 +12,7 @@ import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.j
 import { ONLY_HEURISTICS, vouchAdvice } from '../evidence/verdict.js';
 import { findAgent, readMetadata, runAgent } from './metadata.js';
 import { checkQuorum } from './quorum-check.js';
+import { checkSettings } from './settings-check.js';
 
 /** Every agent accepts these, whatever its metadata says. */
 const ALWAYS_KNOWN = ['agent', 'nodename', 'action', 'option'];
@@ -27,7 +28,8 @@ interface Findings {
 
 /** Checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
 const hostCheck: HostCheck = async (keys) => {
-  const { nodes, devices, problems, watchdogSeconds } = readConfiguration(keys);
+  const configuration = readConfiguration(keys);
+  const { nodes, devices, problems, watchdogSeconds } = configuration;
   const agents = new Map<string, AgentMetadata>();
   const found: Findings = { errors: new Set(problems), warnings: new Set(), agents };
   for (const agent of new Set(devices.map((device) => device.agent))) {
@@ -54,7 +56,7 @@ const hostCheck: HostCheck = async (keys) => {
   return {
     errors: [...found.errors],
     hazards: [...hazards, ...quorum.hazards],
-    warnings: [...found.warnings, ...quorum.warnings],
+    warnings: [...found.warnings, ...quorum.warnings, ...checkSettings(configuration)],
   };
 };
 

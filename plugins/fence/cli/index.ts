@@ -53,7 +53,9 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .action(async (json: JsonOption) => {
       const status = await withService(daemon(), openFence, (client) => client.status());
       const { conditions, warnings } = printedConditions(conditionsOf(status));
-      show(io, json, { ...status, conditions, warnings }, () => statusLines(status, warnings, io.style).join('\n'));
+      // The conditions include the quorum's.
+      const printed = { ...status, quorumWarnings: undefined, conditions, warnings };
+      show(io, json, printed, () => statusLines(status, warnings, io.style).join('\n'));
       if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
     });
   withJson(fence.command('history'))

@@ -14,9 +14,11 @@ export interface NodePort extends PortEvidence {
   readonly hasStatus: boolean;
 }
 
+/** `pending`: a device has yet to answer. A method with that or with `none` does not count. */
+export type MethodEvidence = 'on' | 'vouched' | 'presumed' | 'pending' | 'none';
+
 export interface Verdict {
-  /** `pending`: a device has yet to answer. A method with that or with `none` does not count. */
-  readonly evidence: 'on' | 'vouched' | 'presumed' | 'pending' | 'none';
+  readonly evidence: MethodEvidence;
   /** The cause and the remedy, if the method does not count or needs the operator. */
   readonly text?: string;
 }
@@ -25,7 +27,7 @@ export interface MethodStatus {
   readonly name: string;
   readonly devices: readonly string[];
   /** Missing in the status of an earlier release. */
-  readonly evidence?: Verdict['evidence'];
+  readonly evidence?: MethodEvidence;
 }
 
 export const ONLY_HEURISTICS = 'it has only heuristics, which cut nothing off: add a power or fabric device to it';

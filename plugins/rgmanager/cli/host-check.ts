@@ -1,13 +1,16 @@
 import { accessSync, constants } from 'node:fs';
 import type { HostCheck } from 'chorale/sdk/cli';
+import { listsService } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
 import { documentOf, mayRun } from '../configuration/source.js';
-import { problemText } from '../configuration/types.js';
+import { problemText, waivesFencing } from '../configuration/types.js';
 import type { Resource } from '../configuration/types.js';
 import { loadHere } from './local-host.js';
 
 const SEARCHED = [...(process.env['PATH']?.split(':') ?? []), '/usr/sbin'];
+const WITHOUT_FENCING =
+  'with <rm fencing="no">, services run twice if their node is cut off or its daemon dies: load chorale/fence instead';
 
 const isExecutable = (path: string): boolean => attempt(() => (accessSync(path, constants.X_OK), true)) === true;
 
@@ -29,6 +32,7 @@ const hostCheck: HostCheck = async (keys) => {
     children.forEach(check);
   };
   for (const service of configuration.services) if (mayRun(source, service)) check(service.root);
+  if (waivesFencing(configuration.attributes) && !listsService(keys, 'chorale/fence')) warnings.add(WITHOUT_FENCING);
   return { errors: [...errors], warnings: [...warnings] };
 };
 

@@ -149,3 +149,8 @@ export const EMPTY_CONFIGURATION: RmConfiguration = {
 export function problemText({ line, text }: Problem): string {
   return line === 0 ? text : `line ${line}: ${text}`;
 }
+
+/** Whether these attributes of `<rm>` have `fencing="no"`. */
+export function waivesFencing(attributes: Readonly<Record<string, string>> = {}): boolean {
+  return /^(no|0|off|false)$/i.test(attributes['fencing'] ?? '');
+}

@@ -1,6 +1,7 @@
 import { clearanceOf } from 'chorale/sdk/agents';
 import { turnsOf } from 'chorale/sdk/engine';
 import type { Fencing, LeasedQuorum, LocalWork, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
+import { waivesFencing } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { lostNodes } from '../model/membership.js';
 import type { Introduction } from '../model/membership.js';
@@ -98,8 +99,7 @@ export class Member {
   /** `<rm fencing="no">`, which counts only without the fence service. */
   get doesWithoutFencing(): boolean {
     const { inEffect, latest } = this.dependencies.configurations;
-    const value = (inEffect ?? latest)?.configuration.attributes['fencing'] ?? '';
-    return this.fencing === undefined && /^(no|0|off|false)$/i.test(value);
+    return this.fencing === undefined && waivesFencing((inEffect ?? latest)?.configuration.attributes);
   }
 
   /** The reason why this node may start no service. */

@@ -7,7 +7,13 @@ const LEASES = { ...SEVERAL, 'totem.host_timeout': 500 };
 const CASES: [title: string, values: Record<string, string | number | undefined>, warning: RegExp][] = [
   ['accepts one node', {}, /^$/],
   ['accepts leases', LEASES, /^$/],
-  ['accepts fencing', { ...SEVERAL, [FENCING_DOCUMENT_KEY]: '["cluster",{},[]]' }, /^$/],
+  ['accepts fencing', { ...SEVERAL, 'service.1.name': 'chorale/fence' }, /^$/],
+  ['accepts a quorum device', { ...SEVERAL, 'quorum.device.model': 'net' }, /^$/],
+  [
+    'warns of devices without the fence service',
+    { ...SEVERAL, [FENCING_DOCUMENT_KEY]: '["cluster",{},[]]' },
+    /neither/,
+  ],
   ['warns of timeouts', SEVERAL, /neither fencing nor leases/],
   ['warns of two_node, which has no leases', { ...LEASES, 'quorum.two_node': 1 }, /both sides/],
   ['warns of a missing quorum provider', { ...LEASES, 'quorum.provider': undefined }, /both sides/],

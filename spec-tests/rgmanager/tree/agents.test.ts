@@ -70,6 +70,12 @@ exit $(cat ${directory}/code)\n`;
     rmSync(directory, { recursive: true });
   });
 
+  it('warns of fencing="no" in the check of the file', async () => {
+    expect((await check('')).warnings).to.deep.equal([]);
+    attributes += ' fencing="no"';
+    expect((await check('')).warnings.join()).to.include('services run twice');
+  });
+
   it("gives one of rgmanager's agents the original's environment", async () => {
     writeAgent('own/app.sh', APP_METADATA);
     const [plain, enforced] = await started(app('a', 'port="80"') + app('b', '__enforce_timeouts="1"'));

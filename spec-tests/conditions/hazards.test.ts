@@ -1,0 +1,77 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect } from 'chai';
+import { losesState, settingsOf } from '../../core/client/embedded/options.js';
+import type { ClusterConfig } from '../../core/config/model.js';
+import { relayBesideDrbd } from '../../core/daemon/parts/validation.js';
+import { hasDrbd } from '../../core/platform/drbd.js';
+import { statIfPresent } from '../../core/platform/named-file.js';
+import { warningsOf } from '../../core/protocol/node-warnings.js';
+import { checkSettings } from '../../plugins/fence/cli/settings-check.js';
+import { withFailover } from '../cli/warnings.js';
+
+describe('hazardous choices', () => {
+  let root: string;
+  beforeEach(() => (root = mkdtempSync(join(tmpdir(), 'chorale-hazards-'))));
+  afterEach(() => rmSync(root, { recursive: true }));
+
+  function write(path: string, text = ''): void {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+
+  function fenceWarnings(changes: object, methods = [{ name: '1', uses: [] }]): string {
+    const nodes = [1, 2].map((nodeId) => ({ nodeId, name: `n${nodeId}`, methods, unfence: [] }));
+    const watchdog = { watchdogSeconds: 0, watchdogDevice: join(root, 'dev/watchdog') };
+    return checkSettings({ nodes, cleanStart: false, skipUndefined: false, ...watchdog, ...changes }, root).join();
+  }
+
+  it('include the relay beside a running DRBD, from three nodes on', () => {
+    const warns = (relay: boolean, length: number): boolean =>
+      relayBesideDrbd({ totem: { relay }, nodes: { length } } as ClusterConfig, root).length > 0;
+    expect(hasDrbd(root)).to.equal(false);
+    write('etc/drbd.conf');
+    expect([hasDrbd(root), warns(true, 3)]).to.deep.equal([true, false]);
+    write('sys/module/drbd/version');
+    expect([warns(true, 3), warns(true, 2), warns(false, 3)]).to.deep.equal([true, false, false]);
+  });
+
+  it('include clean_start, and skip_undefined where it exempts a node', () => {
+    expect(fenceWarnings({ cleanStart: true })).to.match(/^clean_start /);
+    expect(fenceWarnings({ skipUndefined: true }, [])).to.match(/^skip_undefined exempts n1, n2 /);
+    expect(fenceWarnings({ skipUndefined: true })).to.equal('');
+    expect(fenceWarnings({ skipUndefined: true, watchdogSeconds: 10 }, [])).to.equal('');
+  });
+
+  it('include a watchdog with nowayout, if it is the one in use', () => {
+    write('watchdog0/nowayout', '1\n');
+    write('watchdog1/nowayout', '0\n');
+    expect(fenceWarnings({ watchdogSeconds: 10 })).to.match(/nowayout=0/);
+    expect(fenceWarnings({ watchdogSeconds: 10, watchdogDevice: join(root, 'dev/watchdog1') })).to.equal('');
+    expect(fenceWarnings({})).to.equal('');
+  });
+
+  it('include an embedded node on a network without a state directory', () => {
+    const node = { name: 'a', nodes: { a: '192.0.2.1', b: '192.0.2.2' }, key: false } as const;
+    const cases = [node, { ...node, stateDir: root }, { ...node, nodes: { a: '127.0.0.1', b: '127.0.0.2' } }, {}];
+    expect(cases.map((options) => losesState(settingsOf(options)))).to.deep.equal([true, false, false, false]);
+  });
+
+  it("include a blocked TCP port without leases, but not with Corosync's file or beside Corosync", () => {
+    const warns = (hostTimeoutMs: number, version: string): boolean => {
+      const view = withFailover({
+        hostTimeoutMs,
+        members: [{ nodeId: 3, process: false, host: false, givesUp: false }],
+      });
+      return /no TCP/.test(warningsOf({ ...view, nodes: view.nodes.map((node) => ({ ...node, version })) }).join());
+    };
+    expect([warns(500, '0.5.0'), warns(0, '0.5.0'), warns(500, 'Corosync')]).to.deep.equal([true, false, false]);
+  });
+
+  it('do not take a file that cannot be examined for a missing one', () => {
+    symlinkSync('loop', join(root, 'loop'));
+    expect(statIfPresent(join(root, 'none'))).to.equal(undefined);
+    expect(() => statIfPresent(join(root, 'loop'))).to.throw(/ELOOP/);
+  });
+});
