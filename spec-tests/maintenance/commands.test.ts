@@ -18,7 +18,7 @@ describe('chorale node drain', () => {
     const [first, , third] = await cluster.formed();
     const pacemaker = await openCpg({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
     await pacemaker.join('crmd\0');
-    const early = await cluster.command(2, 'node', 'drain', 'n1', '--wait', '2');
+    const early = await cluster.command(2, 'node', 'drain', 'n1', '--no-start-check', '--wait', '2');
     expect(early.stderr).to.match(/is not drained.*Pacemaker runs only on node 1/);
     const successor = await openCpg({ path: join(cluster.runDirectory, 'choraled-n2.sock') });
     await successor.join('crmd\0');
