@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { configurationOf } from '../ring/cluster-config.js';
@@ -38,7 +38,7 @@ export class DaemonRing {
   static async form(
     hosts: Hosts,
     system: System,
-    { nodes, transport, isPinned }: Ring,
+    { nodes, transport, isPinned, service }: Ring,
     realTime: boolean,
     choraled?: string,
     parent = tmpdir(),
@@ -49,6 +49,7 @@ export class DaemonRing {
     const addressOf = (id: number): string => hosts.addressOf(id);
     const { network } = hosts;
     writeFileSync(configuration, configurationOf({ nodes, transport, addressOf, network, spinning: false, realTime }));
+    if (service !== undefined) appendFileSync(configuration, `service {\n  name: ${service}\n  ver: 0\n}\n`);
     const start = (host: number) =>
       new DaemonProcess(hosts, system, host, configuration, join(directory, `${host}`), {
         cpu: isPinned === true ? host - 1 : undefined,

@@ -1,8 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { endOf } from '../../core/platform/child-end.js';
 import { DistantHosts } from '../distance/distant-hosts.js';
@@ -12,6 +10,7 @@ import type { Hosts, NetlabHosts } from '../ring/hosts.js';
 import { median } from '../ring/result.js';
 import { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
+import { lineClient, type LineClient } from './line-client.js';
 import type { Work } from './plan.js';
 import type { Worker } from './worker.js';
 
@@ -95,9 +94,9 @@ export class DistanceWorker implements Worker {
   /** All nodes call, and the figures are those of the closest ones. */
   private async map(rate: number, seconds: number): Promise<Values> {
     const { delaysMs = [] } = this.options.layout;
-    const clients = this.nodes.map((node) => this.mapClient(node, TIMEOUT_SECONDS + 4 * seconds));
+    const clients = this.nodes.map((node) => this.mapClient(node));
     const run = async (line: string): Promise<number> => {
-      const times = await Promise.all(clients.map((client) => client(line)));
+      const times = await Promise.all(clients.map((client) => client(line, TIMEOUT_SECONDS + 2 * seconds)));
       return median(times.filter((_, at) => delaysMs.every((ms) => ms >= delaysMs[at]!)).flat());
     };
     await run(`both Infinity ${2 * seconds}`);
@@ -105,23 +104,12 @@ export class DistanceWorker implements Worker {
     return { writeMicroseconds, readMicroseconds: await run(`read ${rate} ${seconds}`) };
   }
 
-  private mapClient(node: number, maxSeconds: number): (line: string) => Promise<number[]> {
+  private mapClient(node: number): LineClient<number[]> {
     const { hosts, system, programs } = this.options;
     const command = [process.execPath, CLIENT, system, `key${node}`, programs.choraled ?? CLIENT];
     const child = this.daemons?.daemons[node - 1]!.spawn(...command) ?? hosts.spawn(node, command, 'pipe');
     this.children.push(child);
-    setTimeout(() => child.kill('SIGKILL'), 1000 * maxSeconds).unref();
-    const complaints = text(child.stderr!);
-    const answers = createInterface({ input: child.stdout! })[Symbol.asyncIterator]();
-    // The missing answer reports a client that has ended.
-    child.stdin!.on('error', () => undefined);
-    return async (line) => {
-      child.stdin!.write(`${line}\n`);
-      const answer = await answers.next();
-      if (answer.done === true)
-        throw new Error(`the client on node ${node} failed: ${(await complaints) || 'it timed out'}`);
-      return JSON.parse(answer.value) as number[];
-    };
+    return lineClient(child, node);
   }
 
   private async requests(replies: number, count: number, rate: number): Promise<Values> {

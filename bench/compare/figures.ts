@@ -180,6 +180,8 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return [figure('writeMicroseconds', 'write, p50 µs', 'less'), figure('readMicroseconds', 'read, p50 µs', 'less')];
     case 'paced requests':
       return [P50];
+    case 'pace':
+      return [work.rate === undefined ? figure('callsPerSecond', 'calls/s', 'more') : P50];
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -242,7 +244,7 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
     return { of: 'ratio', atLeast: key === 'singleCallsPerSecond' ? 0.8 : work.call === 'checkpoint read' ? 2 : 1 };
   }
   if (key === 'smallServicePercent' || key === 'largeServicePercent') return { of: 'chorale', atLeast: 70 };
-  if (work.kind === 'loaded ping' || work.kind === 'coordination') return undefined;
+  if (work.kind === 'loaded ping' || work.kind === 'coordination' || work.kind === 'pace') return undefined;
   if (key === 'percentOfBound') return { of: 'chorale', atLeast: 80 };
   if (work.kind === 'group flood') return work.size <= SHORT ? undefined : { of: 'ratio', atLeast: 5 };
   if (work.kind === 'group ping') return { of: 'ratio', atMost: 0.5 };

@@ -24,6 +24,7 @@ import {
   COORDINATION_RING,
   LARGE_STATE_RING,
   DIVIDED_RING,
+  RATES_RING,
   counterpartOn,
   groupWarmUpSeconds,
   isMembersRing,
@@ -32,6 +33,7 @@ import {
   needsWarmUp,
 } from './plan.js';
 import type { Job, Peer, Step } from './plan.js';
+import { RatesWorker } from './rates-work.js';
 import type { Measurement } from './results.js';
 import { RingsWorker } from './rings-work.js';
 import { ServiceWorker } from './service-work.js';
@@ -161,8 +163,10 @@ export class Laboratory {
       return new GroupWorker(JGroupsGroup.start(hosts, ring.nodes, encrypted, join(this.directory, 'jgroups')), warmUp);
     }
     const system = peer === 'chorale/cpg' ? 'chorale' : peer;
-    const daemons = await DaemonRing.form(hosts, system, ring, this.realTime, programs?.choraled);
+    const parent = ring === RATES_RING ? this.dataDirectory : undefined;
+    const daemons = await DaemonRing.form(hosts, system, ring, this.realTime, programs?.choraled, parent);
     for (const one of daemons.scheduling) this.schedulings[system].add(one);
+    if (ring === RATES_RING) return new RatesWorker(daemons, programs?.choraled);
     if (!isMembersRing(ring)) return new ClientWorker(this.client, this.reply, daemons);
     try {
       const program = peer === 'chorale/cpg' ? [process.execPath, programs?.member ?? MEMBER] : [this.member];

@@ -2,13 +2,15 @@ import { CALLS } from '../ais/least-costs.js';
 import type { Call } from '../ais/least-costs.js';
 import type { Senders } from '../cpg/member-group.js';
 import { LAYOUTS, isLayout } from '../distance/layouts.js';
+import { paceText, pacesOf, type Pace } from '../rates/paces.js';
 import type { Transport } from '../ring/cluster-config.js';
 import type { System } from '../ring/daemon-process.js';
 
 /**
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
  * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
- * writes, locks and failover. `large-state` has a service with a million keys. `distance` has delays between the nodes.
+ * writes, locks and failover. `large-state` has a service with a million keys. `distance` has delays between the nodes, and `rates`
+ * the loads between an idle ring and a flood.
  */
 export const SECTIONS = [
   'flood',
@@ -28,6 +30,7 @@ export const SECTIONS = [
   'coordination',
   'large-state',
   'distance',
+  'rates',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
@@ -51,6 +54,8 @@ export interface Ring {
   readonly transport: Transport;
   /** Each node and its clients have a CPU of their own, as on separate hosts. */
   readonly isPinned?: boolean;
+  /** A plugin that the daemons load. */
+  readonly service?: string;
 }
 
 /** A workload on a ring. Sizes are in bytes. */
@@ -71,6 +76,7 @@ export type Work =
   | { readonly kind: 'paced map'; readonly rate: number; readonly seconds: number }
   /** A libcpg client sends `rate` requests a second, and waits for the replies of so many other nodes. */
   | { readonly kind: 'paced requests'; readonly replies: number; readonly rate: number; readonly seconds: number }
+  | ({ readonly kind: 'pace' } & Pace)
   /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg client sends one message at a time and waits for self-delivery. */
@@ -157,6 +163,7 @@ export const SERVICE_RINGS = [
 ] as const;
 export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 3, 'udpu');
 export const LARGE_STATE_RING = ring('A deployed service with a million keys, 3 nodes, values of 100 B', 3, 'udpu');
+export const RATES_RING: Ring = { ...ring('Rates, 3 nodes, udpu, 100 B', 3, 'udpu'), service: 'chorale/ckpt' };
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
@@ -239,6 +246,7 @@ export function planOf(options: PlanOptions): Job[] {
     if (layout.rival === 'etcd') add('distance', layout, mainRuns, { kind: 'paced map', rate: 10, ...paced });
     else add('distance', layout, mainRuns, layout.delaysMs ? requests(layout.nodes - 1, 20) : requests(1, 50));
   }
+  add('rates', RATES_RING, otherRuns, ...pacesOf(shorter).map((pace): Work => ({ kind: 'pace', ...pace })));
   return jobs.filter((job) => `${job.ring.name}: ${nameOf(job.work)}`.includes(options.row ?? ''));
 }
 
@@ -255,7 +263,7 @@ export function counterpartOn(on: Ring): 'chorale' | 'chorale/cpg' | undefined {
 export function peersOf(on: Ring): readonly Peer[] {
   if (isLayout(on)) return ['chorale', on.rival];
   if (on === COORDINATION_RING) return COORDINATION_PEERS;
-  if (on === LARGE_STATE_RING) return ['chorale'];
+  if (on === LARGE_STATE_RING || on === RATES_RING) return ['chorale'];
   if (on === DIVIDED_RING) return RINGS_PEERS;
   if (isServicesRing(on)) return on === SERVICE_RINGS[0] ? SERVICE_PEERS : ['chorale'];
   if (!isMembersRing(on)) return SYSTEMS;
@@ -290,6 +298,7 @@ const ORDER: readonly Work['kind'][] = [
   'large state',
   'paced map',
   'paced requests',
+  'pace',
 ];
 
 /**
@@ -349,6 +358,8 @@ function secondsOfWork(work: Work): number {
       return 2 + 4 * work.seconds;
     case 'paced requests':
       return 2 + 2 * work.seconds;
+    case 'pace':
+      return 2 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -379,6 +390,8 @@ export function nameOf(work: Work): string {
       return `${work.rate} calls/s on each node`;
     case 'paced requests':
       return `${work.rate} requests/s with ${work.replies === 1 ? 'one reply' : `${work.replies} replies`}`;
+    case 'pace':
+      return paceText(work);
     case 'loaded ping':
       return `ping ${sizeText(work.size)} beside a flood of ${sizeText(work.floodSize)}`;
     case 'load':

@@ -9,6 +9,7 @@ import {
   MEMBER_PEERS,
   MEMBER_RINGS,
   MEMBERS_SHORTER,
+  RATES_RING,
   SERVICE_PEERS,
   SERVICE_RINGS,
   SYSTEMS,
@@ -106,14 +107,21 @@ function coordinationPreface(
 
 const counted = (runs: number): string => (runs === 1 ? '1 run' : `${runs} runs`);
 
+const FORMATS: readonly (readonly [readonly Ring[], typeof headlineCells])[] = [
+  [MEMBER_RINGS, memberCells],
+  [SERVICE_RINGS, serviceCells],
+  [[COORDINATION_RING], coordinationCells],
+  [[DIVIDED_RING], ringsCells],
+  [[LARGE_STATE_RING], largeStateCells],
+  [[RATES_RING], rateCells],
+];
+
 function tablesOf(report: Report): Cells[] {
   const tables: Cells[] = [];
   for (const ring of new Set(report.rows.map((row) => row.ring))) {
     const rows = report.rows.filter((row) => row.ring === ring);
-    const isOneOf = (rings: readonly Ring[]): boolean => rings.some(({ name }) => name === ring);
-    const cellsOf = isOneOf(MEMBER_RINGS) ? memberCells : isOneOf(SERVICE_RINGS) ? serviceCells : headlineCells;
-    const special = isOneOf([COORDINATION_RING]) ? coordinationCells : isOneOf([DIVIDED_RING]) ? ringsCells : undefined;
-    tables.push({ title: ring, ...(special ?? (isOneOf([LARGE_STATE_RING]) ? largeStateCells : cellsOf))(rows) });
+    const cellsOf = FORMATS.find(([rings]) => rings.some(({ name }) => name === ring))?.[1] ?? headlineCells;
+    tables.push({ title: ring, ...cellsOf(rows) });
   }
   tables.push(...otherBuildTable(report));
   if (report.costs.length === 0) return tables;
@@ -189,6 +197,13 @@ function serviceCells(rows: readonly Row[]): Omit<Cells, 'title'> {
         better === 'more' ? SERVICE_PEERS.map((peer) => spreadText(systems[peer])) : [medianText(row, 'chorale'), ''];
       return [work, figure, ...cells, ...goalCells(row)];
     }),
+  };
+}
+
+function rateCells(rows: readonly Row[]): Omit<Cells, 'title'> {
+  return {
+    head: ['work', '', 'Chorale'],
+    rows: rows.map(({ work, figure, systems }) => [work, figure, spreadText(systems.chorale)]),
   };
 }
 

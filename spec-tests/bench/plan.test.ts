@@ -94,6 +94,13 @@ describe('the plan of a comparison', () => {
     expect(steps.map(({ system }) => system)).to.deep.equal(['chorale', 'etcd', 'etcd', 'chorale']);
   });
 
+  it('compares the rates between an idle ring and a flood with another build', () => {
+    const steps = stepsOf(jobsOf('rates'), true).filter(({ run }) => run === 1);
+    expect(steps.map(({ system }) => system)).to.deep.equal(['other build', 'chorale']);
+    const names = steps[0]!.jobs.map(({ work }) => nameOf(work));
+    expect(names).to.include.members(['CPG message from all, 8 in flight', 'map write from one, 1000/s']);
+  });
+
   it('has only what was asked for', () => {
     expect(new Set(jobsOf('ping').map(({ work }) => work.kind))).to.deep.equal(
       new Set(['ping', 'loaded ping', 'request and reply']),
