@@ -1,7 +1,11 @@
+import { awaitsSafety } from './delivery.js';
 import type { RingState } from './ring-state.js';
+import { ACKNOWLEDGE_MS } from './token-demand.js';
 
 /** A frame that overlaps another counts as this much work. It is CPU time, so it does not depend on distances. */
 const FRAME_MS = 1;
+/** A safe frame takes this many packets for each member: itself, the acknowledgement and the announcement. */
+const SAFE_PACKETS = 3;
 /** A longer frame, as on knet, counts as several. */
 const PACKET_BYTES = 1500;
 /** The ring is loaded beyond a burst of this many frames, and one of each member. */
@@ -16,8 +20,8 @@ export class RingLoad {
   constructor(private readonly ring: RingState) {}
 
   /** Adds the frames of a request, all but the last of which are full. Returns false if the bucket overflows. */
-  admits(count: number, overlaps: boolean, now: number): boolean {
-    const frames = (count - 1) * Math.ceil(this.ring.payloadBytes / PACKET_BYTES) + Number(overlaps);
+  admits(count: number, overlaps: boolean, isSafe: boolean, now: number): boolean {
+    const frames = (count - 1) * Math.ceil(this.ring.payloadBytes / PACKET_BYTES) + (overlaps ? this.weightOf(isSafe) : 0);
     this.emptyAt = Math.max(this.emptyAt, now) + frames * FRAME_MS;
     return this.emptyAt <= now + this.capacityMs;
   }
@@ -25,12 +29,18 @@ export class RingLoad {
   /** Adds the frames that the token has numbered between two visits. */
   rotated(frames: number, from: number, now: number): void {
     if (frames < 2) return;
-    const emptyAt = Math.max(this.emptyAt, from) + HYSTERESIS * (frames - 1) * FRAME_MS;
+    const weight = this.weightOf(awaitsSafety(this.ring, this.ring.order));
+    const emptyAt = Math.max(this.emptyAt, from) + HYSTERESIS * (frames - 1) * weight * FRAME_MS;
     this.emptyAt = Math.min(emptyAt, now + this.capacityMs);
   }
 
   fill(now: number): void {
     this.emptyAt = now + this.capacityMs;
+  }
+
+  /** Beyond a LAN, the rotations of a safe frame would cost more than its packets do. */
+  private weightOf(isSafe: boolean): number {
+    return isSafe && this.ring.roundTrips.longestMs <= ACKNOWLEDGE_MS ? SAFE_PACKETS : 1;
   }
 
   private get capacityMs(): number {

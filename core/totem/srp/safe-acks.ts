@@ -9,6 +9,8 @@ import { ACKNOWLEDGE_MS, STREAK } from './token-demand.js';
 
 /** Makes frames safe without the token: members acknowledge them to their sender, which announces the result. */
 export class SafeAcks {
+  /** The guarantee of the latest frame, which predicts that of the next. */
+  isLatestSafe = false;
   /** By position in the ring: the highest aru that the member has acknowledged. */
   private arus = new Uint32Array(0);
   /** The frames up to this one have been acknowledged, if they needed it. */
@@ -61,7 +63,8 @@ export class SafeAcks {
       const littleEndian = byteOrderOf(view, offset, MCAST_HEADER_BYTES)!;
       const sender = mcastOriginator(view, offset, littleEndian);
       if (sender !== nodeId) this.streak = 0;
-      if (mcastGuarantee(view, offset, littleEndian) !== Guarantee.SAFE) continue;
+      this.isLatestSafe = mcastGuarantee(view, offset, littleEndian) === Guarantee.SAFE;
+      if (!this.isLatestSafe) continue;
       if (sender === nodeId) this.own = this.scanned;
       else if (sender !== told) numbering.send((told = sender), SequencerKind.ACK, order.aru);
     }

@@ -22,6 +22,8 @@ const OVERDUE_ROTATIONS = 10;
 export interface SequencerListener {
   /** A token that rests here has to leave: at once, or after the acknowledgement delay. */
   rotate(isUrgent: boolean): void;
+  /** All members have all frames so far, so the next `rotate` restarts that delay. */
+  allAcknowledged(): void;
   /** Fetches the token without the direct path to the sequencer. */
   callTokenAlongRing(): void;
   /** This node has had its turn to send. */
@@ -201,11 +203,12 @@ export class Sequencer {
     const { order, numbering, flow, parameters } = this.ring;
     const { windowSize, maxMessages } = flow.tuning ?? parameters;
     const overlaps = order.highDelivered !== numbering.numbered;
+    const isSafe = this.acks.isLatestSafe;
     const fitsWindow = count <= maxMessages && this.spent + count <= windowSize;
     const fitsMemory =
       distance(order.queue.lastReleased, numbering.numbered) + count < WINDOW / 2 && !this.grants.isFull;
     this.isYielding ||=
-      !fitsWindow || !fitsMemory || this.isTokenOverdue(now) || !this.load.admits(count, overlaps, now);
+      !fitsWindow || !fitsMemory || this.isTokenOverdue(now) || !this.load.admits(count, overlaps, isSafe, now);
     return !this.isYielding;
   }
 
@@ -225,7 +228,8 @@ export class Sequencer {
 
   /** Returns the first of `count` new numbers. */
   private take(count: number): number {
-    const { numbering } = this.ring;
+    const { numbering, order } = this.ring;
+    if (order.safeThrough === numbering.numbered) this.listener.allAcknowledged();
     const first = next(numbering.numbered);
     numbering.numbered = (numbering.numbered + count) >>> 0;
     this.spent += count;

@@ -82,6 +82,7 @@ export class TokenVisit {
     this.sequencer = new Sequencer(ring, this.token, this.demand, this.newMessages, {
       ...listener,
       rotate: (isUrgent) => (isUrgent ? this.resume(true) : this.acknowledgeSoon()),
+      allAcknowledged: () => void (this.isAcknowledging = false),
     });
   }
 

@@ -95,6 +95,12 @@ class SequencerRun {
     this.takes(16, rings.sent.get(4)!);
     const announcements = count(kinds, 'ANNOUNCEMENT') / 4;
     this.check(announcements < 20, Property.HOPS, `${announcements} announcements in a row of 40`);
+    const rotations = count(kinds, 'ORF_TOKEN') / 5;
+    this.check(rotations <= 3, Property.HOPS, `${rotations} rotations in a row of 40`);
+    rings.run(20);
+    kinds.length = 0;
+    for (let i = 0; i < 10; i++) this.takes(1, [rings.send(4)]);
+    this.check(kinds.includes('ORF_TOKEN'), Property.TOKEN, 'no rotation follows a row without acknowledgements');
     this.nearlyMoveTo(1);
     rings.send(1);
     rings.hop();
@@ -134,6 +140,13 @@ class SequencerRun {
     rings.hop();
     this.check(count(kinds, 'MCAST') <= 17 * 4, Property.TOKEN, 'a burst exceeds max_messages');
     this.takes(25, burst);
+    endsLight();
+    for (let i = 0; i < 50; i++) {
+      if (i === 20) kinds = this.record();
+      for (const id of ids) rings.send(id, SAFE);
+      rings.run(5);
+    }
+    this.check(!kinds.includes('ACK'), Property.HOPS, `${count(kinds, 'ACK')} acknowledgements under load`);
     endsLight();
   }
 
