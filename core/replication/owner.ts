@@ -13,9 +13,16 @@ export function nodeOfOwner(owner: OwnerId): number {
   return Number(owner.slice(0, owner.indexOf('.')));
 }
 
+/** Consecutive calls often name the same owner. */
+const lastRun = { owner: '', run: NaN };
+
 /** The run of the engine an owner is connected to. */
 export function runOfOwner(owner: OwnerId): number {
-  return parseInt(owner.slice(owner.indexOf('.') + 1, owner.lastIndexOf('.')), 16);
+  if (owner !== lastRun.owner) {
+    lastRun.owner = owner;
+    lastRun.run = parseInt(owner.slice(owner.indexOf('.') + 1, owner.lastIndexOf('.')), 16);
+  }
+  return lastRun.run;
 }
 
 /** Caches owner ids, so that no string is built per message. */

@@ -57,7 +57,7 @@ const noBytes = new Uint8Array(0);
 export class EvtEvent {
   private number: bigint | undefined;
   private freed = false;
-  private attributes: EventAttributes;
+  private attributes: EventAttributes & { eventId: bigint; publishTime: bigint };
   private readonly data: Uint8Array | undefined;
 
   /** @internal */
@@ -181,7 +181,8 @@ export class EvtEvent {
     const request = { channel: this.channel.number, patterns: [...patterns], priority, retention, publisher, data };
     try {
       const { id: eventId, time: publishTime } = await this.evt.publish(request);
-      this.attributes = { ...this.attributes, eventId, publishTime };
+      this.attributes.eventId = eventId;
+      this.attributes.publishTime = publishTime;
       return eventId;
     } catch (error) {
       throw withCallerStack(error);

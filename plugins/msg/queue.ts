@@ -28,8 +28,9 @@ export class Queue {
   readonly areas: readonly Area[] = Array.from({ length: PRIORITIES }, () => new Area());
   /** The last message taken per sender and priority, by `markKey`, most recent last. */
   readonly consumed = new Map<string, Place>();
-  /** The owner's unconfirmed messages, oldest first, retained for `takeBack`. Empty unless all members support `keepsTaken`. */
-  taken: readonly TakenMessage[] = [];
+  private unconfirmed: TakenMessage[] = [];
+  /** The data bytes of `taken`. */
+  takenBytes = 0;
   /** An unreachable previous reader, which may have read the messages that were queued when it was lost. */
   doubt: Doubt | undefined;
   /** Unconfirmed messages of readers that were lost with their nodes. Only their partition knows whether they were received. */
@@ -68,8 +69,14 @@ export class Queue {
     return this.areas.reduce((sum, { overhead }) => sum + overhead, own);
   }
 
-  get takenBytes(): number {
-    return this.taken.reduce((sum, { message }) => sum + message.content.data.length, 0);
+  /** The owner's unconfirmed messages, oldest first, retained for `takeBack`. Empty unless all members support `keepsTaken`. */
+  get taken(): readonly TakenMessage[] {
+    return this.unconfirmed;
+  }
+
+  set taken(messages: readonly TakenMessage[]) {
+    this.unconfirmed = [...messages];
+    this.takenBytes = messages.reduce((sum, { message }) => sum + message.content.data.length, 0);
   }
 
   get persistent(): boolean {
@@ -117,21 +124,21 @@ export class Queue {
 
   /** Keeps a message that was just taken until it is confirmed. Beyond `windows` times a reader's allowance, the oldest count as read. */
   keep(message: Message, windows: number): void {
-    const taken = [...this.taken, { message, read: false, held: false }];
+    const taken = this.unconfirmed;
     const room = windows * this.capacity;
-    let used = this.takenBytes + message.content.data.length;
-    while (taken.length > windows * MAX_TAKEN || (taken.length > 1 && used > room)) {
-      used -= taken.shift()!.message.content.data.length;
+    taken.push({ message, read: false, held: false });
+    this.takenBytes += message.content.data.length;
+    while (taken.length > windows * MAX_TAKEN || (taken.length > 1 && this.takenBytes > room)) {
+      this.takenBytes -= taken.shift()!.message.content.data.length;
     }
-    this.taken = taken;
   }
 
   /** Stops retaining a message that the owner has confirmed or returned. Returns undefined if it was not retained. */
   settle({ owner, call }: Pick<Message, 'owner' | 'call'>): TakenMessage | undefined {
     const at = this.taken.findIndex(({ message }) => message.call === call && message.owner === owner);
     if (at < 0) return undefined;
-    const found = this.taken[at];
-    this.taken = this.taken.toSpliced(at, 1);
+    const found = at === 0 ? this.unconfirmed.shift()! : this.unconfirmed.splice(at, 1)[0]!;
+    this.takenBytes -= found.message.content.data.length;
     return found;
   }
 
@@ -223,8 +230,16 @@ export class Queue {
   }
 }
 
+/** Consecutive messages often have the same sender, and V8 would build and hash the key for each. */
+const lastMark = { owner: '', priority: NaN, key: '' };
+
 function markKey(owner: OwnerId, priority: number): string {
-  return `${priority}/${owner}`;
+  if (owner !== lastMark.owner || priority !== lastMark.priority) {
+    lastMark.owner = owner;
+    lastMark.priority = priority;
+    lastMark.key = `${priority}/${owner}`;
+  }
+  return lastMark.key;
 }
 
 function placeOf({ era, call, sequence }: Place): Place {

@@ -1,4 +1,4 @@
-import { concat, setU32 } from '../../base/bytes.js';
+import { concat, setU32, u32At } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import * as proto from './messages.proto.js';
 import type { LogPosition } from './messages.proto.js';
@@ -108,13 +108,15 @@ const scratch = new DataView(new ArrayBuffer(8));
 
 export function doubleAt(bytes: Uint8Array, at: number): number {
   if (bytes.length < at + 8) throw new MalformedMessage('a message without its header');
-  for (let i = 0; i < 8; i++) scratch.setUint8(i, bytes[at + i]!);
+  scratch.setUint32(0, u32At(bytes, at), true);
+  scratch.setUint32(4, u32At(bytes, at + 4), true);
   return scratch.getFloat64(0, true);
 }
 
 export function setDouble(bytes: Uint8Array, at: number, value: number): void {
   scratch.setFloat64(0, value, true);
-  for (let i = 0; i < 8; i++) bytes[at + i] = scratch.getUint8(i);
+  setU32(bytes, at, scratch.getInt32(0, true));
+  setU32(bytes, at + 4, scratch.getInt32(4, true));
 }
 
 /** Two doubles, followed by `rest`. */

@@ -3,7 +3,7 @@ import type { Timer } from '../../../base/clock.js';
 import { Fifo } from '../../../base/fifo.js';
 import type { EpochContext } from '../epoch.js';
 import { Fn, doubleAt, setDouble } from '../wire.js';
-import { NO_BYTES, decode, lengthAt } from './messages.js';
+import { NO_BYTES, copyOf, decode, lengthAt } from './messages.js';
 import type { Message } from './messages.js';
 import { RoundTrips } from './round-trips.js';
 
@@ -98,7 +98,7 @@ export class Links {
 
   /** False beside Corosync, and while the ring changes. */
   get hasUnicasts(): boolean {
-    return this.fits(0);
+    return this.fits(NO_BYTES);
   }
 
   get isImpaired(): boolean {
@@ -149,7 +149,7 @@ export class Links {
       return;
     }
     link.ackDueAt = Math.min(link.ackDueAt, now + link.roundTrips.ackDelayMs);
-    if (number > link.received) link.outOfOrder.set(number, new Uint8Array(datagram.subarray(Field.PAYLOAD)));
+    if (number > link.received) link.outOfOrder.set(number, copyOf(datagram.subarray(Field.PAYLOAD)));
     for (let payload; (payload = link.outOfOrder.get(link.received + 1)) !== undefined;) {
       link.outOfOrder.delete(++link.received);
       this.assemble(link, payload);
@@ -201,7 +201,7 @@ export class Links {
   private transmit(link: Link): void {
     const bytes = joined(link.queued);
     const sentAt = this.context.clock.now();
-    this.payloadBytes ||= (DATAGRAM_BYTES.find((size) => this.fits(size)) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
+    this.payloadBytes ||= (DATAGRAM_BYTES.find((size) => this.fits(new Uint8Array(size))) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
     link.queued = [];
     link.backlogBytes += bytes.length;
     for (let at = 0; at < bytes.length; at += this.payloadBytes) {
@@ -213,9 +213,9 @@ export class Links {
   }
 
   /** The ring checks a unicast to this node, and drops it. */
-  private fits(bytes: number): boolean {
+  private fits(datagram: Uint8Array): boolean {
     const { ring, nodeId } = this.context;
-    return ring.unicast?.(nodeId, Fn.DATAGRAM, this.datagram.subarray(0, bytes)) === true;
+    return ring.unicast?.(nodeId, Fn.DATAGRAM, datagram) === true;
   }
 
   private unicast(link: Link, number: number, payload: Uint8Array): void {

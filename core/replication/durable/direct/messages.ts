@@ -1,4 +1,5 @@
 import { setU32, u32At } from '../../../base/bytes.js';
+import { Slab } from '../../../base/slab.js';
 import { doubleAt, setDouble } from '../wire.js';
 
 /** The messages between two members. Each has two numbers, and may have a body. */
@@ -23,6 +24,7 @@ export const Kind = {
 
 const Field = { LENGTH: 0, KIND: 4, FIRST: 5, SECOND: 13, BODY: 21 } as const;
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
+const slab = new Slab();
 
 export interface Message {
   readonly kind: number;
@@ -32,13 +34,19 @@ export interface Message {
 }
 
 export function encode(kind: number, first = 0, second = 0, body = NO_BYTES): Uint8Array {
-  const bytes = new Uint8Array(Field.BODY + body.length);
+  const bytes = slab.allocate(Field.BODY + body.length);
   setU32(bytes, Field.LENGTH, body.length);
   bytes[Field.KIND] = kind;
   setDouble(bytes, Field.FIRST, first);
   setDouble(bytes, Field.SECOND, second);
   bytes.set(body, Field.BODY);
   return bytes;
+}
+
+export function copyOf(bytes: Uint8Array): Uint8Array {
+  const copy = slab.allocate(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** The length of the message at this offset, or a lower bound if its header is incomplete. */
