@@ -117,7 +117,8 @@ export class WdEngine implements ServiceEngine {
   private keepAlive(): void {
     if (!this.healthy) return;
     this.watchdog?.keepAlive();
-    this.tickle.start(this.tickleMs);
+    // Without a device, the timer need not wake an idle node.
+    this.tickle.start(this.tickleMs, this.watchdog === undefined ? this.tickleMs / 3 : 0);
   }
 
   private guard(key: string): void {

@@ -123,7 +123,9 @@ export class SingleRing implements RingPort, FrameReceiver {
 
   /** Whether the token is held because no member has sent anything for a while. */
   get isIdle(): boolean {
-    return this.ring.tokenHeld && (!this.ring.isOnDemand || this.ring.seqUnchanged > 0);
+    const { tokenHeld, isOnDemand, seqUnchanged } = this.ring;
+    // Timers expire together, so the holder often asks just after it has released the token for a periodic rotation.
+    return isOnDemand ? seqUnchanged > 0 && (tokenHeld || this.phases.visit.demand.hasReleased) : tokenHeld;
   }
 
   /** The duration of this ring's leases; 0: it has none. */
