@@ -21,7 +21,8 @@ export class RingLoad {
 
   /** Adds the frames of a request, all but the last of which are full. Returns false if the bucket overflows. */
   admits(count: number, overlaps: boolean, isSafe: boolean, now: number): boolean {
-    const frames = (count - 1) * Math.ceil(this.ring.payloadBytes / PACKET_BYTES) + (overlaps ? this.weightOf(isSafe) : 0);
+    const frames =
+      (count - 1) * Math.ceil(this.ring.payloadBytes / PACKET_BYTES) + (overlaps ? this.weightOf(isSafe) : 0);
     this.emptyAt = Math.max(this.emptyAt, now) + frames * FRAME_MS;
     return this.emptyAt <= now + this.capacityMs;
   }

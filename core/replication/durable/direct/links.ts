@@ -201,7 +201,8 @@ export class Links {
   private transmit(link: Link): void {
     const bytes = joined(link.queued);
     const sentAt = this.context.clock.now();
-    this.payloadBytes ||= (DATAGRAM_BYTES.find((size) => this.fits(new Uint8Array(size))) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
+    this.payloadBytes ||=
+      (DATAGRAM_BYTES.find((size) => this.fits(new Uint8Array(size))) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
     link.queued = [];
     link.backlogBytes += bytes.length;
     for (let at = 0; at < bytes.length; at += this.payloadBytes) {
