@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import { readExamples } from '../../packaging/docs/texts.js';
 import { Project } from '../install/project.js';
 
-/** The tests of their pages run the examples that name a file. */
-const EXAMPLES = readExamples().filter(({ code }) => !code.startsWith('// '));
+/** The tests of their pages run the examples that name a file, and that of cfg, because a development node has no link. */
+const EXAMPLES = readExamples().filter(({ call, code }) => !code.startsWith('// ') && call !== 'openCfg');
 
 describe('the examples of the API reference', function () {
   this.timeout(600_000);
@@ -17,7 +17,7 @@ describe('the examples of the API reference', function () {
     project.write('tsconfig.json', JSON.stringify({ compilerOptions }));
     // Examples that run may lack type arguments. The others need more than a development node, and are only compiled.
     const { stdout } = await project.run('tsc');
-    for (const { call, output } of EXAMPLES) if (output === undefined) expect(stdout).not.to.include(`${call}.ts(`);
+    for (const { call, output } of EXAMPLES) if (output === undefined) expect(stdout, stdout).not.to.include(`${call}.ts(`);
     await project.develop();
   });
   after(() => project.close());
