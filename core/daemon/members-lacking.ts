@@ -5,7 +5,7 @@ import type { ChoraleNode } from '../node/node.js';
 
 const POLL_MS = 20;
 
-/** The other members that lack the feature. Each ring announces the features anew, so this waits while one forms. */
+/** The other members that lack the feature. Each ring announces the features again, so this waits while one forms. */
 export async function membersLacking(
   node: ChoraleNode,
   feature: AnnouncedFeature,
