@@ -442,6 +442,10 @@ class Collector {
     const version = this.store.number(`${storage}.ver`) ?? 0;
     const own = assignmentsIn(section.items).filter(({ key }) => findDirective(`service.${key}`) === undefined);
     const settings = Object.fromEntries(own.map(({ key, value }) => [key, value]));
+    for (const { origin } of own.filter(({ key, value }) => key === 'worker_thread' && value === 'no')) {
+      const text = 'with "no", one call that loops or crashes in native code can stop one node after the other';
+      this.report.warn({ origin, key: 'service.worker_thread' }, `${text}; remove it unless the service needs it`);
+    }
     this.services.push({ name: name.value, version, settings, origin: section.origin });
   }
 }

@@ -2,16 +2,20 @@
 // @needs cc
 import { rejects } from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { attempt } from '../../core/base/errors.js';
+import { packageFolder } from '../../core/platform/package-folder.js';
 import { TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { socketIn } from '../coordination/satellite-daemon.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
+
+/** A WebAssembly module whose start function reads from its empty memory. */
+const OUT_OF_BOUNDS = '0061736d010000000104016000000302010005030100000801000a0a01080041002802001a0b';
 
 describe('a native crash in a defined service', function () {
   this.timeout(120_000);
@@ -20,15 +24,21 @@ describe('a native crash in a defined service', function () {
   let client: Cluster;
   const path = (file: string): string => join(cluster.directory, file);
 
-  function load(name: string, atImport = '') {
+  function compile(file: string, ...options: string[]): void {
+    const source = join(import.meta.dirname, 'crashing.c');
+    execFileSync('cc', ['-shared', '-fPIC', '-pthread', ...options, '-o', path(file), source]);
+  }
+
+  function load(name: string, atImport = '', addon = path('crashing.node')) {
     const source = `import { writeFileSync } from 'node:fs';
       import { defineService } from 'chorale/sdk';
       function crash(_, how) {
         if (how === 'signal') process.kill(process.pid, 'SIGKILL');
         if (how === 'assertion') process.binding('tcp_wrap').TCP();
         if (how === 'loop') for (writeFileSync('${path('loops')}', '');;);
+        if (how === 'wasm') new WebAssembly.Instance(new WebAssembly.Module(Buffer.from('${OUT_OF_BOUNDS}', 'hex')));
         process.env.CRASH = how;
-        process.dlopen({ exports: {} }, '${path('crashing.node')}');
+        process.dlopen({ exports: {} }, '${addon}');
       }
       ${atImport}
       export default defineService({
@@ -51,8 +61,7 @@ describe('a native crash in a defined service', function () {
 
   before(async () => {
     cluster = await TestCluster.make({ quorum: ['provider: corosync_votequorum'] });
-    const source = join(import.meta.dirname, 'crashing.c');
-    execFileSync('cc', ['-shared', '-fPIC', '-pthread', '-o', path('crashing.node'), source]);
+    compile('crashing.node');
     daemon = (await cluster.formed())[0]!;
     client = await connect({ path: socketIn(cluster, 1), timeoutMs: 60_000 });
   });
@@ -91,6 +100,18 @@ describe('a native crash in a defined service', function () {
     await rejects(client.call('assertion', 'crash', ['assertion']), /fatal error of V8 or Node.js/);
     await rejects(client.call('assertion', 'crash', ['assertion']), /crashed with SIGABRT/);
   });
+
+  for (const how of ['segv', 'stack']) {
+    it(`is contained in a thread, as one within Node.js would be: ${how}`, async () => {
+      compile(`${how}.node`, `-DCRASH="${how}"`);
+      // Only an addon with the path of Chorale's own stays in the thread.
+      const own = `${packageFolder()}native/`;
+      await load(how, '', own + relative(own, path(`${how}.node`)));
+      await rejects(client.call(how, 'crash', ['wasm']), /out of bounds/);
+      await rejects(client.call(how, 'crash', [how]), /fatal error of V8 or Node.js/);
+      expect(await client.call(how, 'add', [])).to.equal(1);
+    });
+  }
 
   it('refuses a module that crashes in its import', async () => {
     expect((await load('early', "crash(0, 'segv');")).stderr).to.match(

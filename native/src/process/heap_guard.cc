@@ -28,18 +28,24 @@ size_t OnFullHeap(void*, size_t limit, size_t) {
   return limit + kHeadroomBytes;
 }
 
-struct sigaction previousTrap;
-struct sigaction previousAbort;
+constexpr int kFatalSignals[] = {SIGTRAP, SIGABRT, SIGSEGV, SIGILL, SIGFPE};
+constexpr size_t kSignalStackBytes = 64 * 1024;
+
+struct sigaction previous[NSIG];
+/** WebAssembly checks its bounds with SIGSEGV, which V8 turns into an exception. */
+bool (*handleWasmTrap)(int, siginfo_t*, void*) = nullptr;
 
 /**
- * V8 traps after a fatal error, such as an array that is too long, and Node.js aborts after a failed assertion. That would end the
- * daemon, and then each node that repeats the call. The thread cannot be unwound, so it stays here.
+ * V8 traps after a fatal error, such as an array that is too long, and Node.js aborts after a failed assertion or faults after a bug.
+ * That would end the daemon, and then each node that repeats the call. The thread cannot be unwound, so it stays here.
  */
-void OnTrap(int number, siginfo_t* info, void*) {
+void OnTrap(int number, siginfo_t* info, void* context) {
+  if (number == SIGSEGV && handleWasmTrap(number, info, context)) return;
   // A signal from kill(), as from systemd's watchdog, is meant for the process.
   if (flag == nullptr || info->si_code == SI_USER || info->si_code == SI_QUEUE) {
-    sigaction(number, number == SIGTRAP ? &previousTrap : &previousAbort, nullptr);
-    raise(number);
+    sigaction(number, &previous[number], nullptr);
+    // A faulting instruction runs again, so that the previous handler gets its address.
+    if (number == SIGTRAP || info->si_code <= 0) raise(number);
     return;
   }
   __atomic_store_n(flag, kFatal, __ATOMIC_SEQ_CST);
@@ -49,9 +55,27 @@ void OnTrap(int number, siginfo_t* info, void*) {
 bool CatchTraps() {
   struct sigaction action {};
   action.sa_sigaction = OnTrap;
-  action.sa_flags = SA_SIGINFO;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigfillset(&action.sa_mask);
-  return sigaction(SIGTRAP, &action, &previousTrap) == 0 && sigaction(SIGABRT, &action, &previousAbort) == 0;
+  handleWasmTrap =
+      reinterpret_cast<decltype(handleWasmTrap)>(dlsym(RTLD_DEFAULT, "_ZN2v829TryHandleWebAssemblyTrapPosixEiP9siginfo_tPv"));
+  for (const int number : kFatalSignals) {
+    if (number == SIGSEGV && handleWasmTrap == nullptr) continue;
+    if (sigaction(number, &action, &previous[number]) != 0) return false;
+  }
+  return true;
+}
+
+/** After a recursion in native code, the thread's own stack has no room for the handler. */
+void UseSignalStack(Napi::Env env) {
+  stack_t own{}, before{};
+  own.ss_sp = new char[kSignalStackBytes];
+  own.ss_size = kSignalStackBytes;
+  before.ss_flags = SS_DISABLE;
+  sigaltstack(&own, &before);
+  env.AddCleanupHook([own, before] {
+    if (sigaltstack(&before, nullptr) == 0) delete[] static_cast<char*>(own.ss_sp);
+  });
 }
 
 /** `guardHeap(flag)`. Node-API has no such hook. V8's functions are looked up, so that one addon loads in every Node.js. */
@@ -67,6 +91,7 @@ bool GuardHeap(Napi::Env env, Napi::Uint8Array memory) {
     delete kept;
   });
   add(current(), OnFullHeap, nullptr);
+  UseSignalStack(env);
   static const bool catchesTraps = CatchTraps();
   return catchesTraps;
 }
