@@ -25,9 +25,18 @@ export function readTokens(directive: string, file: string): string[] {
     .toString('utf8')
     .split(/[\r\n]/)
     .map((line) => line.trim());
-  const tokens = lines.filter((line) => !/^#|^[-=_*~+/.; ]*$/.test(line));
+  // The lines within it would be tokens.
+  if (lines.some((line) => /^(\/\*|<!--)/.test(line)))
+    throw new Error(`${directive}: ${file} has a block comment: begin each of its lines with "#" instead`);
+  const tokens = lines.filter((line) => !isComment(line));
   if (tokens.every((token) => token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token))) return tokens;
   throw notAToken(directive, file);
+}
+
+/** Base64 may begin with two slashes by chance. Two added ones would give it a length that its padding excludes. */
+function isComment(line: string): boolean {
+  const isBase64 = line.length % 4 === 0 && /^\/\/[a-z\d+][a-z\d+/]+==?$/i.test(line);
+  return !isBase64 && /^(#|\/\/|;|--)|^[-=_*~+/.; ]*$/.test(line);
 }
 
 /** Tokens are compared by their hashes, which have one length. */
