@@ -118,6 +118,7 @@ export async function buildConfig(
     uidgid,
     ...(access.length > 0 && { access }),
     ...(report.grantFaults.length > 0 && { grantFaults: report.grantFaults }),
+    ...(report.resolvedNames.length > 0 && { resolvedNames: report.resolvedNames }),
     services,
     ...(collected.serviceSettings.length > 0 && { serviceSettings }),
     ...(satellites && { satellites }),

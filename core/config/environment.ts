@@ -43,6 +43,7 @@ export interface Environment {
   resolve(name: string): Promise<readonly NumericAddress[]>;
   /** The name of an address, or undefined. */
   reverse(address: string): Promise<string | undefined>;
-  userId(name: string): Promise<number | undefined>;
-  groupId(name: string): Promise<number | undefined>;
+  /** @param fallback the result if the name service does not answer */
+  userId(name: string, fallback?: number): Promise<number | undefined>;
+  groupId(name: string, fallback?: number): Promise<number | undefined>;
 }

@@ -1,5 +1,5 @@
 import type { Environment } from './environment.js';
-import type { ClusterConfig, GrantFault } from './model.js';
+import type { ClusterConfig, GrantFault, ResolvedName } from './model.js';
 import { visible } from './text/invisible.js';
 
 /** Replaces a secret in messages. */
@@ -99,6 +99,8 @@ export class Report {
   readonly problems: ConfigProblem[] = [];
   /** @internal */
   readonly grantFaults: GrantFault[] = [];
+  /** @internal */
+  readonly resolvedNames: ResolvedName[] = [];
   /** Braces are unbalanced, so the section of a key cannot be trusted. */
   unbalanced = false;
   unmatched: UnmatchedNodes | undefined;

@@ -31,8 +31,8 @@ export function thisHost(instance?: string): Environment {
     localAddresses,
     resolve: resolveName,
     reverse: reverseName,
-    userId: (name) => lookUp('passwd', name),
-    groupId: (name) => lookUp('group', name),
+    userId: (name, fallback) => lookUp('passwd', name, fallback),
+    groupId: (name, fallback) => lookUp('group', name, fallback),
   };
 }
 
@@ -82,16 +82,15 @@ async function reverseName(address: string): Promise<string | undefined> {
 }
 
 /** The id of a user or group: from the file in /etc, otherwise through NSS (LDAP, sssd). */
-async function lookUp(database: 'passwd' | 'group', name: string): Promise<number | undefined> {
+async function lookUp(database: 'passwd' | 'group', name: string, fallback?: number): Promise<number | undefined> {
   if (/[^A-Za-z0-9_.@\\$-]|^-/.test(name)) return undefined;
   const local = idIn(await readFile(`/etc/${database}`, 'utf8').catch(() => ''), name);
-  return (
-    local ??
-    idIn(
-      (await run('getent', [database, name], { timeout: NSS_TIMEOUT_MS }).catch(() => ({ stdout: '' }))).stdout,
-      name,
-    )
-  );
+  try {
+    return local ?? idIn((await run('getent', [database, name], { timeout: NSS_TIMEOUT_MS })).stdout, name);
+  } catch (error) {
+    // getent exits with 2 for an unknown name. A host without it has only the file.
+    return [2, 'ENOENT'].includes(Object(error).code) ? undefined : fallback;
+  }
 }
 
 /** The uid of a user in /etc/passwd, for a caller that cannot wait. */

@@ -31,6 +31,8 @@ export interface ClusterConfig {
   readonly access?: readonly AccessConfig[];
   /** @internal The grants that are not in effect: see `Environment.tolerates`. Missing if there is none. */
   readonly grantFaults?: readonly GrantFault[];
+  /** @internal Missing if there is none. */
+  readonly resolvedNames?: readonly ResolvedName[];
   /** Third-party service engines to load, in file order. */
   readonly services: readonly ServiceConfig[];
   /** Missing without the section. It has secrets. */
@@ -184,6 +186,13 @@ export interface UidGidConfig {
   readonly gids: readonly number[];
   /** Names that this host does not know, in a file that is read for another one or by a daemon. */
   readonly unknown?: Readonly<Record<'uid' | 'gid', readonly string[]>>;
+}
+
+/** @internal A user or group that an `access` or `uidgid` section has by its name. */
+export interface ResolvedName {
+  readonly kind: 'uid' | 'gid';
+  readonly name: string;
+  readonly id: number;
 }
 
 /** @internal A problem of an `access` or `uidgid` section. */

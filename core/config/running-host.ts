@@ -21,12 +21,19 @@ export function runningHost(host: Environment, current: ClusterConfig): Environm
   const named = namedAddresses(current);
   const listens = current.rings?.address;
   const own = [current.localNode.address, ...(listens && scopeOf(listens) !== 'unassignable' ? [listens] : [])];
+  const idInUse = (kind: string | undefined, name: string | undefined): number | undefined =>
+    current.resolvedNames?.find((one) => one.kind === kind && one.name === name)?.id;
   return {
     ...host,
+    userId: (name) => host.userId(name, idInUse('uid', name)),
+    groupId: (name) => host.groupId(name, idInUse('gid', name)),
     localAddresses: () => [...host.localAddresses(), ...own.map(numeric)],
     // A new name that does not resolve is more likely a mistake, and the reload can be repeated.
     mayBeUnresolved: (name) => named.some((one) => one.name === name),
-    tolerates: (key, value) => current.grantFaults?.some((one) => one.key === key && one.value === value) === true,
+    // A deleted user loses its grant, and must not block the changes of others.
+    tolerates: (key, value) =>
+      idInUse(key.split('.')[1], value) !== undefined ||
+      current.grantFaults?.some((one) => one.key === key && one.value === value) === true,
     resolve: async (name) => {
       const node = named.find((one) => one.name === name);
       if (node === undefined) return host.resolve(name);

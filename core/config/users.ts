@@ -40,7 +40,10 @@ export async function resolveIds(
       const text = `there is no such ${user ? 'user' : 'group'} on this host, or its name service does not answer; create it, correct the name or write a number`;
       report.grantProblem(environment, { origin, key: `${section}.${kind}`, value }, text);
       unknown[kind].push(value);
-    } else (user ? uids : gids).add(number);
+    } else {
+      (user ? uids : gids).add(number);
+      if (parseInteger(value) === undefined) report.resolvedNames.push({ kind, name: value, id: number });
+    }
   }
   return { uids: [...uids], gids: [...gids], ...(unknown.uid.length + unknown.gid.length > 0 && { unknown }) };
 }
@@ -49,10 +52,13 @@ export async function resolveIds(
 export async function resolveUnknownIds(config: ClusterConfig, environment: Environment): Promise<ClusterConfig> {
   const found = { uid: new Map<string, number>(), gid: new Map<string, number>() };
   const sections = [config.uidgid, ...(config.access ?? [])];
+  const resolvedNames = [...(config.resolvedNames ?? [])];
   for (const kind of ['uid', 'gid'] as const) {
     for (const value of new Set(sections.flatMap(({ unknown }) => unknown?.[kind] ?? []))) {
       const number = await numberOf({ kind, value }, environment);
-      if (number !== undefined) found[kind].set(value, number);
+      if (number === undefined) continue;
+      found[kind].set(value, number);
+      resolvedNames.push({ kind, name: value, id: number });
     }
   }
   if (found.uid.size + found.gid.size === 0) return config;
@@ -76,6 +82,7 @@ export async function resolveUnknownIds(config: ClusterConfig, environment: Envi
   return {
     ...config,
     uidgid,
+    resolvedNames,
     ...(config.access && { access: config.access.map(completed) }),
     entries: [...entries.values()],
     grantFaults: (config.grantFaults ?? []).filter((fault) => !isResolved(fault)),

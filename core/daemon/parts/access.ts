@@ -51,15 +51,20 @@ export const accessPart = definePart('access', (daemon): Part => {
       reloader.commitReload(next);
       for (const part of daemon.parts) part.usersResolved?.();
     }
-    if (daemon.config.grantFaults?.length) timer?.refresh();
+    if (timer !== undefined) keepLooking();
+  };
+  const keepLooking = (): void => {
+    clearTimeout(timer);
+    if (daemon.config.grantFaults?.length) timer = setTimeout(() => void lookUp(), LOOKUP_MS).unref();
   };
   return {
     conditions: () =>
       daemon.config.grantFaults?.map(({ text }) => NODE.raise('grant-unresolved', { problem: text })) ?? [],
-    start: () => {
-      if (daemon.config.grantFaults !== undefined) timer = setTimeout(() => void lookUp(), LOOKUP_MS).unref();
+    start: keepLooking,
+    commitReload: () => {
+      applyToClients();
+      keepLooking();
     },
-    commitReload: applyToClients,
     usersResolved: applyToClients,
     stop: () => (timer = void clearTimeout(timer)),
   };
