@@ -18,6 +18,7 @@ import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceWork } from '../base/fencing.js';
 import type { MessageView } from '../base/message-view.js';
 import type { Store } from '../base/store.js';
+import { DEFINITION } from '../protocol/sessions.js';
 import { HostedService } from './hosted-service.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { RingGate, Router } from './router.js';
@@ -25,9 +26,11 @@ import { StoredPluginMachine } from './plugin-machine.js';
 import { PluginModule } from './plugin-module.js';
 import type { ServiceEngine } from './service-engine.js';
 import type { ServiceHostDependencies } from './service-host.js';
+import { needsSyncLimit } from './sync-wait.js';
 import { capability } from './tokens.js';
 import { Inbox } from './turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from './turns/scheduler.js';
+import { WorkLimit } from './turns/work-limit.js';
 
 export interface LoadRequest {
   readonly plugin: Plugin;
@@ -87,7 +90,9 @@ export function createInstance(
     const error = gate.service!.handleDeferred(fn, message, sender);
     if (error !== undefined) node.router.malformed(gate.service!, fn, sender, error);
   };
-  const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView()));
+  // A defined service runs none of its author's code in steps.
+  const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
+  const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });

@@ -5,6 +5,7 @@ import type { RequestTurns } from '../client-service.js';
 import type { TurnBudget } from './budget.js';
 import type { ServiceTurns } from './scheduler.js';
 import { StepSequence } from './step-sequence.js';
+import type { WorkLimit } from './work-limit.js';
 
 /** With more than this waiting, a message is handled for each that arrives. That slows the ring, and with it the senders. */
 export const MAX_INBOX_BYTES = 16 * 1024 * 1024;
@@ -45,6 +46,8 @@ export class Inbox implements RequestTurns {
   private readonly task: TurnTask;
   private bytes = 0;
   private handled = 0;
+  /** The steps run without a pause, so the event loop waits for them. */
+  private isFinishing = false;
   /** The requests so far of the client whose turn it is. */
   private admitted: number | undefined;
 
@@ -52,9 +55,15 @@ export class Inbox implements RequestTurns {
     turns: ServiceTurns,
     private readonly handle: (fn: number, message: MessageView, sender: number) => void,
     private readonly currentView?: () => RingView,
+    private readonly limit?: WorkLimit,
   ) {
     this.budget = turns.budget;
-    this.unfinished = new StepSequence(turns.advance);
+    const holdsUpRing = (): boolean => this.isFinishing || currentView?.().synchronizing === true;
+    this.unfinished = new StepSequence((steps) => {
+      const hasEnded = turns.advance(steps);
+      if (!hasEnded) limit?.paused(holdsUpRing);
+      return hasEnded;
+    });
     this.task = turns.task(() => this.step());
     turns.inOrder = (steps) => this.inOrder(steps);
   }
@@ -93,7 +102,7 @@ export class Inbox implements RequestTurns {
   /** Handles all messages now. */
   finish(): void {
     while (this.messages.length > 0) this.handleNext();
-    this.unfinished.finish();
+    this.finishSteps();
     this.view = undefined;
   }
 
@@ -107,6 +116,7 @@ export class Inbox implements RequestTurns {
   private inOrder(steps: Steps): void {
     // Later work runs when the first does, which may be without a pause.
     const isFirst = this.unfinished.length === 0;
+    if (isFirst) this.limit?.begin();
     this.unfinished.start(steps);
     if (!isFirst || this.unfinished.length === 0) return;
     this.view ??= this.currentView?.();
@@ -121,8 +131,14 @@ export class Inbox implements RequestTurns {
     return this.isBehind || this.clients.length > 0;
   }
 
-  private handleNext(): void {
+  private finishSteps(): void {
+    this.isFinishing = true;
     this.unfinished.finish();
+    this.isFinishing = false;
+  }
+
+  private handleNext(): void {
+    this.finishSteps();
     const { handle, bytes, view } = this.messages.shift()!;
     this.bytes -= bytes;
     this.handled++;
