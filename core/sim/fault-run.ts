@@ -1,8 +1,10 @@
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { connect } from '../coordination/client/connect.js';
 import type { Cluster } from '../coordination/client/cluster.js';
+import type { Defined } from '../coordination/protocol/definition.js';
 import type { Plugin } from '../host/plugin.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
+import { DEFINITION } from '../protocol/sessions.js';
 import { SimulatedCluster } from './cluster.js';
 import { SimulatedDeployments } from './deployments.js';
 import type { FaultRunOptions, WorkloadTools } from './faults.js';
@@ -10,6 +12,7 @@ import type { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
 import { isFile } from './service-code.js';
 import type { ServiceCode, ServiceCodes } from './service-code.js';
+import { hasOpenEffects, timerWarnings } from './service-timers.js';
 
 /** A series of faults begins with the workloads, with a deployment, and near the end of a long sleep. */
 const SERIES_FAULTS = 12;
@@ -85,14 +88,34 @@ export class FaultRun<T> {
       for (const node of nodes) simulated.crash(node);
       simulated.start();
       await simulated.formed(...nodes);
+      if (check !== undefined) await this.awaitEffects(clients[0]!, initial);
       for (const client of clients) await this.finish(Promise.resolve(check?.(client, results)), 'the check');
     } catch (cause) {
+      const warnings = new Set(nodes.flatMap((node) => attempt(() => timerWarnings(simulated.node(node))) ?? []));
       throw new Error(
-        `seed ${seed} fails (repeat it with seeds: [${seed}]; faults: ${faults.join(', ') || 'none'}): ${messageOf(cause)}`,
+        `seed ${seed} fails (repeat it with seeds: [${seed}]; faults: ${faults.join(', ') || 'none'}): ${[messageOf(cause), ...warnings].join('\n')}`,
         { cause },
       );
     } finally {
       simulated.close();
+    }
+  }
+
+  /** Otherwise a check of their results would depend on the seed. Effects that never end are no failure. */
+  private async awaitEffects(client: Cluster, initial: readonly ServiceCode[]): Promise<void> {
+    const { simulated } = this;
+    const { services = [], timeoutMs } = this.setup;
+    const node = simulated.node(client.nodeId);
+    const definitions = [
+      ...services.map((service) => (service as Partial<Defined>)[DEFINITION]),
+      ...[...initial, ...this.deployed.keys()].map(({ byNode }) => byNode.get(client.nodeId)),
+    ];
+    const end = simulated.now + timeoutMs;
+    for (const name of new Set(definitions.flatMap((one) => (one?.effects ? one.name : [])))) {
+      // The node has the current state when it has answered a read. The read fails if the deployment was refused.
+      const [read] = await this.finish(Promise.allSettled([client.failedTimers(name).list()]), `the start of ${name}`);
+      if (read.status === 'rejected') continue;
+      while (simulated.now < end && hasOpenEffects(node, name)) await simulated.run(STEP_MS);
     }
   }
 

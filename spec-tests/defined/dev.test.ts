@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { defineService } from 'chorale/sdk';
@@ -18,6 +18,7 @@ export default defineService({
   id: 51,
   changes: { add: ({ state }) => (state.set('sum', (state.get('sum') ?? 0) + step), state.get('sum')) },
   reads: {
+    key: ({ settings }) => settings.key,
     stray({ log }) {
       log.info('about to stray');
       Promise.reject(new Error('not awaited'));
@@ -41,10 +42,13 @@ describe('chorale dev', () => {
       timeoutMs: Infinity,
       signal: AbortSignal.timeout(120_000),
     });
-    const dev = start(CHORALE, ['dev', join(directory, 'sum.mjs')], env);
+    save('key', 'a secret');
+    const setting = `key_from_file=${relative('.', join(directory, 'key'))}`;
+    const dev = start(CHORALE, ['dev', join(directory, 'sum.mjs'), '--set', setting], env);
     const [out, err, closed] = [new Lines(dev.stdout), new Lines(dev.stderr), once(dev, 'close')];
     try {
       const cluster = await connecting;
+      expect(await cluster.call('sum', 'key')).to.equal('a secret');
       const sum = cluster.service(
         defineService({ name: 'sum', id: 51, changes: { add: () => 0 }, reads: { stray: () => 0 } }),
       );

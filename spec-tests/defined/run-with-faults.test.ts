@@ -80,6 +80,21 @@ describe('runWithFaults', function () {
     });
   });
 
+  it('lets effects end before the check, and names the error of one that has failed', async () => {
+    const mail = defineService({
+      name: 'mail',
+      changes: { post: ({ timers }, key: string, delayMs: number) => timers.start(key, delayMs, 'send') },
+      effects: { send: { attempts: 2, backoffMs: 60_000, run: async () => expect.fail('no such mailbox') } },
+    });
+    const run = runWithFaults({
+      ...ALONE,
+      services: [mail],
+      workload: (cluster) => Promise.all([0, 300_000].map((ms) => cluster.service(mail).post(`${ms}`, ms))),
+      check: () => expect.fail('on purpose'),
+    });
+    await rejects(run, /on purpose\n1 timer failed, .*no such mailbox/);
+  });
+
   it('has no files beside a bundle, and warns of their use', async () => {
     const text = `const { defineService } = require('chorale/sdk');
       module.exports = defineService({ name: 'a', reads: { list: () => require('fs').readdirSync(__dirname) } });`;

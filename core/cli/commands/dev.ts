@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
+import { FROM_FILE } from '../../base/passwords.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
@@ -100,7 +101,7 @@ async function develop(
 function addSetting(text: string, earlier: Record<string, string> = {}): Record<string, string> {
   const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
   if (key === undefined) throw usage('give --set as KEY=VALUE');
-  return { ...earlier, [key]: value! };
+  return { ...earlier, [key]: key.endsWith(FROM_FILE) ? resolve(value!) : value! };
 }
 
 /** The token stays the same from one start to the next. */
