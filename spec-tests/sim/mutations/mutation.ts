@@ -75,6 +75,8 @@ export interface Mutation {
     | 'sessions'
     | 'access'
     | 'budget'
+    | 'bundle'
+    | 'containment'
     | 'idempotency'
     | 'defined'
     | 'deployment'

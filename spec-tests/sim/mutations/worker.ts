@@ -79,6 +79,8 @@ const SCENARIOS: Record<
   replica: async (seed) => (await import('./replica-run.js')).runReplica(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
   budget: async (seed) => (await import('./budget-run.js')).runBudget(seed),
+  bundle: async (seed) => (await import('./bundle-run.js')).runBundle(seed),
+  containment: async (_seed, { properties }) => (await import('./containment-run.js')).runContainment(properties),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
   effects: async (seed) => (await import('./effects-run.js')).runEffects(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),
