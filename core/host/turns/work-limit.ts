@@ -3,14 +3,11 @@ import type { Clock } from '../../base/clock.js';
 const LIMIT_MS = 30_000;
 /** A longer time between two pauses is the fault of the node. */
 const MAX_INTERVAL_MS = 1000;
-/** A simulated clock stands still until the work ends, and so does the whole simulation. */
-const MAX_PAUSES_AT_ONE_TIME = 1_000_000;
 
 /** Ends the ordered work of a user's engine that would hold up the ring for ever. Work that delays only its own engine may go on. */
 export class WorkLimit {
   private pausedAt: number | undefined;
   private elapsedMs = 0;
-  private pausesAtThisTime = 0;
 
   constructor(private readonly clock: Pick<Clock, 'now'>) {}
 
@@ -23,9 +20,8 @@ export class WorkLimit {
   paused(holdsUpRing: () => boolean): void {
     const now = this.clock.now();
     this.elapsedMs += Math.min(now - (this.pausedAt ?? now), MAX_INTERVAL_MS);
-    this.pausesAtThisTime = now === this.pausedAt ? this.pausesAtThisTime + 1 : 0;
     this.pausedAt = now;
-    if (this.pausesAtThisTime < MAX_PAUSES_AT_ONE_TIME && (this.elapsedMs < LIMIT_MS || !holdsUpRing())) return;
+    if (this.elapsedMs < LIMIT_MS || !holdsUpRing()) return;
     throw new Error(
       `its ordered steps have not ended within ${LIMIT_MS / 1000} s, and all services waited; use turns.queue() for work without an end`,
     );

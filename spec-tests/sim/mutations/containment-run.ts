@@ -16,7 +16,8 @@ import { notingPlugin } from '../../host/plugins.js';
 import type { NotingEngine } from '../../host/plugins.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
-export const BASE = 'totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: 10.0.0.1\nnodeid: 1\n}\n}\n';
+export const BASE =
+  'totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nring0_addr: 10.0.0.1\nnodeid: 1\n}\n}\n';
 
 function hostWith(userId: Environment['userId']): Environment {
   return { ...thisHost(), localAddresses: () => [{ address: '10.0.0.1', family: 4 }], userId };
@@ -29,8 +30,8 @@ async function configFor(user: string, host: Environment, line = '') {
 }
 
 /** Loads the engine on one of two nodes, and resolves to its failure once the other serves again. */
-async function failureOf(change: (engine: NotingEngine) => void): Promise<string> {
-  const cluster = new SimulatedCluster({ nodes: [1, 2], coreServices: false, latencyMs: 50, stepsPerTurn: () => 1 });
+async function failureOf(change: (engine: NotingEngine, clock: VirtualClock) => void): Promise<string> {
+  const cluster = new SimulatedCluster({ nodes: [1, 2], coreServices: false, latencyMs: 50 });
   // The simulator would fail the run at the isolation.
   const observer = cluster['observer'];
   const problem = observer.problem.bind(observer);
@@ -39,7 +40,8 @@ async function failureOf(change: (engine: NotingEngine) => void): Promise<string
     cluster.start();
     await cluster.formed(1, 2);
     const { host } = cluster.node(1);
-    host.load([{ plugin: notingPlugin('census', 57, {}, change).plugin }]);
+    const { clock } = cluster['simulated'](1);
+    host.load([{ plugin: notingPlugin('census', 57, {}, (engine) => change(engine, clock!)).plugin }]);
     await cluster.run(5000);
     await cluster.formed(1, 2);
     return host.service('census')!.failure ?? 'none';
@@ -48,8 +50,9 @@ async function failureOf(change: (engine: NotingEngine) => void): Promise<string
   }
 }
 
-function* steps(count: number, each?: () => void): Steps {
-  for (let at = 0; at < count; at++) yield each?.();
+/** Each takes a second. */
+function* steps(count: number, clock: VirtualClock): Steps {
+  for (let at = 0; at < count; at++) yield clock.jump(1000);
 }
 
 /** The promises that an application's fault stays its own. Each throws if it is broken. */
@@ -76,7 +79,10 @@ export const CONTAINMENT: Readonly<Record<string, () => Promise<void>>> = {
   },
 
   async 'an engine whose steps do not end is isolated'() {
-    const failure = failureOf(({ sync, context }) => (sync.syncInit = () => turnsOf(context).inOrder(steps(4e6))));
+    const failure = failureOf(({ sync, context }, clock) => {
+      const work = steps(100, clock);
+      sync.syncInit = () => turnsOf(context).inOrder(work);
+    });
     match(await failure, /steps have not ended/);
   },
 
@@ -87,7 +93,7 @@ export const CONTAINMENT: Readonly<Record<string, () => Promise<void>>> = {
     const [ignore, currentView] = [() => undefined, () => view];
     const inbox = new Inbox(turns, ignore, currentView, new WorkLimit(clock));
     const work = (seconds: number, isInTurns = true): void => {
-      turns.inOrder(steps(seconds, () => clock.jump(1000)));
+      turns.inOrder(steps(seconds, clock));
       if (!isInTurns) inbox.finish();
       while (inbox.isBehind) turns.takeTurn();
     };
