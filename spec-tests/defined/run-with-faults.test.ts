@@ -7,6 +7,7 @@ import type { Cluster } from 'chorale';
 import { defineService } from 'chorale/sdk';
 import { runWithFaults } from 'chorale/testing';
 import { Project } from '../install/project.js';
+import { runBundle } from '../sim/mutations/bundle-run.js';
 import { seeds } from '../support/effort.js';
 import { counter } from './counter.js';
 
@@ -64,6 +65,10 @@ describe('runWithFaults', function () {
       expect(logs[1]!.slice(-logs[0]!.length)).to.deep.equal(logs[0]);
     });
   }
+
+  it("keeps the checker's promise for bundles", async () => {
+    expect((await runBundle(1)).violations).to.deep.equal([]);
+  });
 
   it('deploys over a loaded service, and reports a migration that fails', async () => {
     const broken = defineService({ name: 'counter', version: 3, migrate: () => expect.fail('on purpose') });

@@ -9,8 +9,8 @@ export const bundleMutations = [
   mutation(
     'keeps-the-first-version',
     'a workload can deploy a second version',
-    'sim/service-code.ts',
-    '.update(bundle.code)',
-    ".update('')",
+    'sim/fault-run.ts',
+    '!this.deployed.has(code)',
+    'false',
   ),
 ];
