@@ -3,29 +3,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A worker thread cannot change the environment of its process. */
-#ifndef CRASH
-#define CRASH getenv("CRASH")
-#endif
-
 static void *write_to(void *place) {
   *(volatile int *)place = 1;
   return NULL;
 }
 
-static int recurse(volatile int *depth) {
-  volatile int deeper = *depth + 1;
-  return deeper < 0 ? 0 : recurse(&deeper) + deeper;
-}
-
 void *napi_register_module_v1(void *env, void *exports) {
-  const char *how = CRASH;
+  const char *how = getenv("CRASH");
   pthread_t thread;
   (void)env;
   if (how == NULL) return exports;
   if (strcmp(how, "abort") == 0) abort();
   if (strcmp(how, "segv") == 0) write_to(NULL);
-  if (strcmp(how, "stack") == 0) recurse(&(int){0});
   if (strcmp(how, "thread") == 0 && pthread_create(&thread, NULL, write_to, NULL) == 0) pthread_join(thread, NULL);
   return exports;
 }

@@ -24,11 +24,6 @@ describe('a native crash in a defined service', function () {
   let client: Cluster;
   const path = (file: string): string => join(cluster.directory, file);
 
-  function compile(file: string, ...options: string[]): void {
-    const source = join(import.meta.dirname, 'crashing.c');
-    execFileSync('cc', ['-shared', '-fPIC', '-pthread', ...options, '-o', path(file), source]);
-  }
-
   function load(name: string, atImport = '', addon = path('crashing.node')) {
     const source = `import { writeFileSync } from 'node:fs';
       import { defineService } from 'chorale/sdk';
@@ -38,7 +33,9 @@ describe('a native crash in a defined service', function () {
         if (how === 'loop') for (writeFileSync('${path('loops')}', '');;);
         if (how === 'wasm') new WebAssembly.Instance(new WebAssembly.Module(Buffer.from('${OUT_OF_BOUNDS}', 'hex')));
         process.env.CRASH = how;
-        process.dlopen({ exports: {} }, '${addon}');
+        const exports = {};
+        process.dlopen({ exports }, '${addon}');
+        exports[how]?.();
       }
       ${atImport}
       export default defineService({
@@ -61,7 +58,10 @@ describe('a native crash in a defined service', function () {
 
   before(async () => {
     cluster = await TestCluster.make({ quorum: ['provider: corosync_votequorum'] });
-    compile('crashing.node');
+    for (const addon of ['crashing', 'faulting']) {
+      const source = join(import.meta.dirname, `${addon}.c`);
+      execFileSync('cc', ['-shared', '-fPIC', '-pthread', '-o', path(`${addon}.node`), source]);
+    }
     daemon = (await cluster.formed())[0]!;
     client = await connect({ path: socketIn(cluster, 1), timeoutMs: 60_000 });
   });
@@ -103,10 +103,9 @@ describe('a native crash in a defined service', function () {
 
   for (const how of ['segv', 'stack']) {
     it(`is contained in a thread, as one within Node.js would be: ${how}`, async () => {
-      compile(`${how}.node`, `-DCRASH="${how}"`);
       // Only an addon with the path of Chorale's own stays in the thread.
       const own = `${packageFolder()}native/`;
-      await load(how, '', own + relative(own, path(`${how}.node`)));
+      await load(how, '', own + relative(own, path('faulting.node')));
       await rejects(client.call(how, 'crash', ['wasm']), /out of bounds/);
       await rejects(client.call(how, 'crash', [how]), /fatal error of V8 or Node.js/);
       expect(await client.call(how, 'add', [])).to.equal(1);
