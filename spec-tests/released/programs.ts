@@ -19,9 +19,9 @@ export class ReleasedPrograms extends Project {
       const options = { cwd: CHECKOUT, maxBuffer: Infinity };
       const input = execFileSync('git', ['archive', `--prefix=${commit}/`, commit, 'examples'], options);
       execFileSync('tar', ['-xC', this.folder], { input });
-      // These use the release's test support, which is not part of its package.
+      // These use the release's test support or its daemon's sources, which are not part of its package.
       for (const test of this.filesOf(commit, '.test.ts'))
-        if (readFileSync(test, 'utf8').includes("from '../../")) rmSync(test);
+        if (/from '\.\.\/\.\.\/|'\.\.\/\.\.'/.test(readFileSync(test, 'utf8'))) rmSync(test);
     }
     cpSync(join(import.meta.dirname, 'programs'), this.folder, { recursive: true });
     const protos = RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));
