@@ -17,10 +17,10 @@ const INTERVAL_MS_PER_PEER = 400;
 const TOLERANCE = 1.25;
 const TOLERANCE_MS = 1;
 const TAKEOVER_ENTRIES = 32;
-/** A flood has this many bytes in a window, including an overhead for each entry. */
-const FLOOD_BYTES = 200_000;
+/** A flood has this many bytes in a window, including an overhead for each entry. The links need a system call for each datagram. */
+const FLOOD_BYTES = 50_000;
 const FLOOD_WINDOW_MS = 100;
-const ENTRY_OVERHEAD_BYTES = 1000;
+const ENTRY_OVERHEAD_BYTES = 150;
 /** With round trips below this, a flood is limited by the CPU. */
 const CLOSE_MS = 1.5;
 const MIN_RING_TERM_MS = 1000;
