@@ -24,8 +24,9 @@ describe('a token file', () => {
     });
   }
 
-  it('may have base64 that begins with two slashes', () => {
-    expect(tokensOf(`//${BASE64.slice(2)}`)).to.have.length(1);
+  it('may have random tokens that begin like a comment', () => {
+    const tokens = [`//${BASE64.slice(2)}`, `//${BASE64.slice(2, 32)}`, `--${BASE64.slice(2, 43)}`, ';x7!Kq$2m(Zp9&Lw'];
+    expect(tokensOf(...tokens)).to.deep.equal(tokens);
   });
 
   it('is refused with a block comment', () => {

@@ -58,10 +58,9 @@ export class Inbox implements RequestTurns {
     private readonly limit?: WorkLimit,
   ) {
     this.budget = turns.budget;
-    const holdsUpRing = (): boolean => this.isFinishing || currentView?.().synchronizing === true;
     this.unfinished = new StepSequence((steps) => {
       const hasEnded = turns.advance(steps);
-      if (!hasEnded) limit?.paused(holdsUpRing);
+      if (!hasEnded) limit?.paused(this.isFinishing || currentView?.().synchronizing === true);
       return hasEnded;
     });
     this.task = turns.task(() => this.step());

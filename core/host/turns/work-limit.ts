@@ -17,13 +17,13 @@ export class WorkLimit {
   }
 
   /** The exception isolates the engine. */
-  paused(holdsUpRing: () => boolean): void {
+  paused(holdsUpRing: boolean): void {
     const now = this.clock.now();
-    this.elapsedMs += Math.min(now - (this.pausedAt ?? now), MAX_INTERVAL_MS);
+    if (holdsUpRing) this.elapsedMs += Math.min(now - (this.pausedAt ?? now), MAX_INTERVAL_MS);
     this.pausedAt = now;
-    if (this.elapsedMs < LIMIT_MS || !holdsUpRing()) return;
+    if (this.elapsedMs < LIMIT_MS) return;
     throw new Error(
-      `its ordered steps have not ended within ${LIMIT_MS / 1000} s, and all services waited; use turns.queue() for work without an end`,
+      `its ordered steps have not ended within ${LIMIT_MS / 1000} s, while all services waited; use turns.queue() for work without an end`,
     );
   }
 }

@@ -33,10 +33,12 @@ export function readTokens(directive: string, file: string): string[] {
   throw notAToken(directive, file);
 }
 
-/** Base64 may begin with two slashes by chance. Two added ones would give it a length that its padding excludes. */
+/** A random token may begin like a comment. Two added characters would give base64 none of its usual lengths. */
 function isComment(line: string): boolean {
-  const isBase64 = line.length % 4 === 0 && /^\/\/[a-z\d+][a-z\d+/]+==?$/i.test(line);
-  return !isBase64 && /^(#|\/\/|;|--)|^[-=_*~+/.; ]*$/.test(line);
+  const hasUsualLength = line.endsWith('=') ? line.length % 4 === 0 : [32, 43, 64].includes(line.length);
+  const isBase64 = hasUsualLength && /^(\/\/[a-z\d+][a-z\d+/]+|--\w[\w-]+)=*$/i.test(line);
+  const isPassword = /^;\S{15,}$/.test(line) && /[^\w+/=.;*~-]/.test(line);
+  return !isBase64 && !isPassword && /^(#|\/\/|;|--)|^[-=_*~+/.; ]*$/.test(line);
 }
 
 /** Tokens are compared by their hashes, which have one length. */

@@ -97,8 +97,10 @@ export const CONTAINMENT: Readonly<Record<string, () => Promise<void>>> = {
       if (!isInTurns) inbox.finish();
       while (inbox.isBehind) turns.takeTurn();
     };
-    work(100);
+    turns.inOrder(steps(100, clock));
+    while (clock.now() < 80_000) turns.takeTurn();
     view.synchronizing = true;
+    while (inbox.isBehind) turns.takeTurn();
     work(25);
     equal(clock.now(), 125_000);
     throws(() => work(35), /within 30 s/);
