@@ -17,8 +17,8 @@ export const deploymentMutations: readonly Mutation[] = [
     'returns-early',
     'a deployment ends when it serves on all members',
     COORDINATOR,
-    "states.every((state) => state === 'serving')",
-    'true',
+    'const states = nodes.map(',
+    'nodes.length = 0;\n    const states = nodes.map(',
   ),
   mutation(
     'ignores-the-last-outcome',

@@ -5,7 +5,7 @@ const FOLDER = 'core/replication/durable/direct';
 const rule = mutationsOf('direct', FOLDER, 'direct', ['durable: ']);
 const inReplica = mutationsOf('direct', 'core/replication/durable', 'durable-hops', ['hops: ']);
 const speed = mutationsOf('direct', FOLDER, 'durable-hops', ['hops: ']);
-const defined = mutationsOf('direct', 'core/coordination/defined', 'durable-hops', ['hops: ']);
+const executor = mutationsOf('direct', 'core/coordination/defined', 'executor', ['executor: a call waits']);
 const PATH = 'direct-path.ts';
 const READS = 'read-index.ts';
 
@@ -108,7 +108,7 @@ export const directMutations: readonly Mutation[] = [
     'MAX_SILENCE_MS = 100;',
     'MAX_SILENCE_MS = Infinity;',
   ),
-  defined(
+  executor(
     'keeps-a-distant-executor',
     'a member with a near quorum runs the handlers',
     'executor-choice.ts',
