@@ -359,7 +359,7 @@ function secondsOfWork(work: Work): number {
     case 'paced requests':
       return 2 + 2 * work.seconds;
     case 'pace':
-      return 2 * work.seconds;
+      return 2.3 * work.seconds;
     case 'first pings':
     case 'ping':
     case 'request and reply':

@@ -13,7 +13,7 @@ const CLIENT = fileURLToPath(new URL('../rates/client.js', import.meta.url));
 /** Beyond the duration of a workload. */
 const TIMEOUT_SECONDS = 60;
 /** The warm-ups of a call and of each of its loads, in durations of a workload. */
-const CALL_WARM_UP = 5;
+const CALL_WARM_UP = 4;
 const LOAD_WARM_UP = 0.5;
 
 /** Measures the loads between an idle ring and a flood, with a Node.js client on each node. */
@@ -33,8 +33,12 @@ export class RatesWorker implements Worker {
   async measure(work: Work): Promise<Values> {
     if (work.kind !== 'pace') throw new Error(`a ${work.kind} is not a workload with a pace`);
     const { call, seconds } = work;
-    if (!this.warm.has(call)) await this.run({ call, senders: 'all', inFlight: 8, seconds: CALL_WARM_UP * seconds });
-    this.warm.add(call);
+    if (!this.warm.has(call)) {
+      // Light and heavy loads run different code.
+      await this.run({ call, senders: 'one', inFlight: 1, seconds: CALL_WARM_UP * seconds });
+      await this.run({ call, senders: 'all', inFlight: 8, seconds: CALL_WARM_UP * seconds });
+      this.warm.add(call);
+    }
     await this.run({ ...work, seconds: LOAD_WARM_UP * seconds });
     const before = this.cpuSeconds;
     const timings = await this.run(work);
