@@ -36,7 +36,8 @@ export function fullHeap(heapMb: number): string {
 
 const exited = (code: number | null): string => `has called process.exit(${code}): throw an error instead`;
 
-export function startThread(workerData: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
+export function startThread(data: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
+  const workerData: ThreadData = { ...data, offersProcess: true };
   const resourceLimits = { maxOldGenerationSizeMb: heapMb };
   const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
   const worker = atOrdinaryPriority(optionalNative(), () => withLargerNewSpace(create));
