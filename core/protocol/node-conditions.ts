@@ -57,6 +57,13 @@ export const MEMBERSHIP = defineConditions({
     text: 'the quorum device {device} is not alive: see corosync-qdevice on this node',
     notes: 'Restart it, and check `corosync-qdevice-tool -s` and corosync-qnetd, or the quorum disk.',
   },
+  'quorum-device-not-voting': {
+    severity: 'warning',
+    text: 'the quorum device {device} gives this node no vote: check that corosync-qnetd runs on the witness, and that this node reaches it',
+    notes:
+      '`corosync-qdevice-tool -sv` shows the connection. The witness also withholds its vote if it has chosen another ' +
+      'partition. See [two nodes](two-nodes.md#other-failures).',
+  },
   'quorum-device-unregistered': {
     severity: 'warning',
     text: 'the quorum device is not registered: start corosync-qdevice on this node',

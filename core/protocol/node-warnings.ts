@@ -83,6 +83,10 @@ function quorumWarnings({ quorum }: Overview): Condition[] {
     ...(qdevice !== undefined && !qdevice.alive
       ? [MEMBERSHIP.raise('quorum-device-down', { device: qdevice.name })]
       : []),
+    // With master_wins, the vote of one node is enough for its partition.
+    ...(qdevice?.alive && !qdevice.castsVote && !qdevice.masterWins
+      ? [MEMBERSHIP.raise('quorum-device-not-voting', { device: qdevice.name })]
+      : []),
     ...(quorum.qdeviceMissing ? [MEMBERSHIP.raise('quorum-device-unregistered')] : []),
   ];
 }

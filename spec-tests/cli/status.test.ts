@@ -164,6 +164,13 @@ describe('cli: what is worth attention', () => {
     expect(warningsOf(withRoundTrip(100))).to.deep.equal([]);
   });
 
+  it('is not a quorum device that votes, or whose master has the vote', () => {
+    for (const castsVote of [true, false]) {
+      const qdevice = { name: 'Qdevice', votes: 1, alive: true, castsVote, masterWins: !castsVote };
+      expect(warningsOf(withQuorum({ qdevice }))).to.deep.equal([]);
+    }
+  });
+
   for (const [what, seen, text] of WARNED) {
     it(`is ${what}`, () => {
       const warnings = warningsOf(seen);

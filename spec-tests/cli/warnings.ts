@@ -60,6 +60,7 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
   ['no quorum', withQuorum({ quorate: false, totalVotes: 1 }), /not quorate: 1 of 2 votes needed/],
   ['wait_for_all', withQuorum({ quorate: false, waitingForAll: true }), /wait_for_all/],
   ['a dead quorum device', withQuorum({ qdevice }), /Qdevice is not alive/],
+  ['a lost witness', withQuorum({ qdevice: { ...qdevice, alive: true } }), /no vote.*corosync-qnetd/],
   [
     'a node with another key',
     overview({ nodes: missing, rejected: { ...NOTHING_REJECTED, undecryptable: [sender(missing[2]!.addresses[0]!)] } }),
