@@ -1,4 +1,5 @@
 import { nodeList } from '../base/node-list.js';
+import { describeObstacles } from './departure.js';
 import type { ServiceAnswer } from './departure.js';
 
 /** A catch-up without progress for this long has stalled. One that would save the last copy gets more time. */
@@ -21,16 +22,15 @@ export class CatchUpWatch {
   running(answers: readonly ServiceAnswer[], stays: (nodeId: number) => boolean, now: number): string {
     const awaited = answers.filter(({ catchingUp }) => catchingUp?.some(stays));
     const services = [...new Set(awaited.map(({ service }) => service))];
-    return services
-      .flatMap((service) => {
-        const own = awaited.filter((answer) => answer.service === service);
-        const progress = Math.max(...own.map((answer) => answer.progress ?? 0));
-        const limitMs = own.some(({ losesState }) => losesState) ? LAST_COPY_STALL_MS : STALL_MS;
-        if (now - this.progressedAt(service, progress, now) >= limitMs) return [];
-        const nodes = [...new Set(own.flatMap(({ catchingUp }) => catchingUp!.filter(stays)))];
-        return `${service}: ${nodeList(nodes)} ${nodes.length === 1 ? 'is' : 'are'} catching up`;
-      })
-      .join('; ');
+    const running = services.flatMap((service) => {
+      const own = awaited.filter((answer) => answer.service === service);
+      const progress = Math.max(...own.map((answer) => answer.progress ?? 0));
+      const limitMs = own.some(({ losesState }) => losesState) ? LAST_COPY_STALL_MS : STALL_MS;
+      if (now - this.progressedAt(service, progress, now) >= limitMs) return [];
+      const nodes = [...new Set(own.flatMap(({ catchingUp }) => catchingUp!.filter(stays)))];
+      return { service, obstacle: `${nodeList(nodes)} ${nodes.length === 1 ? 'is' : 'are'} catching up` };
+    });
+    return describeObstacles(running);
   }
 
   private progressedAt(service: string, progress: number, now: number): number {

@@ -37,9 +37,10 @@ export function stays({ nodes, stopping }: Departure, nodeId: number): boolean {
 /** The key of a base class's `checkDeparture`, which a subclass's own thus cannot hide. Two copies of the SDK agree on it. */
 export const REPLICA_CHECK = Symbol.for('chorale:replica-check');
 
-/** The obstacles as one line; empty if the answer is yes. */
+/** The obstacles as one line, each after its services; empty if the answer is yes. */
 export function describeObstacles(answers: readonly ServiceAnswer[]): string {
-  return [...new Set(answers.flatMap(({ service, obstacle }) => (obstacle ? `${service}: ${obstacle}` : [])))].join(
-    '; ',
-  );
+  const services = new Map<string, Set<string>>();
+  for (const { service, obstacle } of answers)
+    if (obstacle) services.set(obstacle, (services.get(obstacle) ?? new Set<string>()).add(service));
+  return [...services].map(([obstacle, names]) => `${[...names].join(', ')}: ${obstacle}`).join('; ');
 }

@@ -61,7 +61,7 @@ describe('how-tos, by the commands of their pages', function () {
     hosts.packageAgain(2);
     const [, install] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
     const pid = await hosts.exec(1, 'systemctl show --property MainPID choraled');
-    expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('systemctl restart choraled');
+    expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('drain && systemctl restart choraled');
     expect(await hosts.exec(1, 'systemctl show --property MainPID choraled'), 'the running daemon').to.equal(pid);
     const [commands] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
     await hosts.follow(1, commands!);

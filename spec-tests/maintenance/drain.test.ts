@@ -131,6 +131,26 @@ describe('drains', () => {
     });
   }
 
+  it('name an obstacle of several services once', async () => {
+    await form({ size: 2, quorum: { two_node: 1 } });
+    await cluster.shutDown(2);
+    await cluster.formed(1);
+    cluster.workload(1).checkDeparture = () => ({ obstacle: 'no other node is on the ring' });
+    const command = cluster.drain(1);
+    await cluster.run(2000);
+    expect(command.waiting).to.match(/(maintenance, workload|workload, maintenance): no other node is on the ring/);
+  });
+
+  it('are not advised on a node that is alone without quorum, where nothing can catch up', async () => {
+    await form({ size: 3 });
+    cluster.workload(1).checkDeparture = () => ({ catchingUp: [1] });
+    expect(cluster.warnings(1)).to.include('workload is catching up on node 1');
+    cluster.partition([1], [2, 3]);
+    await cluster.formed(1);
+    await cluster.run(1000);
+    expect(cluster.warnings(1)).to.equal('');
+  });
+
   it('let the node with a failed service go first', async () => {
     await form({ size: 3 });
     cluster.node(3).host.service('workload')!.state = 'failed';

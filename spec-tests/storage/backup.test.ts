@@ -66,6 +66,11 @@ describe('a backup', () => {
     return bench;
   }
 
+  it('names a missing directory, and not its temporary file', async () => {
+    const text = await refusal(take({ file: join(root, 'backups/monday') }));
+    expect(text).to.include(`the directory ${root}/backups does not exist: create it`).and.not.to.include('.new');
+  });
+
   it('keeps a symbolic link, and writes its target', async () => {
     symlinkSync('real', file);
     await take();

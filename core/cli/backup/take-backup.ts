@@ -89,6 +89,9 @@ async function toFile(path: string, fill: Fill): Promise<BackupSummary> {
     return file === path ? summary : { ...summary, file };
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
+    const { code, syscall, path: missing } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' && syscall === 'open' && missing === temporary)
+      throw failed(`the directory ${dirname(path)} does not exist: create it, or name another file`);
     throw error;
   }
 }

@@ -99,7 +99,7 @@ function hintsFor(file: ConfigText, nodes: number): string[] {
   const hints: string[] = [];
   if (hasDevice) hints.push('The cluster has a quorum device: make sure that corosync-qdevice runs on this host.');
   else if (nodes === 2 && !isTwoNode)
-    hints.push('Two nodes need each other for quorum: add a third to tolerate a failure.');
+    hints.push('Two nodes need each other for quorum: add a third, or a quorum device, to tolerate a failure.');
   if (nodes > 2 && isTwoNode)
     hints.push('quorum.two_node is deleted: set it again if the cluster returns to two nodes.');
   if (file.hasSection('fencing')) hints.push('Add this node to the fencing section, and run "chorale config push".');

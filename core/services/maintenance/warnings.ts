@@ -11,6 +11,8 @@ export function conditionsOf(engine: MaintenanceEngine): Condition[] {
 /** A ring that forms, a lost quorum, a failed service and an unavailable one have their own warnings. */
 function serviceWarnings({ members, context, host }: MaintenanceEngine): Condition[] {
   if (!members.isStable || context.ring.synchronizing) return [];
+  // A service that waits for quorum reports a catch-up, although there is no node to catch up with.
+  if (!context.quorum.quorate && members.all.length === 1) return [];
   return host()
     .checkDeparture({ nodes: [], kind: 'stop' })
     .flatMap(({ service, obstacle, catchingUp }) => {
