@@ -50,6 +50,8 @@ describe('deployed services in a rolling upgrade', () => {
       await deploy(1, 'through a new node', 1);
       await deploy(3, 'through an old node', 2);
       await rig.deploy(1, counterSource('b', 'mixed'));
+      await restart(1, releasedDaemon(PREVIOUS_RELEASE.commit));
+      await restart(1);
       await restart(2);
       await restart(3, releasedDaemon(PREVIOUS_RELEASE.commit), () => deploy(2, 'without the old node', 3, [1, 2]));
       await deploy(2, 'after its return', 4);
