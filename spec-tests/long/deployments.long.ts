@@ -16,7 +16,8 @@ import { range } from '../support/effort.js';
 const NODES = [1, 2, 3];
 const CHANGES = 200;
 /** By then the compiler has done most of its work. */
-const FIRST_READING = 50;
+const WARM_UP_CHANGES = 50;
+const READING_INTERVAL = 25;
 const CALL_INTERVAL_MS = 200;
 const PROBE = new URL('../../dist/spec-tests/long/heap-probe.js', import.meta.url);
 const MIB = 2 ** 20;
@@ -28,12 +29,13 @@ describe('a deployed service under load', () => {
 
   async function memoryOf({ child, log }: TestDaemon, reading: number) {
     child.kill('SIGWINCH');
-    const line = await log.find(new RegExp(`heap reading ${reading}: \\d+ \\d+`));
-    const [heap, buffers] = /: (\d+) (\d+)/
+    const line = await log.find(new RegExp(`heap reading ${reading}: \\d+ \\d+ \\d+`));
+    const [heap, buffers, resident] = /: (\d+) (\d+) (\d+)/
       .exec(String(line))!
       .slice(1)
-      .map((bytes) => Number(bytes) / MIB);
-    return { heap: heap!, buffers: buffers!, threads: readdirSync(`/proc/${child.pid}/task`).length };
+      .map((bytes) => Math.round((10 * Number(bytes)) / MIB) / 10);
+    const count = (folder: string): number => readdirSync(`/proc/${child.pid}/${folder}`).length;
+    return { heap: heap!, buffers: buffers!, resident: resident!, threads: count('task'), files: count('fd') };
   }
 
   /** Deploys the source, or rolls back, as the command does. Its start would take most of the test's time. */
@@ -91,27 +93,30 @@ describe('a deployed service under load', () => {
     try {
       for (const step of range(1, CHANGES)) {
         await change(NODES[step % NODES.length]!, step % 4 < 2 ? sourceOf(step) : undefined);
-        if (step % 25 === 0) console.log(`${step} changes, ${counts.length} calls, ${failures.length} failed`);
         const least = counts.length;
         expect(await clients[1]!.call('a', 'get')).to.be.at.least(least);
+        if (step % READING_INTERVAL > 0) continue;
         const reading: number = readings.length + 1;
-        if (step === FIRST_READING || step === CHANGES)
-          readings.push(await Promise.all(daemons.map((daemon) => memoryOf(daemon, reading))));
+        readings.push(await Promise.all(daemons.map((daemon) => memoryOf(daemon, reading))));
+        console.log(`${step} changes, ${failures.length} calls failed; MiB: ${JSON.stringify(readings.at(-1))}`);
       }
     } finally {
       isRunning = false;
       await Promise.all(load);
     }
-    console.log(`${counts.length} calls, the longest ${Math.round(longestMs)} ms; MiB: ${JSON.stringify(readings)}`);
+    console.log(`${counts.length} calls, the longest ${Math.round(longestMs)} ms`);
     expect(failures).to.deep.equal([]);
     expect(counts.sort((a, b) => a - b)).to.deep.equal(range(1, counts.length));
     expect(await ringId()).to.equal(ring);
-    for (const [at, last] of readings[1]!.entries()) {
-      const first = readings[0]![at]!;
+    for (const [at, last] of readings.at(-1)!.entries()) {
+      const first = readings[WARM_UP_CHANGES / READING_INTERVAL - 1]![at]!;
       expect(last.heap - first.heap, 'heap').to.be.below(3);
       // The log stays in memory until its snapshot.
       expect(last.buffers - first.buffers, 'buffers').to.be.below(20);
       expect(last.threads - first.threads, 'threads').to.be.below(4);
+      // A node may have one more service thread by now, or one that has yet to end.
+      expect(last.resident - first.resident, 'resident set').to.be.below(80);
+      expect(last.files - first.files, 'open files').to.be.below(20);
     }
   });
 });

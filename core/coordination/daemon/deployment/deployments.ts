@@ -16,13 +16,14 @@ import type { DeploymentEffects, DeploymentNode } from '../../deployment/contrac
 import type { Progress } from '../../deployment/coordinator.js';
 import type { DeploymentEngine } from '../../deployment/engine.js';
 import { deploymentPlugin } from '../../deployment/plugin.js';
-import { bundledCode, importBundle } from './bundles.js';
+import { Bundles } from './bundles.js';
 import { Requests } from './requests.js';
 
 const UNOBSERVED: Progress = { waiting: '', end: () => undefined };
 
 /** Connects the deployment service to a daemon, or to its replay. */
 export class Deployments implements DeploymentNode {
+  readonly bundles = new Bundles();
   readonly requests: Requests;
   readonly awaited: Set<string>;
 
@@ -90,10 +91,10 @@ export class Deployments implements DeploymentNode {
       );
     };
     return {
-      codeOf: bundledCode,
-      tryImport: ({ outline }, chunks, done) =>
+      codeOf: (release, chunks) => this.bundles.codeOf(release, chunks),
+      tryImport: ({ id, outline }, chunks, done) =>
         report('the import of a bundle', done, async () => {
-          const { name, version } = await importBundle(chunks);
+          const { name, version } = await this.bundles.tryImport(id, chunks);
           if (name !== outline.name || version !== outline.version)
             throw new Error(`it defines version ${version} of service ${name} here; both must not depend on the host`);
         }),

@@ -13,7 +13,6 @@ import type { Change, ChangeResult, DeploymentReply, DeploymentRequest } from '.
 import { SERVICE_BY_NAME } from '../../../protocol/sessions.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import { notDeployed } from '../../deployment/state.js';
-import { importBundle } from './bundles.js';
 import type { Deployments } from './deployments.js';
 
 /** A waiting command gets a reply this often, so that it notices a daemon that hangs. */
@@ -147,7 +146,8 @@ export class Requests {
       if (refusal !== undefined) throw new Error(`node ${member} cannot run deployed services, because ${refusal}`);
     }
     progress.waiting = 'this node to try the bundle';
-    const outline = await importBundle(chunks).catch((error: unknown) => {
+    const id = randomId();
+    const outline = await deployments.bundles.tryImport(id, chunks).catch((error: unknown) => {
       throw new Error(`the bundle does not load: ${messageOf(error)}`, { cause: error });
     });
     if (RESERVED_NAMES.includes(outline.name))
@@ -159,7 +159,7 @@ export class Requests {
     if (JSON.stringify(outline).length > MAX_OUTLINE_LENGTH)
       throw new Error(`the names of the handlers exceed ${MAX_OUTLINE_LENGTH} characters: use fewer`);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-    return { kind: 'deploy', release: { id: randomId(), hash, bytes, timeMs: Date.now(), outline }, chunks };
+    return { kind: 'deploy', release: { id, hash, bytes, timeMs: Date.now(), outline }, chunks };
   }
 }
 

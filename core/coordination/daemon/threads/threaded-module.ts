@@ -17,16 +17,18 @@ export class ThreadedModule {
 
   /** Keeps a thread for the first `open`, with the events that nobody has taken. */
   keep(worker: ServiceWorker, events: WorkerEvent[]): void {
-    const drop = (): void => {
-      this.spare?.worker.close();
-      this.spare = undefined;
-    };
+    const drop = (): void => this.dropSpare();
     this.spare = { worker, events };
     worker.belongsTo(this.module);
     if (worker.limits.heapMb !== this.limits.heapMb || events.some(({ kind }) => kind === 'died')) return drop();
     worker.limits = this.limits;
     worker.listener = (event) => (event.kind === 'died' ? drop() : events.push(event));
     setTimeout(drop, SPARE_MS).unref();
+  }
+
+  dropSpare(): void {
+    this.spare?.worker.close();
+    this.spare = undefined;
   }
 
   open(listener: ThreadListener): Thread {
