@@ -1,5 +1,6 @@
 /* eslint-disable @typescript-eslint/no-explicit-any -- a test without type annotations must compile */
 import type { Clock } from '../base/clock.js';
+import { HeapPool } from '../coordination/budget/heap-pool.js';
 import { SERVICE_ENVIRONMENT } from '../coordination/defined/environment.js';
 import type { ServiceEnvironment } from '../coordination/defined/environment.js';
 import { own } from '../coordination/protocol/defined.js';
@@ -37,11 +38,13 @@ export class SimulatedEnvironment {
   }
 
   capabilitiesOf(nodeId: number): Capabilities {
+    const heap = new HeapPool();
     return {
-      [SERVICE_ENVIRONMENT]: ({ service }): ServiceEnvironment => ({
-        settings: () => own(this.options.settings, service),
+      [SERVICE_ENVIRONMENT]: (user): ServiceEnvironment => ({
+        settings: () => own(this.options.settings, user.service),
+        shareHeap: (engine) => heap.join(engine, user),
         wrapEffects: (clock) => (name, run) =>
-          this.options.effects === undefined ? run : this.replacement(service, name, nodeId, clock),
+          this.options.effects === undefined ? run : this.replacement(user.service, name, nodeId, clock),
       }),
     };
   }

@@ -3,7 +3,8 @@ import { BUDGET_BYTES } from '../../base/budget-settings.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Participant } from '../../replication/state-transfer.js';
 import { BudgetAnnouncement } from './announcement.proto.js';
-import type { Budget } from './budget.js';
+import type { Budget, SharedHeap } from './budget.js';
+import type { HeapView } from './heap-pool.js';
 
 export interface BudgetHost {
   /** The state's name in messages. */
@@ -16,6 +17,8 @@ export interface BudgetHost {
   isKnown?(): boolean;
   /** The listed nodes that did not when they were last members. Undefined without a state. */
   outdated?(): number[] | undefined;
+  /** Only where one node checks a change: see `HeapPool`. */
+  readonly sharedHeap?: HeapView | undefined;
 }
 
 /**
@@ -58,6 +61,11 @@ export class AgreedBudget {
     if (last?.participants === participants && last.defaultBytes === defaultBytes && last.isKnown === isKnown)
       return last.budget;
     return (this.last = { participants, defaultBytes, isKnown, budget: this.agree(isKnown) }).budget;
+  }
+
+  /** Unlike `current`, it may differ between the nodes. */
+  get shared(): SharedHeap | undefined {
+    return this.host.sharedHeap?.(this.current.heapBytes / HEAP_SHARES.state);
   }
 
   /** The members that ask for each size. */

@@ -25,6 +25,19 @@ export interface Budget {
   readonly heapBytes: number;
   /** A node knows no budget, so `FIXED_LIMITS` apply instead. */
   readonly isFixed: boolean;
+  /** Only for a defined service. */
+  readonly shared?: SharedHeap | undefined;
+}
+
+/** The heap that the timers of all defined services may take together. */
+export interface SharedHeap {
+  readonly bytes: number;
+  /** The part that the other services have. */
+  readonly others: number;
+  /** The part that their uncommitted changes may take, perhaps on other nodes. */
+  readonly withheld: number;
+  /** A service gets this much in any case. */
+  readonly reserved: number;
 }
 
 /** The size of a state. */
@@ -57,13 +70,21 @@ export const usedBytes = ({ storedBytes, heapBytes }: Usage): number => storedBy
 
 /** One of the bounds that a budget consists of. */
 interface Bound {
-  used(usage: Usage): number;
+  used(usage: Usage, budget: Budget): number;
   limit(budget: Budget, usage: Usage): number;
   /** Names the limit and the remedy. */
   text(budget: Budget): string;
 }
 
 const UNTIL_UPGRADE = 'which applies until all nodes have a release after 0.5.0: delete keys, or finish the upgrade';
+
+const SHARED: Bound = {
+  used: ({ heapBytes }, { shared }) => heapBytes + (shared?.others ?? 0),
+  limit: ({ shared }, { heapBytes }) => shared !== undefined && heapBytes > shared.reserved ? shared.bytes - shared.withheld : Infinity,
+  text: ({ shared }) =>
+    `room for timers, ${sizeText(shared!.bytes)} of the smallest heap, of which other services use ` +
+    `${sizeText(shared!.others)}: use fewer, or raise --max-old-space-size in NODE_OPTIONS`,
+};
 
 const FIXED: readonly Bound[] = [
   { used: ({ size }) => size, limit: () => FIXED_LIMITS.size, text: () => `limit of 100,000 keys, ${UNTIL_UPGRADE}` },
@@ -72,6 +93,7 @@ const FIXED: readonly Bound[] = [
     limit: () => FIXED_LIMITS.bytes,
     text: () => `limit of 256 MiB of values, ${UNTIL_UPGRADE}`,
   },
+  SHARED,
 ];
 
 const AGREED: readonly Bound[] = [
@@ -88,12 +110,18 @@ const AGREED: readonly Bound[] = [
       `share of the smallest heap, ${sizeText(heapBytes)}, for timers and keys that expire: use fewer, or raise ` +
       '--max-old-space-size in NODE_OPTIONS',
   },
+  SHARED,
 ];
+
+/** For the status, and for a migration, which cannot take its room in several steps. */
+export function withAllFreeHeap(budget: Budget): Budget {
+  return { ...budget, shared: budget.shared && { ...budget.shared, withheld: 0 } };
+}
 
 /** Refuses a change that takes the state beyond the budget. One that takes no more room is always allowed. */
 export function refusalOf(subject: string, budget: Budget, before: Usage, after: Usage): StateFull | undefined {
   for (const bound of budget.isFixed ? FIXED : AGREED) {
-    if (bound.used(after) > Math.max(bound.used(before), bound.limit(budget, after)))
+    if (bound.used(after, budget) > Math.max(bound.used(before, budget), bound.limit(budget, after)))
       return new StateFull(`${subject} is full, and has reached its ${bound.text(budget)}`);
   }
   return undefined;
@@ -101,7 +129,9 @@ export function refusalOf(subject: string, budget: Budget, before: Usage, after:
 
 /** The bound that the state is closest to. */
 export function fullnessOf(budget: Budget, usage: Usage): { share: number; limit: string } {
-  return (budget.isFixed ? FIXED : AGREED)
-    .map((bound) => ({ share: bound.used(usage) / bound.limit(budget, usage), limit: bound.text(budget) }))
+  const whole = withAllFreeHeap(budget);
+  const { share, bound } = (budget.isFixed ? FIXED : AGREED)
+    .map((bound) => ({ share: bound.used(usage, whole) / bound.limit(whole, usage), bound }))
     .reduce((a, b) => (b.share > a.share ? b : a));
+  return { share, limit: bound.text(budget) };
 }

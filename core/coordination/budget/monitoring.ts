@@ -20,9 +20,9 @@ export const BUDGET_METRICS = [
   ),
 ];
 
-export function budgetConditions({ budget: { current, settings, host }, used }: Budgeted): Condition[] {
+export function budgetConditions({ budget: { current, shared, settings, host }, used }: Budgeted): Condition[] {
   const { subject, setting } = host;
-  const { share, limit } = fullnessOf(current, used);
+  const { share, limit } = fullnessOf({ ...current, shared }, used);
   const values = Array.from(settings, ([bytes, nodes]) => `${sizeText(bytes)} on ${nodeList(nodes)}`).join(', and ');
   const conditions: Condition[] = [];
   if (share >= NEARLY_FULL)

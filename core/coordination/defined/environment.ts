@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { PluginContext, PluginSettings } from '../../host/plugin.js';
+import type { HeapUser, HeapView } from '../budget/heap-pool.js';
 import type { WrapEffect } from './effects/host.js';
 import type { Thread, ThreadListener } from './thread.js';
 
@@ -10,6 +11,8 @@ export const SERVICE_ENVIRONMENT = 'serviceEnvironment';
 export interface ServiceEnvironment {
   /** Its present keys in `service_settings`. */
   settings(): PluginSettings | undefined;
+  /** Counts the engine in its node's `HeapPool` until it ends. */
+  shareHeap?(engine: HeapUser): HeapView;
   /** Opens a thread so that its events are recorded. A replay does not call `open`. */
   record?(open: (listener: ThreadListener) => Thread, listener: ThreadListener): Thread;
   /** For the effects that a test replaces. */

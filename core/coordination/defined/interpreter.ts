@@ -2,7 +2,7 @@ import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import { DISKS_NEARLY_FULL } from '../../replication/sessions/disks-full.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
-import { StateFull, refusalOf } from '../budget/budget.js';
+import { StateFull, refusalOf, withAllFreeHeap } from '../budget/budget.js';
 import type { Budget, Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { once } from '../idempotency/results.js';
@@ -79,7 +79,7 @@ export class Interpreter {
 
   private update({ clears, committed, dropsDraft, updates, voters, settings }: Job): void {
     const { pending, draft } = this;
-    const { summary, pages, budget } = this.job;
+    const { summary, pages, budget = this.budget, sharedHeap } = this.job;
     while (pending.length > 0 && pending.at(0)!.serial <= committed) {
       for (const entry of pending.shift()!.writes) {
         this.committed.put(entry);
@@ -88,7 +88,7 @@ export class Interpreter {
     }
     if (clears) this.committed = new BaseLayer(summary);
     if (pages !== undefined) appendPages(this.committed.entries, pages);
-    if (budget !== undefined) this.budget = budget;
+    this.budget = { ...budget, shared: sharedHeap };
     if (clears || dropsDraft) pending.clear();
     for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
     if (pending.length === 0) this.draft = new Layer(this.committed);
@@ -253,7 +253,8 @@ export class Interpreter {
     };
     const began = host.now();
     const transaction = host.enter(this.task, input, () => new Transaction(code, input, host));
-    const refusal = refusalOf(`service ${code.name}`, this.budget, before, transaction.writes);
+    const budget = kind === 'migrate' ? withAllFreeHeap(this.budget) : this.budget;
+    const refusal = refusalOf(`service ${code.name}`, budget, before, transaction.writes);
     if (refusal !== undefined) transaction.fail(refusal);
     const micros = Math.round(1000 * (host.now() - began));
     const errors = Number(transaction.result instanceof ClusterError);

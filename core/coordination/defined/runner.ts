@@ -146,6 +146,8 @@ export class Runner {
     if (clears || settings !== this.settings) job.settings = this.settings = settings;
     if (clears) job.summary = current.keys.summary;
     if (clears || this.host.budget.current !== this.budget) job.budget = this.budget = this.host.budget.current;
+    const { shared } = this.host.budget;
+    if (shared !== undefined) job.sharedHeap = shared;
     if (quota < Number.MAX_SAFE_INTEGER) job.quota = Math.max(0, Math.floor(quota));
     this.voters = voters;
     this.wasCurrent = isCurrent;

@@ -49,7 +49,7 @@ export function once(store: ResultStore, idempotency: Idempotency, prepare: () =
   const change =
     failure === undefined ? prepare() : failedChange(store, { error: HANDLER_FAILED, body: encoder.encode(failure) });
   const cost = keys.resultCost(stored, RESULT_BYTES + change.bodyBytes);
-  if (!budget.isFixed) checkRoom(keys, budget, { before, after: change.after }, owner, cost);
+  checkRoom(keys, budget, { before, after: change.after }, owner, cost);
   const result = change.apply();
   const args = [fingerprint, encoder.encode(result.error), result.body];
   const value = Invocation.encode({ ...TIMER, args, delayMs: retentionMs, known: budget.isFixed ? 0 : owner });

@@ -23,9 +23,13 @@ export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth
   const reserved = usedBytes(after) < usedBytes(before) ? FREEING_SHARE : RESERVED_SHARE;
   const fits = (limit: number, used: number, ofAllGrants: number): boolean =>
     own <= limit - used - cost || (own <= reserved * limit && ofAllGrants < limit);
-  const fitsHeap =
-    keys.results < FIXED_LIMITS.results || fits(budget.heapBytes, after.heapBytes, keys.results * TIMER_BYTES);
-  if (fitsHeap && fits(budget.bytes, usedBytes(after), keys.keptBytes)) return;
+  const { shared, isFixed } = budget;
+  const heapBytes = Math.min(
+    keys.results < FIXED_LIMITS.results ? Infinity : budget.heapBytes,
+    shared === undefined ? Infinity : Math.max(shared.reserved, shared.bytes - shared.others),
+  );
+  const fitsHeap = fits(heapBytes, after.heapBytes, keys.results * TIMER_BYTES);
+  if (fitsHeap && (isFixed || fits(budget.bytes, usedBytes(after), keys.keptBytes))) return;
   const { share, limit } = fullnessOf(budget, after);
   if (share >= NEARLY_FULL)
     throw new StateFull(

@@ -2,6 +2,7 @@ import { portsPart } from '../../../daemon/parts/machine.js';
 import { definePart } from '../../../daemon/parts/part.js';
 import type { Composition, Part } from '../../../daemon/parts/part.js';
 import type { CapabilityUser } from '../../../host/capabilities.js';
+import { HeapPool } from '../../budget/heap-pool.js';
 import { SERVICE_ENVIRONMENT } from '../../defined/environment.js';
 import type { ServiceEnvironment } from '../../defined/environment.js';
 import { SERVICE_THREADS } from '../../defined/thread.js';
@@ -32,8 +33,10 @@ function partOf(daemon: Composition, open: OpenThread): Part {
       return { send: (job) => thread.send(job), close };
     };
   };
+  const heap = new HeapPool();
   const environment = (user: CapabilityUser): ServiceEnvironment => ({
     settings: () => daemon.config.serviceSettings?.[user.service],
+    shareHeap: (engine) => heap.join(engine, user),
     record: (open, listener) => capability(user)({ open }, listener),
   });
   return { capabilities: { [SERVICE_THREADS]: capability, [SERVICE_ENVIRONMENT]: environment } };
