@@ -18,6 +18,7 @@ import { Metadata } from '../../core/replication/durable/messages.proto.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
 import { runBudget } from '../sim/mutations/budget-run.js';
+import { runHeap } from '../sim/mutations/heap-run.js';
 import { seeds } from '../support/effort.js';
 
 const MIB = 2 ** 20;
@@ -43,6 +44,10 @@ describe('a budget', () => {
       expect((await runBudget(seed)).violations).to.deep.equal([]);
     });
   }
+
+  it('bounds the timers of all services together', async () => {
+    expect((await runHeap(1)).violations).to.deep.equal([]);
+  });
 
   it('holds a million small keys that expire, unless a heap is too small, and the largest state of 0.5.0 on any', () => {
     const small = agreed({}, { heapBytes: 256 * MIB });

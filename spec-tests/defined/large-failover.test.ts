@@ -5,8 +5,11 @@ import { defineService } from 'chorale/sdk';
 import type { Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
-import { DefinedState } from '../../core/coordination/defined/state.js';
-import { range } from '../support/effort.js';
+import { runDefined } from '../sim/mutations/defined-run.js';
+import { runHandlers } from '../sim/mutations/handlers-run.js';
+import { STANDBY_HISTORIES, runStandby } from '../sim/mutations/standby-run.js';
+import { range, seeds } from '../support/effort.js';
+import { largeFrom } from './large-state.js';
 
 const VALUE_BYTES = 2 ** 18;
 const LARGE_KEYS = 12;
@@ -30,9 +33,6 @@ describe('the failover of a defined service', () => {
   let received: Record<number, number>;
   /** The node on which each job ends its thread. */
   let broken: number | undefined;
-  const { largeBytes } = DefinedState;
-  before(() => void (DefinedState.largeBytes = 4 * VALUE_BYTES));
-  after(() => void (DefinedState.largeBytes = largeBytes));
   afterEach(() => cluster.close());
 
   const create: NonNullable<Plugin['create']> = (context) => {
@@ -63,7 +63,8 @@ describe('the failover of a defined service', () => {
   async function start(nodes: number[], keys: number): Promise<void> {
     received = {};
     broken = undefined;
-    cluster = new SimulatedCluster({ nodes, plugins: () => [{ ...store, create }], checkServices: false });
+    const capabilities = () => largeFrom(4 * VALUE_BYTES);
+    cluster = new SimulatedCluster({ nodes, plugins: () => [{ ...store, create }], capabilities, checkServices: false });
     cluster.start();
     await cluster.formed(...nodes);
     await fill(1, keys, 1);
@@ -113,4 +114,19 @@ describe('the failover of a defined service', () => {
     await fill(3, 2, 4);
     expect(received).to.have.all.keys('3', '4', '5');
   }).timeout(120_000);
+});
+
+describe('the threads of a large service', () => {
+  STANDBY_HISTORIES.forEach((history, seed) => {
+    it(`stay current in the history ${history}`, async () => {
+      expect((await runStandby(seed)).violations).to.deep.equal([]);
+    });
+  });
+
+  for (const seed of seeds(16)) {
+    it(`give right answers under faults, seed ${seed}`, async () => {
+      const run = seed % 4 === 1 ? runHandlers : runDefined;
+      expect((await run(seed, largeFrom(0))).violations).to.deep.equal([]);
+    });
+  }
 });

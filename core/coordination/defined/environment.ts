@@ -15,6 +15,8 @@ export interface ServiceEnvironment {
   shareHeap?(engine: HeapUser): HeapView;
   /** Opens a thread so that its events are recorded. A replay does not call `open`. */
   record?(open: (listener: ThreadListener) => Thread, listener: ThreadListener): Thread;
+  /** For tests: the size from which every member keeps its threads current. */
+  readonly largeStateBytes?: number;
   /** For the effects that a test replaces. */
   wrapEffects?(clock: Clock): WrapEffect;
 }

@@ -56,7 +56,7 @@ export class Executor {
     this.runner = new Runner(host, (end) => {
       this.job!.end = end;
       this.work();
-    });
+    }, () => this.wake());
   }
 
   /** The submissions of one turn go to the thread together. */
@@ -135,6 +135,7 @@ export class Executor {
     this.failTimers(draft);
     if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
     if (this.job === undefined) this.runChanges(draft);
+    if (this.job === undefined) this.standBy();
   }
 
   /** Any member may be the next executor. */

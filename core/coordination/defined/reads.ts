@@ -57,7 +57,7 @@ export class Reads {
   ) {
     this.watches = new Watches(part.clock);
     this.timer = part.clock.timer(() => host[SESSIONS].ends.batched(() => this.work()));
-    this.runner = new Runner(host, (end) => host[SESSIONS].ends.batched(() => this.ended(end)));
+    this.runner = new Runner(host, (end) => host[SESSIONS].ends.batched(() => this.ended(end)), () => this.timer.start(0));
     part.serveRead(DefinedOperations.read, (invocation, call) => this.add(invocation, call, false));
     part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
   }
@@ -205,7 +205,7 @@ export class Reads {
   private wasWrittenMeanwhile({ keys, prefixes }: Dependencies): boolean {
     const { hasCopy, stale } = this.runner;
     if (!hasCopy || this.hasNewCode || stale.size * prefixes.length > MAX_COMPARISONS) return true;
-    for (const prefix of prefixes) for (const key of stale) if (key.startsWith(prefix)) return true;
+    for (const prefix of prefixes) for (const key of stale.keys()) if (key.startsWith(prefix)) return true;
     return keys.some((key) => stale.has(key));
   }
 }

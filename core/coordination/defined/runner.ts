@@ -1,6 +1,7 @@
+import type { Timer } from '../../base/clock.js';
 import { attempt } from '../../base/errors.js';
+import { Slab } from '../../base/slab.js';
 import type { Budget } from '../budget/budget.js';
-import { Entry } from '../engine/map/entry.js';
 import { NO_BYTES, own } from '../protocol/defined.js';
 import { Invocation, NodeCode } from '../protocol/defined.proto.js';
 import type { Write } from '../protocol/defined.proto.js';
@@ -21,6 +22,8 @@ const UPDATE_BYTES = 4096;
 const MAX_SURPLUS_UPDATES = 10_000;
 /** An idle thread gets the writes to a large state in batches of this cost, which take a few milliseconds. */
 const MAX_LAG = JOB_COST / 2;
+/** More than one job can write, so that a copy gains on the executor. */
+const MAX_UPDATES_COST = 2 * JOB_COST;
 /** A thread that ends twice within this time is started only by calls for as long, so that it does not keep a CPU busy with copies. */
 const BACKOFF_MS = 60_000;
 
@@ -32,8 +35,8 @@ export interface JobEnd extends Pick<Outcome, 'groups'> {
 
 /** The engine's end of one thread. Each job updates the thread's copy of the keys, so an idle thread costs little. */
 export class Runner {
-  /** The keys that were written since the thread was last updated. */
-  readonly stale = new Set<string>();
+  /** The keys that were written since the thread was last updated. Some have their values, because a lookup in a large state is slow. */
+  readonly stale = new Map<string, Uint8Array | undefined>();
   /** Whether the thread has or is getting a copy, to which `stale` refers. */
   hasCopy = false;
   /** The thread knows nothing of the groups before this one. */
@@ -63,14 +66,21 @@ export class Runner {
   private successor: Runner | undefined;
   /** While this one is a successor: its code, and whether it has yet to get all keys. */
   private standby: { readonly code: Code; isLoading: boolean } | undefined;
+  private readonly values = new Slab();
+  private readonly timer: Timer;
 
+  /** @param wake asks the owner to look for work, which includes `needsUpdate` */
   constructor(
     private readonly host: DefinedEngine,
     private ended: (end: JobEnd) => void,
-  ) {}
+    private wake: () => void,
+  ) {
+    this.timer = host.context.clock.timer(() => this.wake());
+  }
 
+  /** The next job also waits for a successor that has to run it. */
   get isBusy(): boolean {
-    return this.groups !== undefined;
+    return this.groups !== undefined || this.dueSuccessor?.isBusy === true;
   }
 
   /** Whether the thread has been sent all keys, apart from the `stale` ones. */
@@ -81,7 +91,8 @@ export class Runner {
   /** Whether the thread should get a job without tasks, so that the next call does not wait for a large state. */
   get needsUpdate(): boolean {
     const { host } = this;
-    if (!host.current.isLarge || this.isBusy || (this.isLoaded && this.lag < MAX_LAG)) return false;
+    if (!host.current.isLarge || this.isBusy) return false;
+    if (this.isLoaded && this.lag < MAX_LAG && this.dueSuccessor === undefined) return false;
     if (!host.runsHandlers || host.isMigrating || host.code.version !== host.current.header.version) return false;
     return this.hasCopy || host.context.clock.now() >= this.backoffEndsAt;
   }
@@ -94,26 +105,26 @@ export class Runner {
     if (this.successor?.standby!.code === code) return !this.successor.standby!.isLoading;
     this.dropSuccessor();
     if ((this.lastSerial === 0 && !this.hasCopy) || code === this.code) return true;
-    const next: Runner = new Runner(this.host, () => {
-      next.standby!.isLoading = next.hasCopy && !next.wasCurrent;
-      if (next.standby!.isLoading) next.run([], 0);
-    });
+    const update = (): void => this.updateSuccessor();
+    const next = new Runner(this.host, update, update);
     next.standby = { code, isLoading: true };
     (this.successor = next).run([], 0);
     return false;
   }
 
   dropSuccessor(): void {
-    this.successor?.thread!.close();
+    // A job may be waiting for it.
+    if (this.dueSuccessor !== undefined) this.timer.start(0);
+    this.successor?.close();
     this.successor = undefined;
   }
 
   /** The runner for the code that serves now. Call it between jobs. */
   current(): Runner {
-    const { successor: next, ended, lastSerial } = this;
-    if (next?.standby!.code !== this.host.code || next.isBusy) return this;
-    this.thread!.close();
-    return Object.assign(next, { standby: undefined, ended, lastSerial, firstSerial: lastSerial + 1 });
+    const { dueSuccessor: next, ended, wake, lastSerial } = this;
+    if (next === undefined || next.isBusy) return this;
+    this.close();
+    return Object.assign(next, { standby: undefined, ended, wake, lastSerial, firstSerial: lastSerial + 1 });
   }
 
   /** Opens a thread with the code that serves now. */
@@ -121,9 +132,10 @@ export class Runner {
     const { code } = this.standby ?? this.host;
     if (code === this.code || this.isBusy) return;
     this.thread?.close();
-    this.dropCopy();
+    this.dropOwnCopy();
     this.code = code;
     this.deaths = 0;
+    this.diedAt = this.backoffEndsAt = -Infinity;
     this.thread = this.host.openThread(code, (event) => this.onEvent(event));
   }
 
@@ -163,6 +175,8 @@ export class Runner {
   commit(serial: number, writes: readonly Write[]): void {
     const isInThread = serial >= this.firstSerial;
     if (isInThread) this.committed = serial;
+    // The thread takes the updates after its own writes, so an earlier value would undo those.
+    if (isInThread && this.stale.size > 0) for (const write of writes) if (this.stale.has(write.key)) this.stale.set(write.key, undefined);
     const lacking = isInThread ? this.successor : this;
     if (lacking !== undefined) for (const write of writes) lacking.written(write);
   }
@@ -177,29 +191,55 @@ export class Runner {
     if (!this.hasCopy) return;
     const { key, value } = write;
     this.lag += costOf({ key, length: value.length });
-    if (this.stale.add(key).size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES)
-      this.dropCopy();
+    const isSentSoon = this.host.current.isLarge && this.lag <= MAX_UPDATES_COST;
+    this.stale.set(key, isSentSoon ? this.values.copy(value, 0, value.length) : undefined);
+    if (this.stale.size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES) this.dropOwnCopy();
+    if (this.standby !== undefined && !this.timer.running && this.needsUpdate) this.timer.start(0);
   }
 
   dropCopy(): void {
-    this.successor?.dropCopy();
+    this.dropOwnCopy();
+    this.successor?.dropOwnCopy();
+    this.successor?.timer.start(0);
+  }
+
+  /** The successor, once its code has to serve. */
+  private get dueSuccessor(): Runner | undefined {
+    return this.successor !== undefined && this.successor.standby!.code === this.host.code ? this.successor : undefined;
+  }
+
+  /** The successor stays current while the other members load theirs. A deployment does not wait for one whose thread has ended. */
+  private updateSuccessor(): void {
+    const next = this.successor!;
+    if (next.isBusy) return;
+    next.standby!.isLoading &&= next.diedAt === -Infinity && !(next.hasCopy && next.wasCurrent);
+    if (next === this.dueSuccessor) this.wake();
+    else if (next.standby!.isLoading || next.needsUpdate) next.run([], 0);
+  }
+
+  private close(): void {
+    this.timer.stop();
+    this.thread!.close();
+  }
+
+  private dropOwnCopy(): void {
     this.hasCopy = false;
     this.uncopied = undefined;
     this.stale.clear();
     this.firstSerial = this.lastSerial + 1;
   }
 
-  private takeUpdates(): Entry[] {
-    const updates: Entry[] = [];
+  private takeUpdates(): Write[] {
+    const updates: Write[] = [];
     let cost = 0;
-    for (const key of this.stale) {
-      // More than one job can write, so that a copy gains on the executor.
-      if (cost >= 2 * JOB_COST) break;
-      const entry = this.host.current.keys.get(key) ?? new Entry(key, NO_BYTES, 0);
-      updates.push(entry);
-      cost += costOf(entry);
-      this.stale.delete(key);
+    for (const [key, known] of this.stale) {
+      if (cost >= MAX_UPDATES_COST) break;
+      const value = known ?? this.host.current.keys.get(key)?.value ?? NO_BYTES;
+      updates.push({ key, value });
+      cost += costOf({ key, length: value.length });
     }
+    if (updates.length < this.stale.size) for (const { key } of updates) this.stale.delete(key);
+    else if (updates.length > 0) this.stale.clear();
     return updates;
   }
 
@@ -244,20 +284,22 @@ export class Runner {
 
   private threadEnded(): void {
     const now = this.host.context.clock.now();
-    if (now - this.diedAt < BACKOFF_MS) this.backoffEndsAt = now + BACKOFF_MS;
+    if (now - Math.max(this.diedAt, this.backoffEndsAt) < BACKOFF_MS) this.backoffEndsAt = now + BACKOFF_MS;
     this.diedAt = now;
-    this.dropCopy();
+    this.dropOwnCopy();
+    // An idle service has no other occasion to replace the thread.
+    if (this.host.current.isLarge) this.timer.start(Math.ceil(Math.max(0, this.backoffEndsAt - now)) + 1);
   }
 
   private lost(): void {
-    const { isBusy } = this;
+    const hadJob = this.groups !== undefined;
     this.threadEnded();
     this.groups = undefined;
-    if (isBusy) this.ended({ groups: [] });
+    if (hadJob) this.ended({ groups: [] });
   }
 
   private died(task: number, cause: string, isPlanned = false): void {
-    const { tasks, isBusy, previous } = this;
+    const { tasks, groups, previous } = this;
     const culprit = task === NO_TASK ? undefined : tasks[task];
     const subject = culprit ? this.nameOf(culprit) : `code of service ${this.host.name} outside its handlers`;
     const text = `${subject}${!culprit && previous ? `, after ${this.nameOf(previous)},` : ''} ${cause}`;
@@ -265,8 +307,8 @@ export class Runner {
     if (culprit !== undefined) this.countDeath(culprit);
     this.threadEnded();
     this.groups = this.previous = undefined;
-    if (!isBusy) return;
-    if (culprit === undefined && ++this.deaths < MAX_DEATHS) return this.ended({ groups: [] });
+    if (groups === undefined) return;
+    if (culprit === undefined && (tasks.length === 0 || ++this.deaths < MAX_DEATHS)) return this.ended({ groups: [] });
     this.ended({ groups: [], blamed: { tasks: new Set(culprit ? [culprit] : tasks), text } });
   }
 

@@ -1,6 +1,6 @@
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
-import type { Plugin } from 'chorale/sdk';
+import type { Capabilities, Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { DefinedEngine } from '../../../core/coordination/defined/engine.js';
 import { DEFINITION, FRAGMENT_BYTES } from '../../../core/protocol/sessions.js';
@@ -13,8 +13,8 @@ import type { ServiceRunResult } from './cluster-run.js';
 const COUNTER = counter(1);
 
 /** Clients count on a defined service, while its nodes fail and are upgraded one by one. */
-export function runDefined(seed: number): Promise<ServiceRunResult> {
-  return new DefinedRun(seed).play('defined: nothing breaks');
+export function runDefined(seed: number, capabilities: Capabilities = {}): Promise<ServiceRunResult> {
+  return new DefinedRun(seed, capabilities).play('defined: nothing breaks');
 }
 
 class DefinedRun extends ClusterRun {
@@ -28,7 +28,7 @@ class DefinedRun extends ClusterRun {
   private readonly lastOf = new Map<Cluster, number>();
   private answered = 0;
 
-  constructor(private readonly seed: number) {
+  constructor(private readonly seed: number, capabilities: Capabilities) {
     super();
     this.random = new Random(seed, 'defined');
     this.nodeIds = [1, 2, 3, 4, 5].slice(0, [5, 3, 3, 2, 3, 1, 3][seed % 7]);
@@ -46,6 +46,7 @@ class DefinedRun extends ClusterRun {
       nodes: this.nodeIds,
       seed,
       plugins,
+      capabilities: () => capabilities,
       ...(seed % 3 !== 0 && { handlerFaults }),
     });
   }

@@ -1,7 +1,7 @@
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { defineService } from 'chorale/sdk';
-import type { ServiceContext } from 'chorale/sdk';
+import type { Capabilities, ServiceContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { Random } from '../../../core/sim/random.js';
 import type { HandlerFaults } from '../../../core/sim/service-threads.js';
@@ -40,8 +40,8 @@ const SERVICE = defineService({
 });
 
 /** Clients count on a healthy cluster, among calls and timers that are slow, hang or end their thread. */
-export function runHandlers(seed: number): Promise<ServiceRunResult> {
-  return new HandlersRun(seed).play('handlers: nothing breaks');
+export function runHandlers(seed: number, capabilities: Capabilities = {}): Promise<ServiceRunResult> {
+  return new HandlersRun(seed, capabilities).play('handlers: nothing breaks');
 }
 
 class HandlersRun extends ClusterRun {
@@ -55,12 +55,12 @@ class HandlersRun extends ClusterRun {
   private readonly values: number[] = [];
   private isRepaired = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, capabilities: Capabilities) {
     super();
     this.random = new Random(seed, 'handlers');
     this.nodeIds = [1, 2, 3, 4].slice(0, [4, 3, 2, 3, 1][seed % 5]);
     const { nodeIds: nodes, handlerFaults } = this;
-    this.cluster = new SimulatedCluster({ nodes, seed, plugins: () => [SERVICE], handlerFaults });
+    this.cluster = new SimulatedCluster({ nodes, seed, plugins: () => [SERVICE], capabilities: () => capabilities, handlerFaults });
   }
 
   private readonly handlerFaults: HandlerFaults = ({ handler, args }) => {

@@ -75,6 +75,8 @@ export interface Mutation {
     | 'sessions'
     | 'access'
     | 'budget'
+    | 'heap'
+    | 'standby'
     | 'idempotency'
     | 'defined'
     | 'deployment'

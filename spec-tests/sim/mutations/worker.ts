@@ -78,6 +78,8 @@ const SCENARIOS: Record<
   deployment: async (seed) => (await import('./deployment-run.js')).runDeployment(seed),
   replica: async (seed) => (await import('./replica-run.js')).runReplica(seed),
   defined: async (seed) => (await import('./defined-run.js')).runDefined(seed),
+  heap: async (seed) => (await import('./heap-run.js')).runHeap(seed),
+  standby: async (seed) => (await import('./standby-run.js')).runStandby(seed),
   budget: async (seed) => (await import('./budget-run.js')).runBudget(seed),
   bundle: async (seed) => (await import('./bundle-run.js')).runBundle(seed),
   containment: async (_seed, { properties }) => (await import('./containment-run.js')).runContainment(properties),

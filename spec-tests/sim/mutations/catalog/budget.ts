@@ -1,6 +1,7 @@
 import { mutationsOf } from '../mutation.js';
 
 const mutation = mutationsOf('budget', 'core/coordination', 'budget', ['budget:']);
+const ofHeap = mutationsOf('budget', 'core/coordination/budget', 'heap', ['heap: the timers']);
 
 /** Bugs in the budgets of the map and of defined services. */
 export const budgetMutations = [
@@ -18,6 +19,8 @@ export const budgetMutations = [
     'ttlMs > 0, session',
     'ttlMs < 0, session',
   ),
+  ofHeap('ignores-other-services', 'all services share the heap', 'heap-pool.ts', 'other !== user', 'false'),
+  ofHeap('gives-the-free-heap-to-each', 'uncommitted timers count too', 'budget.ts', ' - shared.withheld', ''),
   mutation(
     'keeps-reads',
     'a read keeps no result',
