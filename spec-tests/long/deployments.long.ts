@@ -18,7 +18,8 @@ const CHANGES = 200;
 /** By then the compiler has done most of its work. */
 const WARM_UP_CHANGES = 50;
 const READING_INTERVAL = 25;
-const CALL_INTERVAL_MS = 200;
+/** Of each client. At a fixed rate, the calls would leave a slow machine no time for the changes. */
+const CALLS_PER_CHANGE = 6;
 const PROBE = new URL('../../dist/spec-tests/long/heap-probe.js', import.meta.url);
 const MIB = 2 ** 20;
 
@@ -79,8 +80,9 @@ describe('a deployed service under load', () => {
     const failures: string[] = [];
     let isRunning = true;
     let longestMs = 0;
+    let changeMs = 2000;
     const load = [overHttp, ...clients.map((client) => () => client.call('a', 'add'))].map(async (add) => {
-      for (; isRunning; await sleep(CALL_INTERVAL_MS)) {
+      for (; isRunning; await sleep(changeMs / CALLS_PER_CHANGE)) {
         const began = performance.now();
         await add()
           .then((result) => counts.push((result as [number])[0]))
@@ -92,7 +94,9 @@ describe('a deployed service under load', () => {
     const readings = [];
     try {
       for (const step of range(1, CHANGES)) {
+        const began = performance.now();
         await change(NODES[step % NODES.length]!, step % 4 < 2 ? sourceOf(step) : undefined);
+        changeMs = performance.now() - began;
         const least = counts.length;
         expect(await clients[1]!.call('a', 'get')).to.be.at.least(least);
         if (step % READING_INTERVAL > 0) continue;
@@ -106,6 +110,7 @@ describe('a deployed service under load', () => {
     }
     console.log(`${counts.length} calls, the longest ${Math.round(longestMs)} ms`);
     expect(failures).to.deep.equal([]);
+    expect(counts.length).to.be.above(2 * load.length * CHANGES);
     expect(counts.sort((a, b) => a - b)).to.deep.equal(range(1, counts.length));
     expect(await ringId()).to.equal(ring);
     for (const [at, last] of readings.at(-1)!.entries()) {
