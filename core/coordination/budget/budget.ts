@@ -80,7 +80,8 @@ const UNTIL_UPGRADE = 'which applies until all nodes have a release after 0.5.0:
 
 const SHARED: Bound = {
   used: ({ heapBytes }, { shared }) => heapBytes + (shared?.others ?? 0),
-  limit: ({ shared }, { heapBytes }) => shared !== undefined && heapBytes > shared.reserved ? shared.bytes - shared.withheld : Infinity,
+  limit: ({ shared }, { heapBytes }) =>
+    shared !== undefined && heapBytes > shared.reserved ? shared.bytes - shared.withheld : Infinity,
   text: ({ shared }) =>
     `room for timers, ${sizeText(shared!.bytes)} of the smallest heap, of which other services use ` +
     `${sizeText(shared!.others)}: use fewer, or raise --max-old-space-size in NODE_OPTIONS`,

@@ -22,6 +22,7 @@ import { Applier } from './applier.js';
 import { CodeAgreement, OFFER } from './code-agreement.js';
 import { contentsPage } from './contents.js';
 import { EffectScheduler } from './effects/scheduler.js';
+import { environmentOf } from './environment.js';
 import { Executor } from './executor.js';
 import { HandlerLog } from './handler-log.js';
 import type { HandlerLine } from './handler-log.js';
@@ -45,6 +46,8 @@ const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
 /** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
 const MAX_SKEW_MS = 60_000;
+/** A thread's copy of this much takes about 0.1 s. */
+const LARGE_STATE_BYTES = 32 * 2 ** 20;
 
 class StatePart implements Part<DefinedState> {
   readonly id = 1;
@@ -103,6 +106,7 @@ export class DefinedEngine extends SessionEngine {
       setting: serviceBudget(this.name),
       participants: () => this.participants,
       defaultBytes: () => limitsOf(this.code).maxBytes,
+      sharedHeap: environmentOf(context)?.shareHeap?.(this),
     });
     this.replica.postponeSnapshotsWhile(() => this.current.hasLargeHeader);
     this[SESSIONS].delegate = this;
@@ -168,9 +172,14 @@ export class DefinedEngine extends SessionEngine {
     return this.submissions.executor === this.nodeId;
   }
 
+  /** Whether a failover would take too long if a thread had to get the keys first. */
+  get isLarge(): boolean {
+    return this.used.storedBytes >= (environmentOf(this.context)?.largeStateBytes ?? LARGE_STATE_BYTES);
+  }
+
   /** Whether calls would wait for a copy of the keys if this node took over. */
   get isLoadingKeys(): boolean {
-    return this.current.isLarge && !this.executor.runner.isLoaded;
+    return this.isLarge && !this.executor.runner.isLoaded;
   }
 
   /** A timer or a migration waits for an executor. */
@@ -276,8 +285,12 @@ export class DefinedEngine extends SessionEngine {
   }
 
   /** A member that has stopped serving has the run 0. */
+  runOf(node: number): number {
+    return this.participants.get(node)?.run ?? 0;
+  }
+
   isMember(node: number): boolean {
-    return (this.participants.get(node)?.run ?? 0) !== 0;
+    return this.runOf(node) !== 0;
   }
 
   get fittingMembers(): number[] {

@@ -10,13 +10,15 @@ export class ExecutorChoice {
   private successor: number | undefined;
   private lastStalled: number | undefined;
   private ownBatches = 0;
+  /** The runs of the candidates, in the order in which they have joined. */
+  private runs = new Map<number, number>();
 
   constructor(private readonly host: DefinedEngine) {}
 
   /** Undefined while no member has the code. */
   get executor(): number | undefined {
     const { author, candidates, hasCaughtUp } = this.host;
-    return this.successor ?? author ?? candidates.find(hasCaughtUp) ?? candidates[0];
+    return this.successor ?? author ?? this.preferred.find(hasCaughtUp) ?? candidates[0];
   }
 
   /** @param isOwnBatch undefined unless the piece completes a batch */
@@ -28,6 +30,12 @@ export class ExecutorChoice {
 
   /** The members, the code or the state have changed. */
   reset(): void {
+    const { host } = this;
+    const kept = [...this.runs.keys()].filter(
+      (node) => host.candidates.includes(node) && host.runOf(node) === this.runs.get(node),
+    );
+    const joined = host.candidates.filter((node) => !kept.includes(node));
+    this.runs = new Map([...kept, ...joined].map((node) => [node, host.runOf(node)]));
     this.successor = this.lastStalled = undefined;
     this.ownBatches = 0;
   }
@@ -54,6 +62,12 @@ export class ExecutorChoice {
     this.lastStalled = this.executor;
     const next = candidates[candidates.indexOf(this.executor!) + 1] ?? candidates[0];
     this.successor = candidates.includes(context.nodeId) ? context.nodeId : next;
+  }
+
+  /** The thread of a new member may still be getting the keys of a large state. */
+  private get preferred(): readonly number[] {
+    const { isLarge, rules, candidates } = this.host;
+    return isLarge && rules.has('lastingExecutor') ? [...this.runs.keys()] : candidates;
   }
 
   /** A successor would repeat a slow call, a migration or effects. */

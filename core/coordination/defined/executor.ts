@@ -53,10 +53,15 @@ export class Executor {
   constructor(private readonly host: DefinedEngine) {
     this.timer = host.context.clock.timer(() => this.work());
     this.heartbeat = host.context.clock.timer(() => this.beat());
-    this.runner = new Runner(host, (end) => {
-      this.job!.end = end;
-      this.work();
-    }, () => this.wake());
+    this.runner = new Runner(
+      host,
+      host.context.clock,
+      (end) => {
+        this.job!.end = end;
+        this.work();
+      },
+      () => this.wake(),
+    );
   }
 
   /** The submissions of one turn go to the thread together. */

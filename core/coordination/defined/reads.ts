@@ -57,7 +57,12 @@ export class Reads {
   ) {
     this.watches = new Watches(part.clock);
     this.timer = part.clock.timer(() => host[SESSIONS].ends.batched(() => this.work()));
-    this.runner = new Runner(host, (end) => host[SESSIONS].ends.batched(() => this.ended(end)), () => this.timer.start(0));
+    this.runner = new Runner(
+      host,
+      part.clock,
+      (end) => host[SESSIONS].ends.batched(() => this.ended(end)),
+      () => this.timer.start(0),
+    );
     part.serveRead(DefinedOperations.read, (invocation, call) => this.add(invocation, call, false));
     part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
   }
@@ -95,7 +100,7 @@ export class Reads {
   /** The executor has the keys already. It gets reads only during a failover, because a slow one delays the changes there. */
   private get prefersExecutor(): boolean {
     const { host } = this;
-    if (this.phase !== 'loading' || !host.current.isLarge) return false;
+    if (this.phase !== 'loading' || !host.isLarge) return false;
     return host.mayExecute && host.context.clock.now() < this.failoverEndsAt;
   }
 

@@ -1,4 +1,4 @@
-import type { Timer } from '../../base/clock.js';
+import type { Clock, Timer } from '../../base/clock.js';
 import { attempt } from '../../base/errors.js';
 import { Slab } from '../../base/slab.js';
 import type { Budget } from '../budget/budget.js';
@@ -72,10 +72,11 @@ export class Runner {
   /** @param wake asks the owner to look for work, which includes `needsUpdate` */
   constructor(
     private readonly host: DefinedEngine,
+    clock: Clock,
     private ended: (end: JobEnd) => void,
     private wake: () => void,
   ) {
-    this.timer = host.context.clock.timer(() => this.wake());
+    this.timer = clock.timer(() => this.wake());
   }
 
   /** The next job also waits for a successor that has to run it. */
@@ -91,7 +92,7 @@ export class Runner {
   /** Whether the thread should get a job without tasks, so that the next call does not wait for a large state. */
   get needsUpdate(): boolean {
     const { host } = this;
-    if (!host.current.isLarge || this.isBusy) return false;
+    if (!host.isLarge || this.isBusy) return false;
     if (this.isLoaded && this.lag < MAX_LAG && this.dueSuccessor === undefined) return false;
     if (!host.runsHandlers || host.isMigrating || host.code.version !== host.current.header.version) return false;
     return this.hasCopy || host.context.clock.now() >= this.backoffEndsAt;
@@ -106,7 +107,7 @@ export class Runner {
     this.dropSuccessor();
     if ((this.lastSerial === 0 && !this.hasCopy) || code === this.code) return true;
     const update = (): void => this.updateSuccessor();
-    const next = new Runner(this.host, update, update);
+    const next = new Runner(this.host, this.host.context.clock, update, update);
     next.standby = { code, isLoading: true };
     (this.successor = next).run([], 0);
     return false;
@@ -176,7 +177,8 @@ export class Runner {
     const isInThread = serial >= this.firstSerial;
     if (isInThread) this.committed = serial;
     // The thread takes the updates after its own writes, so an earlier value would undo those.
-    if (isInThread && this.stale.size > 0) for (const write of writes) if (this.stale.has(write.key)) this.stale.set(write.key, undefined);
+    if (isInThread && this.stale.size > 0)
+      for (const write of writes) if (this.stale.has(write.key)) this.stale.set(write.key, undefined);
     const lacking = isInThread ? this.successor : this;
     if (lacking !== undefined) for (const write of writes) lacking.written(write);
   }
@@ -191,7 +193,7 @@ export class Runner {
     if (!this.hasCopy) return;
     const { key, value } = write;
     this.lag += costOf({ key, length: value.length });
-    const isSentSoon = this.host.current.isLarge && this.lag <= MAX_UPDATES_COST;
+    const isSentSoon = this.host.isLarge && this.lag <= MAX_UPDATES_COST;
     this.stale.set(key, isSentSoon ? this.values.copy(value, 0, value.length) : undefined);
     if (this.stale.size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES) this.dropOwnCopy();
     if (this.standby !== undefined && !this.timer.running && this.needsUpdate) this.timer.start(0);
@@ -288,7 +290,7 @@ export class Runner {
     this.diedAt = now;
     this.dropOwnCopy();
     // An idle service has no other occasion to replace the thread.
-    if (this.host.current.isLarge) this.timer.start(Math.ceil(Math.max(0, this.backoffEndsAt - now)) + 1);
+    if (this.host.isLarge) this.timer.start(Math.ceil(Math.max(0, this.backoffEndsAt - now)) + 1);
   }
 
   private lost(): void {

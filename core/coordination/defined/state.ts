@@ -11,8 +11,6 @@ const MAX_USUAL_PIECE_BYTES = 8 * 2 ** 20;
 
 /** The replicated state of a defined service. */
 export class DefinedState {
-  /** A thread's copy of this much takes about 0.1 s. Tests lower it. */
-  static largeBytes = 32 * 2 ** 20;
   keys = new BaseLayer();
   timers = new TimerIndex();
   header: Omit<Header, 'due'> = { head: 1, time: 0, version: 0, failure: '', voters: [], pieces: [] };
@@ -35,11 +33,6 @@ export class DefinedState {
   /** The keys of the due timers whose effects have to run, by the name of the effect. */
   get dueEffects(): ReadonlyMap<string, ReadonlySet<string>> {
     return this.due.queues(this.keys).effects;
-  }
-
-  /** Whether a failover would take too long if a thread had to get the keys first. */
-  get isLarge(): boolean {
-    return this.keys.storedBytes >= DefinedState.largeBytes;
   }
 
   put(entry: Entry): void {

@@ -28,7 +28,10 @@ class DefinedRun extends ClusterRun {
   private readonly lastOf = new Map<Cluster, number>();
   private answered = 0;
 
-  constructor(private readonly seed: number, capabilities: Capabilities) {
+  constructor(
+    private readonly seed: number,
+    capabilities: Capabilities,
+  ) {
     super();
     this.random = new Random(seed, 'defined');
     this.nodeIds = [1, 2, 3, 4, 5].slice(0, [5, 3, 3, 2, 3, 1, 3][seed % 7]);

@@ -60,7 +60,13 @@ class HandlersRun extends ClusterRun {
     this.random = new Random(seed, 'handlers');
     this.nodeIds = [1, 2, 3, 4].slice(0, [4, 3, 2, 3, 1][seed % 5]);
     const { nodeIds: nodes, handlerFaults } = this;
-    this.cluster = new SimulatedCluster({ nodes, seed, plugins: () => [SERVICE], capabilities: () => capabilities, handlerFaults });
+    this.cluster = new SimulatedCluster({
+      nodes,
+      seed,
+      plugins: () => [SERVICE],
+      capabilities: () => capabilities,
+      handlerFaults,
+    });
   }
 
   private readonly handlerFaults: HandlerFaults = ({ handler, args }) => {

@@ -53,7 +53,8 @@ class HeapRun extends ClusterRun {
 
   constructor(seed: number) {
     super();
-    const plugins = (node: number) => [...FULL, 'small'].map((name) => withHeap(serviceOf(name), node === 2 ? HEAP : 10 * HEAP));
+    const plugins = (node: number) =>
+      [...FULL, 'small'].map((name) => withHeap(serviceOf(name), node === 2 ? HEAP : 10 * HEAP));
     this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins, checkServices: false });
   }
 
@@ -66,12 +67,16 @@ class HeapRun extends ClusterRun {
   private async fill(): Promise<void> {
     const client = await connect(this.cluster.program(1));
     const start = (name: string, count: number): Promise<string> =>
-      client.service(serviceOf(name)).start(count).then(
-        () => 'done',
-        ({ code, message }: ClusterError) => `${code}: ${message}`,
-      );
+      client
+        .service(serviceOf(name))
+        .start(count)
+        .then(
+          () => 'done',
+          ({ code, message }: ClusterError) => `${code}: ${message}`,
+        );
     // Each of these would fit alone.
-    for (let count = 500; count >= BATCH; count = Math.floor(0.7 * count)) await Promise.all(FULL.map((name) => start(name, count)));
+    for (let count = 500; count >= BATCH; count = Math.floor(0.7 * count))
+      await Promise.all(FULL.map((name) => start(name, count)));
     const hosted = FULL.map((name) => this.cluster.node(1).host.service(name)!);
     const share = hosted.reduce((sum, { engine }) => sum + (engine as Budgeted).used.heapBytes, 0) / (HEAP / 3);
     if (share < 0.9 || share > 1) return this.violate(BOUNDED, `they take ${share} of that`);

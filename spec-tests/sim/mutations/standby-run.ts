@@ -36,7 +36,12 @@ const STORE = defineService({
   timers: { exit: () => undefined },
 });
 
-export const STANDBY_HISTORIES = ['idleThreadEnds', 'slowMemberDelaysDeployment', 'secondFailure', 'timerEndsThread'] as const;
+export const STANDBY_HISTORIES = [
+  'idleThreadEnds',
+  'slowMemberDelaysDeployment',
+  'secondFailure',
+  'timerEndsThread',
+] as const;
 
 /** Plays the history that the seed selects, with a deployed service whose state counts as large. */
 export function runStandby(seed: number): Promise<ServiceRunResult> {
@@ -149,7 +154,11 @@ class StandbyRun extends ClusterRun {
       [SERVICE_THREADS]: (): OpenThread => (code, listener) => code.open(listener),
       [DEPLOYMENT_EFFECTS]: (user): DeploymentEffects => ({
         ...(this.deployer.capabilitiesOf(node)[DEPLOYMENT_EFFECTS]!(user) as DeploymentEffects),
-        codeOf: ({ hash }) => ({ ...STORE[DEFINITION], fingerprint: hash, open: (listener) => this.open(node, listener) }),
+        codeOf: ({ hash }) => ({
+          ...STORE[DEFINITION],
+          fingerprint: hash,
+          open: (listener) => this.open(node, listener),
+        }),
       }),
     };
   }
