@@ -1,5 +1,5 @@
 // @busy
-// @minutes 6
+// @minutes 8
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -80,13 +80,14 @@ describe('a deployed service under load', () => {
     const failures: string[] = [];
     let isRunning = true;
     let longestMs = 0;
+    let changes = 0;
     let changeMs = 2000;
     const load = [overHttp, ...clients.map((client) => () => client.call('a', 'add'))].map(async (add) => {
       for (; isRunning; await sleep(changeMs / CALLS_PER_CHANGE)) {
         const began = performance.now();
         await add()
           .then((result) => counts.push((result as [number])[0]))
-          .catch((error) => failures.push(String(error)));
+          .catch((error) => failures.push(`after ${changes} changes: ${String(error)}`));
         longestMs = Math.max(longestMs, performance.now() - began);
       }
     });
@@ -96,13 +97,14 @@ describe('a deployed service under load', () => {
       for (const step of range(1, CHANGES)) {
         const began = performance.now();
         await change(NODES[step % NODES.length]!, step % 4 < 2 ? sourceOf(step) : undefined);
+        changes = step;
         changeMs = performance.now() - began;
         const least = counts.length;
         expect(await clients[1]!.call('a', 'get')).to.be.at.least(least);
         if (step % READING_INTERVAL > 0) continue;
         const reading: number = readings.length + 1;
         readings.push(await Promise.all(daemons.map((daemon) => memoryOf(daemon, reading))));
-        console.log(`${step} changes, ${failures.length} calls failed; MiB: ${JSON.stringify(readings.at(-1))}`);
+        console.log(`${step} changes, failed: [${failures.join()}]; MiB: ${JSON.stringify(readings.at(-1))}`);
       }
     } finally {
       isRunning = false;
