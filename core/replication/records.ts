@@ -5,6 +5,15 @@ export function* encodeEach<T>(items: Iterable<T>, encode: (item: T) => Uint8Arr
   for (const item of items) yield encode(item);
 }
 
+/** Many records, whose source can put a byte before each one without copying them one by one. Read them only once. */
+export class BulkRecords implements Iterable<Uint8Array> {
+  constructor(readonly tagged: (tag: number) => Iterable<Uint8Array>) {}
+
+  *[Symbol.iterator](): Generator<Uint8Array, void> {
+    for (const record of this.tagged(0)) yield record.subarray(1);
+  }
+}
+
 export function* concatenated(...lists: Iterable<Uint8Array>[]): Generator<Uint8Array, void> {
   for (const list of lists) yield* list;
 }

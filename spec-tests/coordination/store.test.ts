@@ -51,8 +51,9 @@ describe('the store of keys', () => {
       const received = new PagedTable(PAGE_BYTES);
       while (!copy.isComplete) appendPages(received, Job.view(withPages(new Uint8Array(0), copy.take())).pages!);
       for (const other of [clone, received]) expectTable(write(other, third), modelOf(first, third), prefix);
-      const records = Array.from(snapshot, (page) => page.writes()).flat();
-      deepStrictEqual(Buffer.concat(records), Buffer.concat(modelOf(first).map((entry) => Write.encode(entry))));
+      const records = Array.from(snapshot, (page) => page.writes(7)).flat();
+      const expected = modelOf(first).flatMap((entry) => [Uint8Array.of(7), Write.encode(entry)]);
+      deepStrictEqual(Buffer.concat(records), Buffer.concat(expected));
       expectTable(write(table, third), modelOf(first, second, third), prefix);
     });
     fc.assert(property, { numRuns: 50 });

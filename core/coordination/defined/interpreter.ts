@@ -90,7 +90,7 @@ export class Interpreter {
     if (pages !== undefined) appendPages(this.committed.entries, pages);
     this.budget = { ...budget, shared: sharedHeap };
     if (clears || dropsDraft) pending.clear();
-    for (const { key, value } of updates) this.committed.put(new Entry(key, value, 0));
+    for (const { key, value } of updates) this.committed.put(Entry.view(key, value));
     if (pending.length === 0) this.draft = new Layer(this.committed);
     else if (updates.length > 0) draft.belowChanged();
     if (voters.length > 0) this.voters = voters.map((voter) => NodeCode.decode(voter));

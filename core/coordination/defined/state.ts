@@ -1,3 +1,5 @@
+import { concat } from '../../base/bytes.js';
+import { BulkRecords } from '../../replication/records.js';
 import { Entry, storedSize } from '../engine/map/entry.js';
 import { Header, Write } from '../protocol/defined.proto.js';
 import { BaseLayer } from '../store/layer.js';
@@ -72,12 +74,12 @@ export class DefinedState {
     return this.header.pieces.reduce((sum, { length }) => sum + length, 0) > MAX_USUAL_PIECE_BYTES;
   }
 
-  /** A record is valid until the next one is taken, or until the state changes if that is later. */
   snapshot(isForDigest = false): Iterable<Uint8Array> {
     const pieces = isForDigest && this.hasLargeHeader ? [] : this.header.pieces;
     const { author, ...shared } = this.header;
     const header = Header.encode({ ...shared, pieces, due: [...this.due], ...(author && !isForDigest && { author }) });
-    return recordsOf(header, this.keys.entries.snapshot());
+    const pages = this.keys.entries.snapshot();
+    return new BulkRecords((tag) => recordsOf(tag, header, pages));
   }
 
   load(record: Uint8Array): void {
@@ -92,7 +94,7 @@ export class DefinedState {
   }
 }
 
-function* recordsOf(header: Uint8Array, pages: Iterable<Page>): Iterable<Uint8Array> {
-  yield header;
-  for (const page of pages) for (const write of page.writes()) yield write;
+function* recordsOf(tag: number, header: Uint8Array, pages: Iterable<Page>): Iterable<Uint8Array> {
+  yield concat([Uint8Array.of(tag), header]);
+  for (const page of pages) for (const write of page.writes(tag)) yield write;
 }

@@ -73,10 +73,19 @@ export class Page {
     };
   }
 
-  /** The entries as encoded `Write` messages. */
-  writes(): Uint8Array[] {
-    const { bytes, contents } = this;
-    return this.starts.slice(0, -1).map((start) => contents.subarray(start, endOf(bytes, endOf(bytes, start))));
+  /** Copies of the entries as encoded `Write` messages, each after the tag. That replaces the last byte of the previous record. */
+  writes(tag: number): Uint8Array[] {
+    const { bytes, starts, count, length } = this;
+    const copy = Buffer.allocUnsafeSlow(1 + length);
+    const { buffer } = copy;
+    const writes = [];
+    bytes.copy(copy, 1, 0, length);
+    for (let index = 0; index < count; index++) {
+      const start = starts[index]!;
+      copy[start] = tag;
+      writes.push(new Uint8Array(buffer, start, 1 + endOf(bytes, endOf(bytes, start)) - start));
+    }
+    return writes;
   }
 
   /** Inserts or replaces an entry. Returns the page that has the result. */

@@ -6,7 +6,7 @@ import type { Codec } from '../../protocol/operations.js';
 import { FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
-import { concatenated, encodeEach } from '../records.js';
+import { BulkRecords, concatenated, encodeEach } from '../records.js';
 import { LATER } from '../replicated-engine.js';
 import type { CallRights } from './call-rights.js';
 import { DONE, failureOf, unknownOperation } from './client-end.js';
@@ -204,6 +204,7 @@ function* inSequence(all: readonly Steps[]): Steps {
 }
 
 function tagged(tag: number, records: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  if (records instanceof BulkRecords) return records.tagged(tag);
   const slab = new Slab();
   return encodeEach(records, (record) => {
     const bytes = slab.allocate(1 + record.length);

@@ -3,6 +3,7 @@ import type { Item } from '../../protocol/map.proto.js';
 
 /** A value up to this size is kept as a string. An array of its own would take 400 bytes more, and slow down the garbage collector. */
 const SHORT_BYTES = 256;
+const NO_VALUE = new Uint8Array(0);
 
 /** The rest of an entry's records in a snapshot. */
 export const RECORD_BYTES = 64;
@@ -14,7 +15,7 @@ export function storedSize(key: string, valueBytes: number): number {
 
 /** A key's value, or its deletion if that is empty. It is never modified, so the history and a snapshot in progress can share it. */
 export class Entry implements Item {
-  private readonly stored: string | Uint8Array;
+  private stored: string | Uint8Array;
 
   /**
    * @param value is copied
@@ -27,10 +28,16 @@ export class Entry implements Item {
     readonly session = '',
   ) {
     const { length } = value;
-    this.stored =
-      length > SHORT_BYTES
-        ? new Uint8Array(value)
-        : Buffer.from(value.buffer, value.byteOffset, length).toString('latin1');
+    if (length === 0) this.stored = '';
+    else if (length > SHORT_BYTES) this.stored = new Uint8Array(value);
+    else this.stored = Buffer.from(value.buffer, value.byteOffset, length).toString('latin1');
+  }
+
+  /** An entry that refers to the value, for a table that copies it at once. */
+  static view(key: string, value: Uint8Array): Entry {
+    const entry = new Entry(key, NO_VALUE, 0);
+    entry.stored = value;
+    return entry;
   }
 
   get value(): Uint8Array {
