@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { runDirect } from '../sim/mutations/direct-run.js';
 import { LAYOUTS, runHops } from '../sim/mutations/durable-hops-run.js';
+import { runSoleWriter } from '../sim/mutations/sole-writer-run.js';
 import { LONG, seeds } from '../support/effort.js';
 
 describe('the direct path', () => {
@@ -12,6 +13,10 @@ describe('the direct path', () => {
       expect((await runHops(at + 1)).violations).to.deep.equal([]);
     });
   }
+
+  it("sends a sole writer's commits with its next entries", async () => {
+    expect((await runSoleWriter(1)).violations).to.deep.equal([]);
+  });
 
   for (const seed of seeds(96)) {
     it(`holds the durable properties with seed ${seed}`, async () => {

@@ -62,6 +62,7 @@ export interface Mutation {
     | 'durable'
     | 'direct'
     | 'durable-hops'
+    | 'sole-writer'
     | 'executor'
     | 'mistakes'
     | 'joins'

@@ -66,6 +66,7 @@ const SCENARIOS: Record<
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   direct: async (seed) => (await import('./direct-run.js')).runDirect(seed),
   executor: async (seed) => (await import('./executor-run.js')).runExecutor(seed),
+  'sole-writer': async (seed) => (await import('./sole-writer-run.js')).runSoleWriter(seed),
   'durable-hops': async (seed) => (await import('./durable-hops-run.js')).runHops(seed),
   'ais-quorum': async (seed) => (await import('./ais-quorum-run.js')).runAisQuorum(seed),
   joins: async (seed) => (await import('./join-run.js')).runJoin(seed),

@@ -1,9 +1,17 @@
+import type { Clock } from '../../../base/clock.js';
 import { Fifo } from '../../../base/fifo.js';
 import type { Voters } from '../messages.proto.js';
 import { quorumIndex } from '../voters.js';
 import { NO_LEADER } from './leader-choice.js';
+import type { LeaderChoice } from './leader-choice.js';
 import type { Links } from './links.js';
 import { Kind, encode } from './messages.js';
+
+/** After this many commits that the leader's own clients have each followed with an entry within `STREAK_GAP_MS`, it expects another. */
+const STREAK = 8;
+const STREAK_GAP_MS = 1;
+/** An announcement then waits this long for that entry's datagrams. */
+const ANNOUNCEMENT_DELAY_MS = 2;
 
 /** Exchanges the reports of the disks, and derives commits from them. */
 export class Commits {
@@ -14,13 +22,18 @@ export class Commits {
   private readonly stored = new Map<number, number>();
   /** The last commit that a leader has sent to all members. */
   private announced = 0;
+  /** The time of this leader's last commit, until the next entry. */
+  private committedAt: number | undefined;
+  private streak = 0;
   /** The nodes whose clients wait for the entries that are neither stored nor committed. */
   private readonly waiters = new Fifo<{ readonly index: number; readonly node: number }>();
 
   constructor(
     private readonly nodeId: number,
+    private readonly clock: Pick<Clock, 'now'>,
     private readonly voters: Voters,
     private readonly links: Links,
+    private readonly choice: Pick<LeaderChoice, 'areAllClose'>,
     private readonly advanced: () => void,
   ) {}
 
@@ -28,6 +41,10 @@ export class Commits {
     const { waiters, leader } = this;
     while ((waiters.at(0)?.index ?? Infinity) <= this.announced) waiters.shift();
     if (leader !== NO_LEADER && waiter !== leader) waiters.push({ index, node: waiter });
+    if (waiter !== this.nodeId) this.streak = 0;
+    else if (this.committedAt !== undefined)
+      this.streak = this.clock.now() - this.committedAt < STREAK_GAP_MS ? this.streak + 1 : 0;
+    this.committedAt = undefined;
   }
 
   onTerm(leader: number): void {
@@ -61,11 +78,17 @@ export class Commits {
   learn(committed: number): void {
     const isNew = committed > this.index;
     if (isNew) this.index = committed;
-    if (this.leader === this.nodeId && this.index > this.announced) {
-      this.announced = this.index;
-      this.links.sendToOthers(encode(Kind.COMMITTED, this.index));
-      this.links.flush();
-    }
+    if (this.leader === this.nodeId && this.index > this.announced) this.announce();
     if (isNew) this.advanced();
+  }
+
+  private announce(): void {
+    const message = encode(Kind.COMMITTED, this.index);
+    this.announced = this.index;
+    this.committedAt = this.clock.now();
+    if (this.streak >= STREAK && this.choice.areAllClose)
+      return this.links.sendToOthersBy(message, this.committedAt + ANNOUNCEMENT_DELAY_MS);
+    this.links.sendToOthers(message);
+    this.links.flush();
   }
 }

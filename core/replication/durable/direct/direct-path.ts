@@ -43,7 +43,14 @@ export class DirectPath<S> {
     this.choice = new LeaderChoice(context, epoch, links);
     this.forwarder = new Forwarder(context.ring, links, plan.epoch);
     this.readIndex = new ReadIndex(context, epoch, links, this.choice);
-    this.commits = new Commits(context.nodeId, plan.start.voters, links, () => this.term > 0 && epoch.applyCommitted());
+    this.commits = new Commits(
+      context.nodeId,
+      context.clock,
+      plan.start.voters,
+      links,
+      this.choice,
+      () => this.term > 0 && epoch.applyCommitted(),
+    );
   }
 
   get hasLeader(): boolean {

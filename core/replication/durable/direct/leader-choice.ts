@@ -27,6 +27,8 @@ const MIN_RING_TERM_MS = 1000;
 
 /** Measures the distances and the load, and says who should lead. */
 export class LeaderChoice {
+  /** As of the last probe. */
+  areAllClose = false;
   private probes = 0;
   private readonly timer: Timer;
   private proposer = 0;
@@ -131,6 +133,7 @@ export class LeaderChoice {
 
   private measure(): void {
     const { links, epoch } = this;
+    this.areAllClose = this.farthestMs < CLOSE_MS;
     if (this.farthestMs === Infinity || links.isImpaired) links.quorumMs = Infinity;
     else
       links.quorumMs = this.nearest((has) => isQuorum(epoch.plan.start.voters, has)).at(-1)?.roundTrips.expectedMs ?? 0;

@@ -120,6 +120,15 @@ export class Links {
     for (const node of this.links.keys()) this.send(node, message);
   }
 
+  /** The message leaves with the next one, with an acknowledgement, or at `dueAt`. */
+  sendToOthersBy(message: Uint8Array, dueAt: number): void {
+    for (const link of this.links.values()) {
+      link.queued.push(message);
+      link.ackDueAt = Math.min(link.ackDueAt, dueAt);
+    }
+    this.wakeAt(dueAt);
+  }
+
   /** Sends a short message at once. It may be lost, repeated or overtaken, and costs no acknowledgement. */
   sendUnreliably(node: number, message: Uint8Array): void {
     const link = this.links.get(node);
@@ -221,7 +230,7 @@ export class Links {
 
   private unicast(link: Link, number: number, payload: Uint8Array): void {
     this.context.ring.unicast?.(link.node, Fn.DATAGRAM, this.fill(link, 0, number, payload));
-    link.ackDueAt = Infinity;
+    if (link.queued.length === 0) link.ackDueAt = Infinity;
     link.arrivedAt = -Infinity;
   }
 
@@ -257,6 +266,7 @@ export class Links {
     const now = Math.max(this.dueAt, this.context.clock.now());
     this.dueAt = Infinity;
     for (const link of this.links.values()) {
+      if (link.ackDueAt <= now && link.queued.length > 0) this.transmit(link);
       if (link.ackDueAt <= now) this.unicast(link, 0, NO_BYTES);
       if (link.timesOutAt <= now) {
         link.roundTrips.timedOut();

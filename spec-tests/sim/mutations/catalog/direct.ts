@@ -6,6 +6,7 @@ const rule = mutationsOf('direct', FOLDER, 'direct', ['durable: ']);
 const inReplica = mutationsOf('direct', 'core/replication/durable', 'durable-hops', ['hops: ']);
 const speed = mutationsOf('direct', FOLDER, 'durable-hops', ['hops: ']);
 const executor = mutationsOf('direct', 'core/coordination/defined', 'executor', ['executor: a call waits']);
+const soleWriter = mutationsOf('direct', FOLDER, 'sole-writer', ['sole writer: ']);
 const PATH = 'direct-path.ts';
 const READS = 'read-index.ts';
 
@@ -107,6 +108,20 @@ export const directMutations: readonly Mutation[] = [
     'links.ts',
     'MAX_SILENCE_MS = 100;',
     'MAX_SILENCE_MS = Infinity;',
+  ),
+  soleWriter(
+    'announces-each-commit-alone',
+    "a sole writer's commit waits for its next entry",
+    'commits.ts',
+    'STREAK = 8;',
+    'STREAK = Infinity;',
+  ),
+  soleWriter(
+    'forgets-a-deferred-commit',
+    'only the stream ends the wait of a deferred message',
+    'links.ts',
+    'if (link.queued.length === 0) link.ackDueAt',
+    'link.ackDueAt',
   ),
   executor(
     'keeps-a-distant-executor',
