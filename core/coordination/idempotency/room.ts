@@ -6,8 +6,8 @@ import type { Layer } from '../store/layer.js';
 
 /** A grant's results may take this part of the budget whatever the others do. */
 const RESERVED_SHARE = 1 / 64;
-/** The same for changes that free room. With more, a consumer's results would leave no room for its producer. */
-const FREEING_SHARE = 1 / 2;
+/** From this share on, the results of changes that free room need none. Below it, they would take the room of other grants. */
+const FULL = 0.95;
 const REMEDY = 'wait until some expire, and lower system.http_idempotency_timeout for later ones';
 
 export function checkFixedRoom({ results, resultBytes }: Layer): void {
@@ -20,7 +20,9 @@ export function checkFixedRoom({ results, resultBytes }: Layer): void {
 export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth, owner: number, cost: number): void {
   const own = keys.keptBytesOf(owner) + cost;
   // A client that sends a key with each request has to be able to empty a full state.
-  const reserved = usedBytes(after) < usedBytes(before) ? FREEING_SHARE : RESERVED_SHARE;
+  const isEmptying = usedBytes(after) < usedBytes(before) && fullnessOf(budget, before).share >= FULL;
+  const ofOthers = (keys.keptBytes + cost - own) / budget.bytes;
+  const reserved = Math.max(RESERVED_SHARE, isEmptying ? (1 - ofOthers) / 2 : 0);
   const fits = (limit: number, used: number, ofAllGrants: number): boolean =>
     own <= limit - used - cost || (own <= reserved * limit && ofAllGrants < limit);
   const { shared, isFixed } = budget;
