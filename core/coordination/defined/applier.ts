@@ -78,7 +78,7 @@ export class Applier {
     }
     for (const write of effects.writes) {
       const { key, value } = write;
-      current.put(new Entry(key, value, 0));
+      current.put(Entry.view(key, value));
       this.host.reads.written(write);
       if (key.startsWith(TIMER_PREFIX)) this.timerWritten(write);
     }

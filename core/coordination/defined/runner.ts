@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { attempt } from '../../base/errors.js';
-import { Slab } from '../../base/slab.js';
 import type { Budget } from '../budget/budget.js';
 import { NO_BYTES, own } from '../protocol/defined.js';
 import { Invocation, NodeCode } from '../protocol/defined.proto.js';
@@ -13,6 +12,7 @@ import { settingsText } from './settings.js';
 import { KeyCopy, withPages } from './key-copy.js';
 import { NO_TASK, SLOW_MS } from './thread.js';
 import type { Code, Thread, ThreadEvent } from './thread.js';
+import { UpdateBuffer } from './update-buffer.js';
 
 /** After this many deaths outside of handlers, with no task done in between, the tasks that wait for the thread fail. */
 const MAX_DEATHS = 3;
@@ -35,8 +35,10 @@ export interface JobEnd extends Pick<Outcome, 'groups'> {
 
 /** The engine's end of one thread. Each job updates the thread's copy of the keys, so an idle thread costs little. */
 export class Runner {
-  /** The keys that were written since the thread was last updated. Some have their values, because a lookup in a large state is slow. */
-  readonly stale = new Map<string, Uint8Array | undefined>();
+  /** The first writes since the thread was last current, if the state is large, where a lookup is slow. */
+  private readonly buffered = new UpdateBuffer();
+  /** The other keys that were written since then. The thread gets their latest values after the buffered writes. */
+  private readonly stale = new Set<string>();
   /** Whether the thread has or is getting a copy, to which `stale` refers. */
   hasCopy = false;
   /** The thread knows nothing of the groups before this one. */
@@ -66,7 +68,6 @@ export class Runner {
   private successor: Runner | undefined;
   /** While this one is a successor: its code, and whether it has yet to get all keys. */
   private standby: { readonly code: Code; isLoading: boolean } | undefined;
-  private readonly values = new Slab();
   private readonly timer: Timer;
 
   /** @param wake asks the owner to look for work, which includes `needsUpdate` */
@@ -169,7 +170,8 @@ export class Runner {
     this.dropsDraft = false;
     this.groups = groups;
     this.sentAt = context.clock.now();
-    this.thread!.send(withPages(Job.encode(job), pages));
+    const encoded = Job.encode(job);
+    this.thread!.send(withPages(this.uncopied === undefined ? this.buffered.prependTo(encoded) : encoded, pages));
   }
 
   /** A group's writes are committed. */
@@ -177,8 +179,7 @@ export class Runner {
     const isInThread = serial >= this.firstSerial;
     if (isInThread) this.committed = serial;
     // The thread takes the updates after its own writes, so an earlier value would undo those.
-    if (isInThread && this.stale.size > 0)
-      for (const write of writes) if (this.stale.has(write.key)) this.stale.set(write.key, undefined);
+    if (isInThread && !this.buffered.isEmpty) for (const key of this.buffered.takeKeys()) this.stale.add(key);
     const lacking = isInThread ? this.successor : this;
     if (lacking !== undefined) for (const write of writes) lacking.written(write);
   }
@@ -193,8 +194,8 @@ export class Runner {
     if (!this.hasCopy) return;
     const { key, value } = write;
     this.lag += costOf({ key, length: value.length });
-    const isSentSoon = this.host.isLarge && this.lag <= MAX_UPDATES_COST;
-    this.stale.set(key, isSentSoon ? this.values.copy(value, 0, value.length) : undefined);
+    if (this.host.isLarge && this.lag <= MAX_UPDATES_COST) this.buffered.add(write);
+    else this.stale.add(key);
     if (this.stale.size > this.host.current.keys.storedBytes / UPDATE_BYTES + MAX_SURPLUS_UPDATES) this.dropOwnCopy();
     if (this.standby !== undefined && !this.timer.running && this.needsUpdate) this.timer.start(0);
   }
@@ -228,15 +229,16 @@ export class Runner {
     this.hasCopy = false;
     this.uncopied = undefined;
     this.stale.clear();
+    this.buffered.clear();
     this.firstSerial = this.lastSerial + 1;
   }
 
   private takeUpdates(): Write[] {
     const updates: Write[] = [];
     let cost = 0;
-    for (const [key, known] of this.stale) {
+    for (const key of this.stale) {
       if (cost >= MAX_UPDATES_COST) break;
-      const value = known ?? this.host.current.keys.get(key)?.value ?? NO_BYTES;
+      const value = this.host.current.keys.get(key)?.value ?? NO_BYTES;
       updates.push({ key, value });
       cost += costOf({ key, length: value.length });
     }

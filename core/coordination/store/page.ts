@@ -1,9 +1,7 @@
 /* eslint-disable no-restricted-globals -- the conversions of Buffer are pure functions */
 import type { Entry } from '../engine/map/entry.js';
+import { bodyOf, endOf, fieldBytes, lengthOf, textOf, writeKey } from './fields.js';
 
-/** Protobuf's tags of `Write.key` and `Write.value`. */
-const KEY_TAG = 0x0a;
-const VALUE_TAG = 0x12;
 /** A revision, and the length of the session's id. */
 const VERSION_BYTES = 12;
 /** The room that a new buffer leaves for further records. */
@@ -20,6 +18,8 @@ export class Page {
   /** The tables and snapshots that have this page. It changes in place only if that is one. */
   holders = 1;
   private bytes: Buffer;
+  /** One byte for each key, because each step of a binary search misses the CPU's cache in a large table. They affect only speed. */
+  private hashes: string | undefined;
 
   /** @param offsets of the records, and of their end. A page from another thread finds them when it is first used */
   constructor(
@@ -39,6 +39,9 @@ export class Page {
   /** The index of the key, or the complement (`~`) of the index at which it belongs. */
   find(key: string): number {
     const { starts } = this;
+    const hashes = (this.hashes ??= hashesOf(this.bytes, starts));
+    const likely = hashes.indexOf(hashOf(key));
+    if (likely >= 0 && compare(key, this.bytes, starts[likely]!) === 0) return likely;
     let low = 0;
     for (let high = this.count; low < high;) {
       const middle = (low + high) >> 1;
@@ -95,10 +98,10 @@ export class Page {
     const versionBytes = revision === 0 && session === '' ? 0 : VERSION_BYTES + Buffer.byteLength(session);
     const page = this.resized(index, replaces, fieldBytes(keyBytes) + fieldBytes(length) + 1 + versionBytes);
     const { bytes } = page;
-    let at = writeHead(bytes, page.starts[index]!, KEY_TAG, keyBytes);
-    if (keyBytes > key.length) bytes.write(key, at, keyBytes);
-    else for (let unit = 0; unit < keyBytes; unit++) bytes[at + unit] = key.charCodeAt(unit);
-    at = writeHead(bytes, at + keyBytes, VALUE_TAG, length);
+    const { hashes } = this;
+    page.hashes =
+      replaces || hashes === undefined ? hashes : hashes.slice(0, index) + hashOf(key) + hashes.slice(index);
+    let at = writeKey(bytes, page.starts[index]!, key, keyBytes, length);
     entry.copyValue(bytes, at);
     bytes[at + length] = Number(versionBytes > 0);
     if (versionBytes === 0) return page;
@@ -108,7 +111,10 @@ export class Page {
   }
 
   without(index: number): Page {
-    return this.resized(index, true, 0);
+    const { hashes } = this;
+    const page = this.resized(index, true, 0);
+    page.hashes = hashes && hashes.slice(0, index) + hashes.slice(index + 1);
+    return page;
   }
 
   /** Two new pages of about the same length. This one must have two records. */
@@ -191,38 +197,19 @@ function compare(key: string, bytes: Buffer, field: number): number {
   return key.length - length;
 }
 
-// A field is a tag of one byte, the length of its body as a varint, and the body.
-
-function fieldBytes(length: number): number {
-  let bytes = 2 + length;
-  for (let rest = length; rest >= 0x80; rest >>>= 7) bytes++;
-  return bytes;
+function hashOf(key: string): string {
+  let hash = 0;
+  for (let at = 0; at < key.length; at++) hash = (31 * hash + key.charCodeAt(at)) & 0xff;
+  return String.fromCharCode(hash);
 }
 
-/** Returns the offset of the body. */
-function writeHead(bytes: Buffer, at: number, tag: number, length: number): number {
-  bytes[at++] = tag;
-  for (; length >= 0x80; length >>>= 7) bytes[at++] = length | 0x80;
-  bytes[at] = length;
-  return at + 1;
-}
-
-function lengthOf(bytes: Buffer, field: number): number {
-  let length = 0;
-  for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) length |= ((byte = bytes[++field]!) & 0x7f) << shift;
-  return length;
-}
-
-function bodyOf(bytes: Buffer, field: number): number {
-  let last = field + 1;
-  while (bytes[last]! >= 0x80) last++;
-  return last + 1;
-}
-
-function endOf(bytes: Buffer, field: number): number {
-  return bodyOf(bytes, field) + lengthOf(bytes, field);
-}
-
-function textOf(bytes: Buffer, field: number): string {
-  return bytes.toString('utf8', bodyOf(bytes, field), endOf(bytes, field));
+/** Agrees with `hashOf` for ASCII keys. The binary search finds the others. */
+function hashesOf(bytes: Buffer, starts: readonly number[]): string {
+  const hashes = starts.slice(0, -1).map((field) => {
+    let hash = 0;
+    for (let at = bodyOf(bytes, field), end = endOf(bytes, field); at < end; at++)
+      hash = (31 * hash + bytes[at]!) & 0xff;
+    return hash;
+  });
+  return String.fromCharCode(...hashes);
 }

@@ -42,7 +42,7 @@ export const definedMutations: readonly Mutation[] = [
     'a timer survives a change of the members',
     'code-agreement.ts',
     "header.failure = '';",
-    "header.failure = '';\n    this.host.current.due.clear();",
+    "header.failure = '';\n    for (const key of this.host.current.due) this.host.current.due.delete(key);",
     ['defined: a timer runs once'],
   ),
   mutation(

@@ -30,7 +30,7 @@ export const standbyMutations = [
     'sends-an-overwritten-value',
     'an update has the committed value',
     'runner.ts',
-    'isInThread && this.stale.size > 0',
+    'isInThread && !this.buffered.isEmpty',
     'false',
     ['standby: a thread has'],
   ),
