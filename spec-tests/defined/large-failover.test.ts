@@ -5,6 +5,7 @@ import { defineService } from 'chorale/sdk';
 import type { Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import { GroupKind, Job } from '../../core/coordination/defined/jobs.proto.js';
 import { runDefined } from '../sim/mutations/defined-run.js';
 import { runHandlers } from '../sim/mutations/handlers-run.js';
 import { STANDBY_HISTORIES, runStandby } from '../sim/mutations/standby-run.js';
@@ -33,6 +34,8 @@ describe('the failover of a defined service', () => {
   let received: Record<number, number>;
   /** The node on which each job ends its thread. */
   let broken: number | undefined;
+  /** The additional duration of a job with watches. */
+  let watchMs: number;
   afterEach(() => cluster.close());
 
   const create: NonNullable<Plugin['create']> = (context) => {
@@ -45,7 +48,8 @@ describe('the failover of a defined service', () => {
         nodeId === broken ? listener({ kind: 'died', task: -1, cause: 'has exited' }) : thread.send(job);
       const send = (job: Uint8Array): void => {
         received[nodeId] = (received[nodeId] ?? 0) + job.length;
-        clock.timer(() => run(job)).start(job.length / BYTES_PER_MS);
+        const watches = Job.view(job).groups.some(({ kind }) => kind === GroupKind.WATCHES);
+        clock.timer(() => run(job)).start(job.length / BYTES_PER_MS + (watches ? watchMs : 0));
       };
       return { ...thread, send };
     };
@@ -63,6 +67,7 @@ describe('the failover of a defined service', () => {
   async function start(nodes: number[], keys: number): Promise<void> {
     received = {};
     broken = undefined;
+    watchMs = 0;
     const capabilities = () => largeFrom(4 * VALUE_BYTES);
     cluster = new SimulatedCluster({
       nodes,
@@ -86,6 +91,18 @@ describe('the failover of a defined service', () => {
   it('copies no small state in advance', async () => {
     await start([1, 2, 3], 2);
     expect(received).to.have.all.keys('1');
+  });
+
+  it('shows a watch the write that commits while its read runs', async () => {
+    await start([1], 5);
+    const client = await clientOf(1);
+    const watch = client.get.watch(1);
+    expect((await cluster.settled(watch.next())).value).to.equal(1);
+    watchMs = 1000;
+    const next = watch.next();
+    await cluster.run(50);
+    await cluster.settled(client.put(1, 2));
+    expect((await cluster.settled(next)).value).to.equal(2);
   });
 
   it('waits for no copy of a large state', async () => {

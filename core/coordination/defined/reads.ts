@@ -208,9 +208,10 @@ export class Reads {
 
   /** The answer may be yes without need, which costs the client one more read. */
   private wasWrittenMeanwhile({ keys, prefixes }: Dependencies): boolean {
-    const { hasCopy, stale } = this.runner;
+    const { hasCopy } = this.runner;
+    const stale = this.runner.staleKeys();
     if (!hasCopy || this.hasNewCode || stale.size * prefixes.length > MAX_COMPARISONS) return true;
-    for (const prefix of prefixes) for (const key of stale.keys()) if (key.startsWith(prefix)) return true;
+    for (const prefix of prefixes) for (const key of stale) if (key.startsWith(prefix)) return true;
     return keys.some((key) => stale.has(key));
   }
 }

@@ -179,9 +179,15 @@ export class Runner {
     const isInThread = serial >= this.firstSerial;
     if (isInThread) this.committed = serial;
     // The thread takes the updates after its own writes, so an earlier value would undo those.
-    if (isInThread && !this.buffered.isEmpty) for (const key of this.buffered.takeKeys()) this.stale.add(key);
+    if (isInThread) this.dropBufferedValues();
     const lacking = isInThread ? this.successor : this;
     if (lacking !== undefined) for (const write of writes) lacking.written(write);
+  }
+
+  /** All keys that were written since the thread was last updated. */
+  staleKeys(): ReadonlySet<string> {
+    this.dropBufferedValues();
+    return this.stale;
   }
 
   /** The writes of all other groups so far are void. */
@@ -231,6 +237,10 @@ export class Runner {
     this.stale.clear();
     this.buffered.clear();
     this.firstSerial = this.lastSerial + 1;
+  }
+
+  private dropBufferedValues(): void {
+    if (!this.buffered.isEmpty) for (const key of this.buffered.takeKeys()) this.stale.add(key);
   }
 
   private takeUpdates(): Write[] {

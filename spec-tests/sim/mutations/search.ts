@@ -148,7 +148,8 @@ async function search(mutation: Mutation, control: Control, options: SearchOptio
       const result = await worker.run({ id: mutation.id, seed, isMutated: true });
       // JSON that cannot be parsed is a mutation's effect, and no mistake in its code.
       if (/ReferenceError|TypeError|SyntaxError(?!.* JSON)/.test(result.text)) {
-        throw new Error(`mutation ${mutation.id} is no program: ${result.text}`);
+        console.error(`Mutation ${mutation.id} is no valid program, and counts as a survivor: ${result.text}`);
+        break;
       }
       const found = result.properties.find(
         (property) =>

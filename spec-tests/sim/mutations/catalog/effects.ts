@@ -21,7 +21,7 @@ export const effectMutations: readonly Mutation[] = [
     'outlast-a-failed-transaction',
     'transaction.ts',
     '} catch (thrown) {\n      this.writes = new Layer(input.keys);',
-    '} catch (thrown) {\n      for (const key of this.writes.entries.keys()) if (!key.startsWith(TIMER_PREFIX)) this.writes.forget(key);',
+    '} catch (thrown) {\n      for (const key of [...this.writes.entries.keysFrom("")]) if (!key.startsWith(TIMER_PREFIX)) this.writes.forget(key);',
   ),
   breaking(
     'each runs at least once',

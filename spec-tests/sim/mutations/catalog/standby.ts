@@ -30,8 +30,8 @@ export const standbyMutations = [
     'sends-an-overwritten-value',
     'an update has the committed value',
     'runner.ts',
-    'isInThread && !this.buffered.isEmpty',
-    'false',
+    'if (isInThread) this.dropBufferedValues();',
+    '',
     ['standby: a thread has'],
   ),
   mutation(
