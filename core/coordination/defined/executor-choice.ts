@@ -8,6 +8,8 @@ const TAKEOVER_BATCHES = 32;
 export class ExecutorChoice {
   /** This node's proposal. It ends with the next piece, whose author has won. */
   private successor: number | undefined;
+  /** This node's batches that have to complete before it optimizes again, and that number after the next loss. */
+  private backoff = { remaining: 0, next: 1 };
   private lastStalled: number | undefined;
   private ownBatches = 0;
   /** The runs of the candidates, in the order in which they have joined. */
@@ -26,6 +28,14 @@ export class ExecutorChoice {
     this.successor = undefined;
     if (isOwnBatch === false || this.isBusy) this.ownBatches = 0;
     else if (isOwnBatch) this.ownBatches++;
+    if (isOwnBatch && this.backoff.remaining > 0) this.backoff.remaining--;
+  }
+
+  /** The repetition goes to the author, whose timers would void a successor's slow call each time. */
+  batchLost(): void {
+    const { remaining, next } = this.backoff;
+    this.ownBatches = 0;
+    if (remaining === 0) this.backoff = { remaining: next, next: Math.min(2 * next, TAKEOVER_BATCHES) };
   }
 
   /** The members, the code or the state have changed. */
@@ -38,11 +48,13 @@ export class ExecutorChoice {
     this.runs = new Map([...kept, ...joined].map((node) => [node, host.runOf(node)]));
     this.successor = this.lastStalled = undefined;
     this.ownBatches = 0;
+    this.backoff = { remaining: 0, next: 1 };
   }
 
   /** Proposes a faster executor, if there is one. Call it before a submission. */
   optimize(hasOpenBatches: boolean): void {
     if (this.isBusy) return void (this.ownBatches = 0);
+    if (this.backoff.remaining > 0) return;
     const { host } = this;
     const { nodeId } = host.context;
     const { direct } = host[DURABLE]!.replica;
@@ -59,6 +71,7 @@ export class ExecutorChoice {
   /** Proposes this node, or the next candidate if this one lacks the code. */
   executorStalled(): void {
     const { candidates, context } = this.host;
+    this.batchLost();
     this.lastStalled = this.executor;
     const next = candidates[candidates.indexOf(this.executor!) + 1] ?? candidates[0];
     this.successor = candidates.includes(context.nodeId) ? context.nodeId : next;

@@ -75,6 +75,7 @@ export class Submissions {
   settled({ owner, tag }: Piece, isApplied: boolean): void {
     const submission = this.open.get(tag);
     const isOwn = submission?.end.owner === owner;
+    if (!isApplied && isOwn) this.choice.batchLost();
     if (!isApplied) return isOwn ? this.repeat() : undefined;
     this.choice.pieceApplied(tag === 0 ? undefined : isOwn);
     this.detector.resetBackoff();
