@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { MASK, SERVICE_SETTINGS, maskedSetting, withoutPasswords } from '../base/passwords.js';
 import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
@@ -15,6 +14,7 @@ import { SYSTEM_DIRECTIVES } from './directives/system.js';
 import { TOTEM_DIRECTIVES } from './directives/totem.js';
 import { heartbeatOf } from './links.js';
 import { HIDDEN } from './errors.js';
+import { fingerprint } from './fingerprint.js';
 import type {
   ClusterConfig,
   CmapEntry,
@@ -104,10 +104,6 @@ const listOf = (ids: readonly number[], names: readonly string[] = []): string |
   [...[...ids].sort((a, b) => a - b), ...[...names].sort()].join(' ') || undefined;
 const addressWithPort = (host: string, port: number): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-
-/** Allows comparing two secrets without revealing them. */
-const fingerprint = (secret: string): string =>
-  `${HIDDEN} ${createHash('sha256').update(secret).digest('hex').slice(0, 8)}`;
 
 function keySettings({ keySource }: TotemConfig): Record<string, SettingValue> {
   if (keySource === undefined || 'bytes' in keySource) return {};

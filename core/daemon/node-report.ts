@@ -5,6 +5,7 @@ import { isAbsolute } from 'node:path';
 import { messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { effectiveSettings } from '../config/effective.js';
+import { withoutFingerprints } from '../config/fingerprint.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
@@ -49,7 +50,7 @@ const TAG_BYTES = 16;
 
 export function sharedSettings(config: ClusterConfig): SharedSettings {
   const shared = [...effectiveSettings(config)].filter(([name]) => SHARED.test(name));
-  return Object.fromEntries(shared.map(([name, value]) => [name, String(value)]));
+  return Object.fromEntries(shared.map(([name, value]) => [name, withoutFingerprints(String(value))]));
 }
 
 /** Omits the defaults that differ because the token timeout does. */
@@ -113,7 +114,7 @@ export function decodeReport(line: string, keys: KeyRing): NodeReport | 'other k
 
 function parsed(text: string): NodeReport | undefined {
   try {
-    const report = JSON.parse(text) as NodeReport;
+    const report = JSON.parse(withoutFingerprints(text)) as NodeReport;
     const { nodeId, settings, file, pending, disk } = report;
     const texts = [file, disk.stateDir, disk.failure ?? '', ...pending.values(), ...Object.values(settings)];
     return texts.every((one) => typeof one === 'string') &&

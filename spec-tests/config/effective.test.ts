@@ -5,6 +5,7 @@ import { expect } from 'chai';
 import { convertConfig } from '../../core/config/convert/convert.js';
 import { differentSettings, effectiveSettings } from '../../core/config/effective.js';
 import type { EffectiveSettings } from '../../core/config/effective.js';
+import { shownDifference } from '../../core/config/fingerprint.js';
 import { loadConfig } from '../../core/config/load.js';
 import { fakeHost, load } from './host.js';
 
@@ -55,6 +56,11 @@ describe('the settings in effect', () => {
       expect(differences.map((one) => one.key)).to.include(key);
     });
   }
+
+  it('are shown without the digests that an old daemon sends', () => {
+    const shown = shownDifference({ before: '-p (not shown) 03ac6742', after: '-p (not shown) 310ced37' });
+    expect(shown).to.deep.equal({ before: '-p (not shown)', after: '-p (changed, not shown)' });
+  });
 
   it('do not differ by defaults that are written out, and do not show the key', async () => {
     const written = await settingsOf(link(1, 'mcastport: 5406\nknet_link_priority: 1'));

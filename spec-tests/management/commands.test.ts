@@ -230,6 +230,19 @@ describe('management: init, join, node and config push on real daemons', () => {
     expect(stdout).to.include('service chorale/lck: added (at once)');
   });
 
+  it('shows that a secret has changed, and nothing that derives from it', async () => {
+    const [first, second] = ['1234', '1235'].map((pin) => {
+      const file = `${fileOf(2)}.${pin}`;
+      writeFileSync(file, `${textOf(2)}service_settings {\norders {\npin: ${pin}\n}\n}\n`);
+      return file;
+    }) as [string, string];
+    const printed = async (...args: string[]) => (await chorale(2, 'config', ...args)).stdout;
+    expect(await printed(first)).to.match(/pin = \(not shown\)$/m);
+    expect(await printed(first, second)).to.match(/pin = \(not shown\)\n.*pin = \(changed, not shown\)$/m);
+    expect(await printed('push', first)).to.include('pin: unset -> (not shown) (');
+    expect(await printed('rollback')).to.include('pin: (not shown) -> unset (');
+  });
+
   it('refuses a file that separates nodes or has an unknown directive', async () => {
     const before = textOf(1);
     for (const [from, to, reason] of [

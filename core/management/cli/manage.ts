@@ -2,6 +2,7 @@ import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
+import { shownDifference } from '../../config/fingerprint.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { namedFile, readStream } from '../../platform/named-file.js';
 import { refusalOf } from '../../protocol/refusals.js';
@@ -105,7 +106,9 @@ export async function pushConfig(
   const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
   const request = { allowDown, force, previous: kind === 'rollback', ...sent };
   const reply: PushReply = await ask({ kind: dryRun ? 'check' : kind, ...request }, context);
-  const { version, notes, differences, refusal } = reply;
+  const { version, notes, refusal } = reply;
+  // Daemons up to 0.5.0 send the digests of secrets.
+  const differences = reply.differences?.map(shownDifference);
   const verdict = refusal === undefined ? 'accepted.' : `refused:\n${refusal}`;
   const lines = [
     ...(differences?.length === 0 && refusal === undefined
@@ -116,7 +119,7 @@ export async function pushConfig(
       : `All ${allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`,
     ...notes.map((note) => `Note: ${note}`),
   ];
-  done(context.io, options, lines.join('\n'), { ...reply, done: !dryRun });
+  done(context.io, options, lines.join('\n'), { ...reply, differences, done: !dryRun });
   if (refusal !== undefined) context.finish(CommandExit.FAILED);
 }
 

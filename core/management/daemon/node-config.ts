@@ -6,6 +6,7 @@ import { ConfigText } from '../../config/config-text.js';
 import type { SettingValue } from '../../config/directives/fields.js';
 import { ConfigError, formatProblem } from '../../config/errors.js';
 import { differentSettings, effectiveSettings } from '../../config/effective.js';
+import { shownDifference } from '../../config/fingerprint.js';
 import { withAddressesInUse } from '../../config/host-names.js';
 import type { LoadedConfig } from '../../config/load.js';
 import { keepOwnSettings } from '../../config/managed.js';
@@ -129,7 +130,8 @@ export class NodeConfig implements ConfigWork {
         after: asWritten(config, key, after),
         needsRestart: reloaded.get(key) !== after || NODE_SETTING_AT_START.test(key),
       }))
-      .filter(({ before, after }) => before !== after);
+      .filter(({ before, after }) => before !== after)
+      .map(shownDifference);
     return { differences, warnings };
   }
 

@@ -1,6 +1,7 @@
 import { printable } from '../../../base/printable.js';
 import { differentSettings, effectiveSettings } from '../../../config/effective.js';
 import type { SettingValue } from '../../../config/directives/fields.js';
+import { shownDifference, withoutFingerprints } from '../../../config/fingerprint.js';
 import { thisHost } from '../../../config/host.js';
 import { loadConfig } from '../../../config/load.js';
 import type { LoadedConfig } from '../../../config/load.js';
@@ -13,12 +14,12 @@ import { usable } from './usable.js';
 /** Prints the effective settings of a file. */
 export async function printSettings(file: string, options: JsonOption, { io, daemon }: CommandContext): Promise<void> {
   const { config, warnings } = await load(file, daemon().instance, CommandExit.FAILED);
-  const settings = effectiveSettings(config);
+  const settings = Array.from(effectiveSettings(config), ([key, value]) => [key, withoutFingerprints(value)] as const);
   if (!options.json) for (const warning of warnings) io.err(`warning: ${warning}`);
   const { nodeId } = config.localNode;
-  const values = Object.fromEntries([...settings].map(([key, value]) => [key, plain(value)]));
+  const values = Object.fromEntries(settings.map(([key, value]) => [key, plain(value)]));
   const data = { file: config.file, nodeId, settings: values, warnings };
-  show(io, options, data, () => [...settings].map(([key, value]) => line(key, value)).join('\n'));
+  show(io, options, data, () => settings.map(([key, value]) => line(key, value)).join('\n'));
 }
 
 /** Prints the differences between the effective settings of two files, with the exit codes of diff. */
@@ -33,7 +34,9 @@ export async function compareSettings(
   const after = await load(second, instance, CommandExit.USAGE);
   const warnings = [...before.warnings, ...after.warnings];
   if (!options.json) for (const warning of warnings) io.err(`warning: ${warning}`);
-  const differences = differentSettings(effectiveSettings(before.config), effectiveSettings(after.config));
+  const differences = differentSettings(effectiveSettings(before.config), effectiveSettings(after.config)).map(
+    shownDifference,
+  );
   const same = differences.length === 0;
   const data = {
     files: [before.config.file, after.config.file],
