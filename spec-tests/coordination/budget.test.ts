@@ -16,7 +16,7 @@ import { invocationOf } from '../../core/coordination/protocol/defined.js';
 import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import { Metadata } from '../../core/replication/durable/messages.proto.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
-import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
+import { clientOf, idempotencyOf, setKey } from '../http/keyed-calls.js';
 import { runBudget } from '../sim/mutations/budget-run.js';
 import { runHeap } from '../sim/mutations/heap-run.js';
 import { seeds } from '../support/effort.js';
@@ -81,9 +81,11 @@ describe('a budget', () => {
     const configuration = () => ({ get, keys: () => [], follow: () => undefined });
     const cluster = new SimulatedCluster({ nodes: [1], capabilities: () => ({ configuration }) });
     const replica = () => cluster.node(1).host.service('coordination')!.durability as Replica<unknown>;
-    const markAfterRun = async (stopsCleanly: boolean): Promise<string> => {
+    const markAfterRun = async (stopsCleanly: boolean, key?: string): Promise<string> => {
       cluster.start();
       await cluster.settled(connect(cluster.program(1)).then(({ map }) => map.set('key', 1)));
+      if (key !== undefined)
+        await cluster.settled(clientOf(cluster, 1, 'coordination').then((one) => setKey(one, idempotencyOf({ key }))));
       if (stopsCleanly) await cluster.settled(new Promise<void>((done) => replica().checkpoint(done)));
       const { stopped } = Metadata.decode(replica()['copy'].log.metadata);
       cluster.crash(1);
@@ -94,6 +96,8 @@ describe('a budget', () => {
       bytes = undefined;
       for (let run = 0; run < 2; run++) expect(await markAfterRun(false)).to.include('upgrade Chorale again');
       expect([await markAfterRun(true), await markAfterRun(false)]).to.deep.equal(['', '']);
+      expect(await markAfterRun(false, 'first')).to.include('upgrade Chorale again');
+      expect(await markAfterRun(true, 'second')).to.equal('');
     } finally {
       cluster.close();
     }

@@ -1,8 +1,10 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
+import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { membersLacking } from '../../core/daemon/members-lacking.js';
 import { currentIndices } from '../../core/daemon/durable-state.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
+import { DURABLE } from '../../core/replication/durable/mode.js';
 import { DeployingCluster, serviceOf } from './simulated.js';
 
 const NODES = [1, 2, 3];
@@ -25,6 +27,26 @@ describe('the deployment service', () => {
     rig.sim.crash(3);
     rig.sim.start(3);
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
+  });
+
+  it("keeps the rules of an earlier release while that release's node is down", async () => {
+    await start();
+    await settled(rig.deploy(1, FIRST));
+    await settled(rig.add(3, 'a'));
+    const engine = (node: number) => rig.sim.node(node).host.service('a')!.engine as DefinedEngine;
+    const namesCode = (): boolean => engine(1).current.header.releases !== undefined;
+    const { replica } = engine(3)[DURABLE]!;
+    expect(replica['copy'].downgrade.isMarked).to.equal(true);
+    const { service } = replica['copy'];
+    for (const reported of [service, service.operations.own]) Object.assign(reported, { generation: 0 });
+    replica.requestRound();
+    await rig.sim.until(() => !namesCode(), 'the earlier rules');
+    rig.sim.crash(3);
+    await rig.sim.formed(1, 2);
+    await settled(rig.add(1, 'a'));
+    expect(namesCode()).to.equal(false);
+    rig.sim.start(3);
+    await rig.sim.until(namesCode, 'the upgrade');
   });
 
   it('lets no backup pass for complete on a node that has missed a deployment', async () => {

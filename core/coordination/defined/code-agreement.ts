@@ -8,6 +8,7 @@ import type { DefinedEngine } from './engine.js';
 import { LocalCode, nodeCodeOf } from './local-code.js';
 import { MigrationAttempts } from './migration-attempts.js';
 import { adoptOffer, setOffers } from './releases.js';
+import { SINCE } from './rules.js';
 import type { Code } from './thread.js';
 
 /** A member's announcement, when its deployed code changes within an epoch. */
@@ -79,7 +80,9 @@ export class CodeAgreement {
     // An absent node gets the current deployment when it returns, so an upgrade need not wait for it.
     header.voters = present.some(({ isDeployed }) => isDeployed) ? present : [...present, ...absent];
     const offers = [...participants.values()].flatMap(({ announcement }) => CodeOffer.decode(announcement).offer ?? []);
-    setOffers(this.host.current, this.host.rules.has('loggedReleases') ? offers : []);
+    // An absent node counts too, because it may have to apply this epoch's entries when it returns.
+    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedReleases)?.length === 0;
+    setOffers(this.host.current, isKnownToAll ? offers : []);
     // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
     if (header.releases === undefined) header.failure = '';
     header.version ||= this.host.current.agreedVersion;

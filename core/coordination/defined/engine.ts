@@ -109,6 +109,7 @@ export class DefinedEngine extends SessionEngine {
       sharedHeap: environmentOf(context)?.shareHeap?.(this),
     });
     this.replica.postponeSnapshotsWhile(() => this.current.hasLargeHeader);
+    this.replica.refuseDowngradeWhile(() => this.current.header.releases !== undefined);
     this[SESSIONS].delegate = this;
     this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {

@@ -61,6 +61,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     this.loader = new Loader(this, effects);
     this.deletions = new Deletions(this, effects);
     this.timer = this.clock.timer(() => this.proceed());
+    this.replica.refuseDowngradeWhile(() => this.state.reusesName);
     const { coordinator } = this;
     this.apply(Operations.propose, (proposal, { node }) =>
       coordinator.proposed(proposal.id, this.state.propose(node, proposal)),

@@ -69,6 +69,12 @@ export class DeploymentState {
     return this.chunksOf(release).reduce((bytes, { length }) => bytes + length, 0) === release.bytes;
   }
 
+  /** A name is used again before all nodes have deleted its earlier state. Release 0.5.0 would refuse that in a replay. */
+  get reusesName(): boolean {
+    const proposed = Array.from(this.proposals.values(), ({ release }) => release.outline.name);
+    return [...this.removals.keys()].some((name) => this.services.has(name) || proposed.includes(name));
+  }
+
   refusalOf({ release, base, mayFound }: Proposal): string | undefined {
     const { name } = release.outline;
     const waiting = this.removals.get(name);

@@ -43,8 +43,8 @@ class CoordinationEngine extends SessionEngine {
       outdated: () => this[DURABLE]!.replica.nodesBefore(SINCE.budget)?.filter(isListed),
     });
     const [map, keyed] = [this.part(MapPart), this.part(KeyedMapPart)];
-    this[DURABLE]!.replica.refuseDowngradeWhile(() =>
-      mayDifferFromFixed(this.budget.current, map.used, keyed.host.state),
+    this[DURABLE]!.replica.refuseDowngradeWhile(
+      () => keyed.takeNewOwner() || mayDifferFromFixed(this.budget.current, map.used, keyed.host.state),
     );
     this[SESSIONS].parts.rights = new CallRights(this.name, this.log, coordinationRights(this.part(QueuePart).host));
   }

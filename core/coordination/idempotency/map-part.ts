@@ -37,6 +37,7 @@ export class KeyedMapPart implements Part<Results> {
     size: () => this.host.state.storedBytes,
     growth: (operation, request) => (operation === KeyedOperations.transact.id ? this.growth(request) : 0),
   };
+  private hasNewOwner = false;
 
   constructor(
     readonly host: PartHost<Results>,
@@ -44,6 +45,13 @@ export class KeyedMapPart implements Part<Results> {
   ) {
     map.results = host;
     host.serveChange(KeyedOperations.transact, (request, { session }) => this.transact(request, session));
+  }
+
+  /** Whether a result was kept with its owner since the last call. Release 0.5.0 loads the owner, but a replay there omits it. */
+  takeNewOwner(): boolean {
+    const { hasNewOwner } = this;
+    this.hasNewOwner = false;
+    return hasNewOwner;
   }
 
   stage(): Results {
@@ -73,6 +81,7 @@ export class KeyedMapPart implements Part<Results> {
     const { host, map } = this;
     const budget = map.budget();
     const keep = (entry: Entry): void => {
+      this.hasNewOwner ||= !budget.isFixed && Boolean(idempotency.owner);
       host.state.put(entry);
       host.startTimer(entry.key, idempotency.retentionMs);
     };

@@ -128,6 +128,7 @@ export class LocalCopy<S> {
   /** Prepares the files for a start with other code. */
   checkpoint(done: () => void): void {
     const { machine, downgrade } = this;
+    downgrade.update(machine.applied);
     if (!downgrade.awaitsSnapshot || this.isLoading || !this.mayCompact() || this.log.health.state !== 'ok')
       return this.replay.storeNow(done);
     machine.save(() => {
