@@ -46,4 +46,6 @@ export interface Environment {
   /** @param fallback the result if the name service does not answer */
   userId(name: string, fallback?: number): Promise<number | undefined>;
   groupId(name: string, fallback?: number): Promise<number | undefined>;
+  /** @internal Whether /etc/passwd or /etc/group has the name. */
+  isLocalName?(kind: 'uid' | 'gid', name: string): Promise<boolean>;
 }

@@ -33,6 +33,7 @@ export function thisHost(instance?: string): Environment {
     reverse: reverseName,
     userId: (name, fallback) => lookUp('passwd', name, fallback),
     groupId: (name, fallback) => lookUp('group', name, fallback),
+    isLocalName: async (kind, name) => (await idInFile(kind === 'uid' ? 'passwd' : 'group', name)) !== undefined,
   };
 }
 
@@ -84,13 +85,17 @@ async function reverseName(address: string): Promise<string | undefined> {
 /** The id of a user or group: from the file in /etc, otherwise through NSS (LDAP, sssd). */
 async function lookUp(database: 'passwd' | 'group', name: string, fallback?: number): Promise<number | undefined> {
   if (/[^A-Za-z0-9_.@\\$-]|^-/.test(name)) return undefined;
-  const local = idIn(await readFile(`/etc/${database}`, 'utf8').catch(() => ''), name);
+  const local = await idInFile(database, name);
   try {
     return local ?? idIn((await run('getent', [database, name], { timeout: NSS_TIMEOUT_MS })).stdout, name);
   } catch (error) {
-    // getent exits with 2 for an unknown name. A host without it has only the file.
+    // getent exits with 2 for an unknown name, and also when LDAP or sssd is down. A host without it has only the file.
     return [2, 'ENOENT'].includes(Object(error).code) ? undefined : fallback;
   }
+}
+
+async function idInFile(database: 'passwd' | 'group', name: string): Promise<number | undefined> {
+  return idIn(await readFile(`/etc/${database}`, 'utf8').catch(() => ''), name);
 }
 
 /** The uid of a user in /etc/passwd, for a caller that cannot wait. */

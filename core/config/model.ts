@@ -193,6 +193,8 @@ export interface ResolvedName {
   readonly kind: 'uid' | 'gid';
   readonly name: string;
   readonly id: number;
+  /** It came from /etc/passwd or /etc/group. */
+  readonly isLocal: boolean;
 }
 
 /** @internal A problem of an `access` or `uidgid` section. */

@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { familyOf, scopeOf, withoutZone } from './addresses.js';
 import type { Environment, NumericAddress } from './environment.js';
 import { namedAddresses } from './host-names.js';
-import type { ClusterConfig } from './model.js';
+import type { ClusterConfig, ResolvedName } from './model.js';
 
 /** Bounds the delay that an unresponsive DNS server adds to a reload. */
 const RESOLVE_TIMEOUT_MS = 1000;
@@ -21,18 +21,18 @@ export function runningHost(host: Environment, current: ClusterConfig): Environm
   const named = namedAddresses(current);
   const listens = current.rings?.address;
   const own = [current.localNode.address, ...(listens && scopeOf(listens) !== 'unassignable' ? [listens] : [])];
-  const idInUse = (kind: string | undefined, name: string | undefined): number | undefined =>
-    current.resolvedNames?.find((one) => one.kind === kind && one.name === name)?.id;
+  const nameInUse = (kind: string | undefined, name: string | undefined): ResolvedName | undefined =>
+    current.resolvedNames?.find((one) => one.kind === kind && one.name === name);
   return {
     ...host,
-    userId: (name) => host.userId(name, idInUse('uid', name)),
-    groupId: (name) => host.groupId(name, idInUse('gid', name)),
+    userId: (name) => host.userId(name, nameInUse('uid', name)?.id),
+    groupId: (name) => host.groupId(name, nameInUse('gid', name)?.id),
     localAddresses: () => [...host.localAddresses(), ...own.map(numeric)],
     // A new name that does not resolve is more likely a mistake, and the reload can be repeated.
     mayBeUnresolved: (name) => named.some((one) => one.name === name),
-    // A deleted user loses its grant, and must not block the changes of others.
+    // A deleted user loses its grant, and must not block the changes of others. A directory service may only be down.
     tolerates: (key, value) =>
-      idInUse(key.split('.')[1], value) !== undefined ||
+      nameInUse(key.split('.')[1], value)?.isLocal === true ||
       current.grantFaults?.some((one) => one.key === key && one.value === value) === true,
     resolve: async (name) => {
       const node = named.find((one) => one.name === name);

@@ -2,7 +2,7 @@ import type { NamedId } from './collect.js';
 import { operatorEntries } from './entries.js';
 import type { Environment } from './environment.js';
 import type { Report } from './errors.js';
-import type { ClusterConfig, GrantFault, UidGidConfig } from './model.js';
+import type { ClusterConfig, GrantFault, ResolvedName, UidGidConfig } from './model.js';
 import { parseInteger } from './values.js';
 
 async function numberOf(
@@ -13,6 +13,10 @@ async function numberOf(
   if (number !== undefined && number >= 0n && number <= 4294967295n) return Number(number);
   if (value === '') return undefined;
   return kind === 'uid' ? environment.userId(value) : environment.groupId(value);
+}
+
+async function withSource(found: Omit<ResolvedName, 'isLocal'>, environment: Environment): Promise<ResolvedName> {
+  return { ...found, isLocal: (await environment.isLocalName?.(found.kind, found.name)) === true };
 }
 
 /** Looks up the users and groups that a kind of section names. */
@@ -42,7 +46,8 @@ export async function resolveIds(
       unknown[kind].push(value);
     } else {
       (user ? uids : gids).add(number);
-      if (parseInteger(value) === undefined) report.resolvedNames.push({ kind, name: value, id: number });
+      if (parseInteger(value) === undefined)
+        report.resolvedNames.push(await withSource({ kind, name: value, id: number }, environment));
     }
   }
   return { uids: [...uids], gids: [...gids], ...(unknown.uid.length + unknown.gid.length > 0 && { unknown }) };
@@ -58,7 +63,7 @@ export async function resolveUnknownIds(config: ClusterConfig, environment: Envi
       const number = await numberOf({ kind, value }, environment);
       if (number === undefined) continue;
       found[kind].set(value, number);
-      resolvedNames.push({ kind, name: value, id: number });
+      resolvedNames.push(await withSource({ kind, name: value, id: number }, environment));
     }
   }
   if (found.uid.size + found.gid.size === 0) return config;

@@ -67,11 +67,14 @@ export const CONTAINMENT: Readonly<Record<string, () => Promise<void>>> = {
   async 'a deleted user loses its grant, and stops no reload'() {
     const [known, unknown] = [hostWith(async () => 7), hostWith(async () => undefined)];
     const silent = hostWith(async (_name, fallback) => fallback);
-    const before = await configFor('shop', known);
-    const { access, uidgid, grantFaults } = await configFor('shop', runningHost(unknown, before));
+    // Every /etc/passwd has this name.
+    const before = await configFor('root', known);
+    const { access, uidgid, grantFaults } = await configFor('root', runningHost(unknown, before));
     deepEqual([access![0]!.uids, uidgid.uids, grantFaults?.length], [[5], [], 2]);
-    deepEqual((await configFor('shop', runningHost(silent, before))).access, before.access);
+    deepEqual((await configFor('root', runningHost(silent, before))).access, before.access);
     await rejects(configFor('shpo', runningHost(unknown, before)), /no such user/);
+    const fromDirectory = await configFor('shop@ldap', known);
+    await rejects(configFor('shop@ldap', runningHost(unknown, fromDirectory)), /name service does not answer/);
   },
 
   async 'an engine that does not finish its synchronization is isolated'() {

@@ -14,8 +14,9 @@ const ofLimit = breaking('long steps end only when the ring waits for them');
 export const containmentMutations = [
   ofStart('refuses-to-start', 'config/running-host.ts', 'tolerates: () => true', 'tolerates: () => false'),
   ofStart('grants-a-faulty-section', 'config/access.ts', '? NO_GRANT : one', '? one : one'),
-  ofReload('refuses-a-deleted-user', 'config/running-host.ts', 'value) !== undefined', 'value) === null'),
-  ofReload('takes-a-timeout-for-a-deletion', 'config/running-host.ts', "idInUse('uid', name)", 'undefined'),
+  ofReload('refuses-a-deleted-user', 'config/running-host.ts', 'isLocal === true', 'isLocal === null'),
+  ofReload('takes-an-outage-for-a-deletion', 'config/running-host.ts', 'isLocal === true', 'isLocal !== undefined'),
+  ofReload('takes-a-timeout-for-a-deletion', 'config/running-host.ts', "nameInUse('uid', name)?.id", 'undefined'),
   ofSync('waits-for-a-silent-engine', 'host/sync-wait.ts', '>= SILENT_MS', '>= Infinity'),
   ofSteps('has-no-limit-on-steps', 'host/plugin-instance.ts', 'new WorkLimit(node.clock)', 'undefined'),
   ofLimit('blocks-the-event-loop', 'host/turns/inbox.ts', 'this.isFinishing = true;', ''),
