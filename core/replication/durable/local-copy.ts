@@ -233,6 +233,11 @@ export class LocalCopy<S> {
     }
     this.phase = 'replaying';
     if (log.snapshot.index > 0) machine.install(staged, log.snapshot.index);
+    // Only an earlier release puts the mark into a snapshot. Its state may differ, and the log that would correct it is gone.
+    if (machine.stopped === DOWNGRADE_MARK) {
+      machine.stopped = undefined;
+      this.stop('an earlier release has compacted its log under other limits');
+    }
     const { failures } = this.service;
     failures.adopt(this.metadata.skipped);
     if (this.metadata.stopped !== '') this.stop(this.metadata.stopped);
