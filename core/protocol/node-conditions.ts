@@ -187,6 +187,11 @@ export const NODE = defineConditions({
     text: 'a token is valid only until the next reload or start: {problem}',
     notes: 'Its file was emptied, deleted or damaged. To revoke the token now, run `chorale reload`.',
   },
+  'token-like-comment': {
+    severity: 'warning',
+    text: 'line {line} of {file} begins like a comment, but the whole line is a valid token: only "#" before it revokes it',
+    notes: 'If the token is in use, [replace it](access.md#comments-in-token-files). Then run `chorale reload`.',
+  },
   'service-left-out': {
     severity: 'critical',
     text: 'this node runs without service "{name}": {cause}; when that is corrected, run: chorale reload',

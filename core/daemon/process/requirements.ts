@@ -9,7 +9,12 @@ import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
 import { corosyncIsRunning, runningCorosync } from '../../platform/running-corosync.js';
-import { emptyFileWarnings, readAccessTokens, throwTokenFaults } from '../../monitoring/http/access-tokens.js';
+import {
+  commentLikeWarnings,
+  emptyFileWarnings,
+  readAccessTokens,
+  throwTokenFaults,
+} from '../../monitoring/http/access-tokens.js';
 import { checkHttpFiles } from '../../monitoring/http/secrets.js';
 import { StateDirectoryInUse } from '../../state/lock.js';
 import { ForeignState } from '../../state/ownership.js';
@@ -104,7 +109,8 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   if (http === undefined && config.access?.some(({ tokenFile }) => tokenFile !== undefined)) {
     warnings.push('access.token_file has no effect on this node, which does not serve HTTP: set system.http');
   }
-  warnings.push(...emptyFileWarnings(readAccessTokens(config)));
+  const tokens = readAccessTokens(config);
+  warnings.push(...emptyFileWarnings(tokens), ...commentLikeWarnings(tokens, http).map(({ text }) => text));
   const { slotBytes, slots, largeSlots } = framePoolOf(totem);
   const frameBytes = slotBytes * slots + LARGE_FRAME_BYTES * largeSlots;
   if (totem.transport === 'iba' && !mayLockMemory(frameBytes)) {

@@ -1,7 +1,9 @@
+import type { Condition } from '../../base/conditions.js';
 import { attempt, causesOf, messageOf } from '../../base/errors.js';
 import { isLoopback } from '../../config/http.js';
 import type { ClusterConfig, HttpConfig } from '../../config/model.js';
-import { digestOf, readToken, readTokens } from './secrets.js';
+import { NODE } from '../../protocol/node-conditions.js';
+import { commentLikeLines, digestOf, readToken, readTokens } from './secrets.js';
 
 const KEY = 'access.token_file';
 
@@ -13,6 +15,8 @@ export interface AccessTokens {
   /** The cause and the remedy, if the file or one of its tokens is unusable. */
   readonly fault?: string;
   readonly isMissing?: boolean;
+  /** See `commentLikeLines`. */
+  readonly commentLike?: readonly number[];
 }
 
 /** Never throws. A token that has two meanings has none. */
@@ -45,13 +49,23 @@ export function emptyFileWarnings(files: readonly AccessTokens[]): string[] {
     .map(({ file }) => `${KEY}: ${file} has no token; write one into it, or remove it from the section`);
 }
 
+/** Covers the monitoring tokens too. */
+export function commentLikeWarnings(files: readonly AccessTokens[], http: HttpConfig | undefined): Condition[] {
+  const monitoring = [http?.tokenFile, http?.adminTokenFile].flatMap((file) =>
+    file === undefined ? [] : { file, commentLike: commentLikeLines(file) },
+  );
+  return [...monitoring, ...files].flatMap(({ file, commentLike = [] }) =>
+    commentLike.map((line) => NODE.raise('token-like-comment', { file, line })),
+  );
+}
+
 function readFile(file: string, { tls, host }: HttpConfig): AccessTokens {
   if (tls === undefined && !isLoopback(host)) {
     const fault = `${KEY}: other hosts can reach system.http at ${host}, so tokens and data need TLS: set system.http_cert_file and http_key_file, or use 127.0.0.1, and restart the node`;
     return { file, digests: [], fault };
   }
   try {
-    return { file, digests: readTokens(KEY, file).map(digestOf) };
+    return { file, digests: readTokens(KEY, file).map(digestOf), commentLike: commentLikeLines(file) };
   } catch (error) {
     const isMissing = causesOf(error).some(({ code }) => code === 'ENOENT');
     return { file, digests: [], fault: messageOf(error), isMissing };

@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { messageOf } from '../../base/errors.js';
+import { attempt, messageOf } from '../../base/errors.js';
 import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 
 const MIN_TOKEN_LENGTH = 16;
+const FOREIGN_COMMENT = /^(\/\/|--|;)/;
+const BLOCK_COMMENT = /^(\/\*|<!--)/;
 
 export interface TlsFiles {
   readonly cert: Buffer;
@@ -19,26 +21,38 @@ export function readToken(file: string, directive = 'http_token_file'): string {
   return token;
 }
 
-/** One on each line, apart from comments and rules such as "-----". Throws an Error that gives the remedy. */
+/** One on each line. Throws an Error that gives the remedy. */
 export function readTokens(directive: string, file: string): string[] {
-  const lines = read(directive, file)
-    .toString('utf8')
-    .split(/[\r\n]/)
-    .map((line) => line.trim());
+  const lines = readLines(directive, file);
+  const others = lines.filter((line) => !isToken(line));
   // The lines within it would be tokens.
-  if (lines.some((line) => /^(\/\*|<!--)/.test(line)))
+  if (others.some((line) => BLOCK_COMMENT.test(line)))
     throw new Error(`${directive}: ${file} has a block comment: begin each of its lines with "#" instead`);
-  const tokens = lines.filter((line) => !isComment(line));
-  if (tokens.every((token) => token.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(token))) return tokens;
+  if (others.every((line) => isIgnored(line) || FOREIGN_COMMENT.test(line))) return lines.filter(isToken);
   throw notAToken(directive, file);
 }
 
-/** A random token may begin like a comment. Two added characters would give base64 none of its usual lengths. */
-function isComment(line: string): boolean {
-  const hasUsualLength = line.endsWith('=') ? line.length % 4 === 0 : [32, 43, 64].includes(line.length);
-  const isBase64 = hasUsualLength && /^(\/\/[a-z\d+][a-z\d+/]+|--\w[\w-]+)=*$/i.test(line);
-  const isPassword = /^;\S{15,}$/.test(line) && /[^\w+/=.;*~-]/.test(line);
-  return !isBase64 && !isPassword && /^(#|\/\/|;|--)|^[-=_*~+/.; ]*$/.test(line);
+/** The numbers of the lines whose tokens begin like a comment, as a random one may. `readTokens` reports an unreadable file. */
+export function commentLikeLines(file: string): number[] {
+  return (attempt(() => readLines('', file)) ?? []).flatMap((line, at) =>
+    isToken(line) && (FOREIGN_COMMENT.test(line) || BLOCK_COMMENT.test(line)) ? [at + 1] : [],
+  );
+}
+
+function readLines(directive: string, file: string): string[] {
+  return read(directive, file)
+    .toString('utf8')
+    .split(/\r\n?|\n/)
+    .map((line) => line.trim());
+}
+
+function isToken(line: string): boolean {
+  return line.length >= MIN_TOKEN_LENGTH && /^[\x21-\x7e]+$/.test(line) && !isIgnored(line);
+}
+
+/** A comment, an empty line, or a separator such as "-----", which anyone could guess. */
+function isIgnored(line: string): boolean {
+  return /^#|^[-=_*~+/.; ]*$/.test(line);
 }
 
 /** Tokens are compared by their hashes, which have one length. */

@@ -1,7 +1,12 @@
 import type { Condition } from '../../../base/conditions.js';
 import { messageOf } from '../../../base/errors.js';
 import type { ClusterConfig } from '../../../config/model.js';
-import { emptyFileWarnings, readAccessTokens, throwTokenFaults } from '../../../monitoring/http/access-tokens.js';
+import {
+  commentLikeWarnings,
+  emptyFileWarnings,
+  readAccessTokens,
+  throwTokenFaults,
+} from '../../../monitoring/http/access-tokens.js';
 import type { AccessTokens } from '../../../monitoring/http/access-tokens.js';
 import { checkMonitoringTokens, digestOf } from '../../../monitoring/http/secrets.js';
 import { readText } from '../../../platform/file-system.js';
@@ -39,6 +44,7 @@ export class TokenFiles {
     this.conditions = [
       ...unresolved.map((problem) => NODE.raise('grant-unresolved', { problem })),
       ...coming.map((problem) => NODE.raise('token-file-changed', { problem })),
+      ...commentLikeWarnings(files, this.config().system.http),
     ];
   }
 
