@@ -128,7 +128,9 @@ export class Page {
       const offsets = starts.slice(from, to + 1).map((start) => start - starts[from]!);
       const bytes = Buffer.allocUnsafeSlow(offsets.at(-1)!);
       this.bytes.copy(bytes, 0, starts[from], starts[to]);
-      return new Page(bytes, to - from, bytes.length, offsets);
+      const page = new Page(bytes, to - from, bytes.length, offsets);
+      page.hashes = this.hashes?.slice(from, to);
+      return page;
     };
     return [part(0, middle), part(middle, count)];
   }
