@@ -70,7 +70,8 @@ export const orderingMutations: readonly Mutation[] = [
     replace: 'order.safeThrough = token.aru;',
     properties: ['7.', '6.2', '4 '],
     options: { faults: ['lossBurst', 'partition', 'loss', 'fade'] },
-    change: onlySafe,
+    // With a sequencer, acknowledgements make most messages safe before the token does.
+    change: (plan) => onlySafe({ ...plan, parameters: { ...plan.parameters, sequencer: false } }),
   },
   {
     id: 'accept-token-of-old-ring',
