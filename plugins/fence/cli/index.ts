@@ -54,7 +54,8 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
       const status = await withService(daemon(), openFence, (client) => client.status());
       const { conditions, warnings } = printedConditions(conditionsOf(status));
       // The conditions include the quorum's.
-      const printed = { ...status, quorumWarnings: undefined, conditions, warnings };
+      const fields: Omit<typeof status, 'quorumWarnings'> = Object.assign({}, status, { quorumWarnings: undefined });
+      const printed = { ...fields, conditions, warnings };
       show(io, json, printed, () => statusLines(status, warnings, io.style).join('\n'));
       if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
     });
