@@ -53,8 +53,8 @@ function addShowing(fence: Command, { io, daemon, finish }: CommandContext): voi
     .action(async (json: JsonOption) => {
       const status = await withService(daemon(), openFence, (client) => client.status());
       const { conditions, warnings } = printedConditions(conditionsOf(status));
-      // The conditions include the quorum's.
-      const fields: Omit<typeof status, 'quorumWarnings'> = Object.assign({}, status, { quorumWarnings: undefined });
+      // oxlint-disable-next-line no-unused-vars -- the conditions include the quorum's warnings
+      const { quorumWarnings, ...fields } = status;
       const printed = { ...fields, conditions, warnings };
       show(io, json, printed, () => statusLines(status, warnings, io.style).join('\n'));
       if (warnings.length > 0) finish(CommandExit.UNHEALTHY);
