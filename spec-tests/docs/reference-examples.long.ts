@@ -17,7 +17,8 @@ describe('the examples of the API reference', function () {
     project.write('tsconfig.json', JSON.stringify({ compilerOptions }));
     // Examples that run may lack type arguments. The others need more than a development node, and are only compiled.
     const { stdout } = await project.run('tsc');
-    for (const { call, output } of EXAMPLES) if (output === undefined) expect(stdout, stdout).not.to.include(`${call}.ts(`);
+    for (const { call, output } of EXAMPLES)
+      if (output === undefined) expect(stdout, stdout).not.to.include(`${call}.ts(`);
     await project.develop();
   });
   after(() => project.close());
