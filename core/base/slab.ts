@@ -24,6 +24,15 @@ export class Slab {
     return copy;
   }
 
+  /** The parts as one array, copied. */
+  concat(parts: readonly Uint8Array[]): Uint8Array {
+    let length = 0;
+    for (let i = 0; i < parts.length; i++) length += parts[i]!.length;
+    const whole = this.allocate(length);
+    for (let i = 0, at = 0; i < parts.length; at += parts[i++]!.length) whole.set(parts[i]!, at);
+    return whole;
+  }
+
   /** `length` zero bytes. */
   allocate(length: number): Uint8Array {
     if (length > MAX_SHARED_BYTES) return new Uint8Array(length);

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.js';
+import { IndexedSet } from '../base/indexed-set.js';
 
 /** Runs a timer's callback; the owner of the scope decides what an exception means. */
 export type Guard = (callback: () => void) => void;
@@ -8,7 +9,7 @@ export type Guard = (callback: () => void) => void;
  * running timers, so that idle ones can be garbage collected.
  */
 export class ClockScope implements Clock {
-  readonly runningTimers = new Set<Timer>();
+  readonly runningTimers = new IndexedSet<ScopedTimer>();
   closed = false;
 
   constructor(
@@ -22,21 +23,23 @@ export class ClockScope implements Clock {
 
   timer(onExpiry: () => void): Timer {
     const inner: Timer = this.clock.timer(() => {
-      if (!inner.running) this.runningTimers.delete(inner);
+      if (!inner.running) this.runningTimers.delete(timer);
       this.guard(onExpiry);
     });
-    return new ScopedTimer(this, inner);
+    const timer = new ScopedTimer(this, inner);
+    return timer;
   }
 
   /** Stops every timer; none starts again. */
   close(): void {
     this.closed = true;
-    for (const timer of this.runningTimers) timer.stop();
-    this.runningTimers.clear();
+    for (const timer of this.runningTimers.members.slice()) timer.stop();
   }
 }
 
 class ScopedTimer implements Timer {
+  indexInSet = -1;
+
   constructor(
     private readonly scope: ClockScope,
     private readonly inner: Timer,
@@ -48,13 +51,11 @@ class ScopedTimer implements Timer {
 
   start(delayMs: number, earlyMs?: number): void {
     if (this.scope.closed) return;
-    if (!this.inner.running) this.scope.runningTimers.add(this.inner);
+    this.scope.runningTimers.add(this);
     this.inner.start(delayMs, earlyMs);
   }
 
   stop(): void {
-    if (!this.inner.running) return;
-    this.scope.runningTimers.delete(this.inner);
-    this.inner.stop();
+    if (this.scope.runningTimers.delete(this)) this.inner.stop();
   }
 }

@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer } from '../base/clock.js';
+import { IndexedSet } from '../base/indexed-set.js';
 import { optionalNative } from './native.js';
 import type { NativeAlarm } from './native.js';
 import { TimeoutAlarm } from './timeout-alarm.js';
@@ -17,7 +18,7 @@ const MAX_ALARM_MS = 2 ** 31;
  * after code that starts another timer, when the process is awake anyway.
  */
 export class NodeClock implements Clock {
-  private readonly running = new Set<NodeTimer>();
+  private readonly running = new IndexedSet<NodeTimer>();
   /** Created with the first timer. */
   private alarm!: NativeAlarm;
   private alarmAt = Infinity;
@@ -41,11 +42,7 @@ export class NodeClock implements Clock {
 
   /** The timer was started, or moved from `before`, as most are at every token visit. */
   started(timer: NodeTimer, now: number, before: number): void {
-    if (!timer.awaited) {
-      this.running.add(timer);
-      this.alarm.keepAlive(this.running.size);
-      timer.awaited = true;
-    }
+    if (this.running.add(timer) && this.running.members.length === 1) this.alarm.keepAlive(1);
     if (this.isScanPending) return;
     if (timer.mayBeEarly) this.earliest = Math.min(this.earliest, timer.earliest);
     const isAlarmObsolete = timer.deadline - before > FAR_MS && before === this.alarmAt;
@@ -56,12 +53,10 @@ export class NodeClock implements Clock {
   }
 
   ended(timer: NodeTimer): void {
-    if (!timer.awaited) return;
-    this.running.delete(timer);
-    timer.awaited = false;
+    if (!this.running.delete(timer)) return;
     if (timer.deadline === this.alarmAt && !this.isScanPending) this.plan();
     // Without timers it stays set for the next start, but keeps no process alive.
-    this.alarm.keepAlive(this.running.size);
+    if (this.running.members.length === 0) this.alarm.keepAlive(0);
   }
 
   private setAlarm(at: number): void {
@@ -90,7 +85,7 @@ export class NodeClock implements Clock {
     this.isScanPending = true;
     const now = performance.now();
     const due: NodeTimer[] = [];
-    for (const timer of this.running) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
+    for (const timer of this.running.members) if (timer.earliest <= now && (all || timer.mayBeEarly)) due.push(timer);
     if (due.length > 1) due.sort((a, b) => a.deadline - b.deadline);
     try {
       // A callback may restart another due timer as a timeout.
@@ -104,7 +99,7 @@ export class NodeClock implements Clock {
   private plan(): void {
     let next = Infinity;
     this.earliest = Infinity;
-    for (const timer of this.running) {
+    for (const timer of this.running.members) {
       next = Math.min(next, timer.deadline);
       if (timer.mayBeEarly) this.earliest = Math.min(this.earliest, timer.earliest);
     }
@@ -119,8 +114,7 @@ class NodeTimer implements Timer {
   earliest = 0;
   deadline = 0;
   mayBeEarly = false;
-  /** The timer is in the clock's set of running timers. */
-  awaited = false;
+  indexInSet = -1;
   private immediate: NodeJS.Immediate | undefined;
 
   constructor(

@@ -125,7 +125,7 @@ export class Expiries {
 
   /** Cancels the key's expiry, if it has one. Call it on every node. */
   stop(key: string): void {
-    if (!this.table.delete(key)) return;
+    if (this.deadlines.size === 0 || !this.table.delete(key)) return;
     this.ended(key);
     if (this.deadlines.size === 0) this.clear();
     else this.compact();

@@ -1,4 +1,5 @@
 /* eslint-disable no-restricted-globals -- the conversions of Buffer are pure functions */
+import { setU32, u32At } from '../../base/bytes.js';
 import type { Entry } from '../engine/map/entry.js';
 import { bodyOf, endOf, fieldBytes, lengthOf, textOf, writeKey } from './fields.js';
 
@@ -64,14 +65,14 @@ export class Page {
   }
 
   info(index: number): EntryInfo {
-    const { bytes } = this;
-    const field = endOf(bytes, this.starts[index]!);
+    const { bytes, starts } = this;
+    const field = endOf(bytes, starts[index]!);
     const length = lengthOf(bytes, field);
     const version = bodyOf(bytes, field) + length + 1;
-    const end = this.starts[index + 1]!;
+    const end = starts[index + 1]!;
     return {
       length,
-      revision: version < end ? bytes.readDoubleLE(version) : 0,
+      revision: version < end ? revisionAt(bytes, version) : 0,
       session: version + VERSION_BYTES < end ? bytes.toString('utf8', version + VERSION_BYTES, end) : '',
     };
   }
@@ -91,11 +92,23 @@ export class Page {
     return writes;
   }
 
+  /** Replaces a value and its revision in place. Returns false if the page is shared, or more than that would change. */
+  overwrite(index: number, old: EntryInfo, entry: Entry): boolean {
+    const { length, revision } = entry;
+    const isSameLayout = length === old.length && revision > 0 === old.revision > 0;
+    if (this.holders > 1 || !isSameLayout || entry.session !== '' || old.session !== '') return false;
+    const version = this.starts[index + 1]! - (revision > 0 ? VERSION_BYTES : 0);
+    entry.copyValue(this.bytes, version - 1 - length);
+    if (revision > 0) setRevision(this.bytes, version, revision);
+    return true;
+  }
+
   /** Inserts or replaces an entry. Returns the page that has the result. */
   with(index: number, replaces: boolean, entry: Entry): Page {
     const { key, length, revision, session } = entry;
     const keyBytes = Buffer.byteLength(key);
-    const versionBytes = revision === 0 && session === '' ? 0 : VERSION_BYTES + Buffer.byteLength(session);
+    const sessionBytes = session === '' ? 0 : Buffer.byteLength(session);
+    const versionBytes = revision === 0 && sessionBytes === 0 ? 0 : VERSION_BYTES + sessionBytes;
     const page = this.resized(index, replaces, fieldBytes(keyBytes) + fieldBytes(length) + 1 + versionBytes);
     const { bytes } = page;
     const { hashes } = this;
@@ -105,8 +118,10 @@ export class Page {
     entry.copyValue(bytes, at);
     bytes[at + length] = Number(versionBytes > 0);
     if (versionBytes === 0) return page;
-    at = bytes.writeUInt32LE(versionBytes - VERSION_BYTES, bytes.writeDoubleLE(revision, at + length + 1));
-    if (session !== '') bytes.write(session, at);
+    at += length + 1;
+    setRevision(bytes, at, revision);
+    setU32(bytes, at + 8, sessionBytes);
+    if (session !== '') bytes.write(session, at + VERSION_BYTES);
     return page;
   }
 
@@ -170,6 +185,15 @@ export class Page {
   }
 }
 
+function revisionAt(bytes: Uint8Array, at: number): number {
+  return u32At(bytes, at) + 2 ** 32 * u32At(bytes, at + 4);
+}
+
+function setRevision(bytes: Uint8Array, at: number, revision: number): void {
+  setU32(bytes, at, revision >>> 0);
+  setU32(bytes, at + 4, Math.floor(revision / 2 ** 32));
+}
+
 function allocate(length: number): Buffer {
   return Buffer.allocUnsafeSlow(length + Math.min(length, MAX_SPARE_BYTES));
 }
@@ -178,7 +202,7 @@ function startsOf(bytes: Buffer, length: number): number[] {
   const starts = [0];
   for (let at = 0; at < length; starts.push(at)) {
     at = endOf(bytes, endOf(bytes, at));
-    if (bytes[at++] !== 0) at += VERSION_BYTES + bytes.readUInt32LE(at + 8);
+    if (bytes[at++] !== 0) at += VERSION_BYTES + u32At(bytes, at + 8);
   }
   return starts;
 }

@@ -33,6 +33,7 @@ export class PagedTable implements Table {
   private sought: string | undefined;
   private at = 0;
   private index = 0;
+  private found: EntryInfo | undefined;
 
   constructor(private readonly pageBytes = PAGE_BYTES) {}
 
@@ -47,19 +48,14 @@ export class PagedTable implements Table {
   }
 
   info(key: string): EntryInfo | undefined {
-    return this.has(key) ? this.pages[this.at]!.info(this.index) : undefined;
+    if (key !== this.sought) this.seek(key);
+    return this.index < 0 ? undefined : (this.found ??= this.pages[this.at]!.info(this.index));
   }
 
   put(entry: Entry): void {
-    const replaces = this.has(entry.key);
-    const { pages, at, position } = this;
-    const { length } = pages[at]!;
-    this.sought = undefined;
-    if (!replaces) this.size++;
-    if (!replaces && length > this.pageBytes) return this.putBeside(at, position, entry);
-    const page = (pages[at] = pages[at]!.with(position, replaces, entry));
-    if (page.length < length) this.merge(at);
-    else this.split(at);
+    const old = this.info(entry.key);
+    this.found = undefined;
+    if (old === undefined || !this.pages[this.at]!.overwrite(this.index, old, entry)) this.putRecord(entry);
   }
 
   delete(key: string): void {
@@ -132,6 +128,7 @@ export class PagedTable implements Table {
       else low = middle;
     }
     this.sought = key;
+    this.found = undefined;
     this.at = low;
     this.index = this.pages[low]!.find(key);
   }
@@ -139,6 +136,19 @@ export class PagedTable implements Table {
   private sharedPages(): Page[] {
     for (const page of this.pages) page.holders++;
     return this.pages.slice();
+  }
+
+  /** Writes a whole record at the last key that was sought. */
+  private putRecord(entry: Entry): void {
+    const { pages, at, position } = this;
+    const { length } = pages[at]!;
+    const replaces = this.index >= 0;
+    this.sought = undefined;
+    if (!replaces) this.size++;
+    if (!replaces && length > this.pageBytes) return this.putBeside(at, position, entry);
+    const page = (pages[at] = pages[at]!.with(position, replaces, entry));
+    if (page.length < length) this.merge(at);
+    else this.split(at);
   }
 
   /** A large value is not copied to make room for its neighbour. */

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { toBytes } from '../../base/bytes.js';
 import { getHeapStatistics } from 'node:v8';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Files } from '../../base/files.js';
@@ -26,7 +27,7 @@ const decoder = new TextDecoder();
 export class MachineStore implements Store {
   /** The last wall clock reading, cached because many messages read it within one millisecond. */
   private epochMs = -1;
-  private epoch = new Uint8Array(0);
+  private epoch: Uint8Array = new Uint8Array(0);
 
   constructor(
     private readonly files: Store,
@@ -65,7 +66,7 @@ export class MachineStore implements Store {
 
   private readEpoch(): Uint8Array {
     const epochMs = this.machine.epochMs();
-    if (epochMs !== this.epochMs) this.epoch = encoder.encode(String(epochMs));
+    if (epochMs !== this.epochMs) this.epoch = toBytes(String(epochMs), EPOCH);
     this.epochMs = epochMs;
     return this.epoch;
   }

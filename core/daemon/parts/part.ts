@@ -103,6 +103,7 @@ export class Composition {
   readonly log: Logger;
   /** Set by `attach`. */
   node!: ChoraleNode;
+  private readonly resolved = new Map<unknown, unknown>();
   private readonly container = new Container({ defaultScope: 'Singleton' });
 
   /** @param configured the services of the configuration's `service` sections */
@@ -122,7 +123,9 @@ export class Composition {
 
   /** Builds a part on first use. A part with an asynchronous factory must be listed before those that get it. */
   get<T>({ token }: Key<T>): T {
-    return this.container.get(token);
+    // Callbacks get their parts for each event, and a resolution costs several times as much as a lookup.
+    if (!this.resolved.has(token)) this.resolved.set(token, this.container.get(token));
+    return this.resolved.get(token) as T;
   }
 
   find<T>({ token }: Key<T>): T | undefined {

@@ -1,5 +1,6 @@
-import { concat, setU32, u32At } from '../../base/bytes.js';
+import { setU32, u32At } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import { Slab } from '../../base/slab.js';
 import * as proto from './messages.proto.js';
 import type { LogPosition } from './messages.proto.js';
 
@@ -54,6 +55,7 @@ export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
 /** An entry begins with four u32: its kind, and the node, the run and the number of its proposal. */
 export const ENTRY_HEADER_BYTES = 16;
+const slab = new Slab();
 const BLANK_HEADER = new Uint8Array(ENTRY_HEADER_BYTES);
 export const EntryField = { KIND: 0, NODE: 4, RUN: 8, NUMBER: 12 } as const;
 
@@ -96,7 +98,7 @@ export function entryOf(
   number: number,
   parts: readonly Uint8Array[],
 ): Uint8Array {
-  const entry = concat([BLANK_HEADER, ...parts]);
+  const entry = slab.concat([BLANK_HEADER, ...parts]);
   setU32(entry, EntryField.KIND, kind);
   setU32(entry, EntryField.NODE, node);
   setU32(entry, EntryField.RUN, run);

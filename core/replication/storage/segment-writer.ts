@@ -40,6 +40,7 @@ export function* bodiesOfEntries(records: Iterable<Uint8Array>): Generator<Body,
 export class SegmentWriter {
   /** The size of the last segment, with the zeros after its blocks. */
   private allocated: number;
+  private lastName: string | undefined;
 
   /** @param end the size of the blocks in the last segment */
   constructor(
@@ -79,7 +80,8 @@ export class SegmentWriter {
       parts.push((zeros ??= new Uint8Array(MAX_EXTENSION_BYTES)).subarray(0, extension));
       this.allocated = this.end + extension;
     }
-    return (yield { op: 'write', name: segmentName(segment), offset, parts }).error === undefined;
+    const name = (this.lastName ??= segmentName(segment));
+    return (yield { op: 'write', name, offset, parts }).error === undefined;
   }
 
   /** Begins the generation with a segment that appears atomically. */
@@ -113,6 +115,7 @@ export class SegmentWriter {
     const previous = this.segments.at(-1)?.file ?? segment.generation - 1;
     invariant(segment.file === previous + 1, 'the segments of a generation are consecutive', previous, segment.file);
     this.segments.push(segment);
+    this.lastName = undefined;
     this.end = this.allocated = size;
   }
 }

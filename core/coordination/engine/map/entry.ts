@@ -13,7 +13,7 @@ export function storedSize(key: string, valueBytes: number): number {
   return valueBytes === 0 ? 0 : RECORD_BYTES + 2 * Buffer.byteLength(key) + 32 * Math.ceil(valueBytes / 32);
 }
 
-/** A key's value, or its deletion if that is empty. It is never modified, so the history and a snapshot in progress can share it. */
+/** A key's value, or its deletion if that is empty. It is never modified. */
 export class Entry implements Item {
   private stored: string | Uint8Array;
 
@@ -34,8 +34,8 @@ export class Entry implements Item {
   }
 
   /** An entry that refers to the value, for a table that copies it at once. */
-  static view(key: string, value: Uint8Array): Entry {
-    const entry = new Entry(key, NO_VALUE, 0);
+  static view(key: string, value: Uint8Array, revision = 0, session = ''): Entry {
+    const entry = new Entry(key, NO_VALUE, revision, session);
     entry.stored = value;
     return entry;
   }

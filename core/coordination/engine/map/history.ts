@@ -1,6 +1,7 @@
 import { Fifo } from '../../../base/fifo.js';
-import type { Gap } from '../../protocol/map.proto.js';
-import type { Entry } from './entry.js';
+import type { Gap, Item } from '../../protocol/map.proto.js';
+import { ChangeAllocator } from './change.js';
+import type { Change } from './change.js';
 import { firstWhere } from './sorted-keys.js';
 
 /** Watches can resume within the latest changes, up to these limits. */
@@ -26,7 +27,8 @@ export class History {
   /** Clients that come from one of these have seen changes that are lost. */
   readonly gaps: Gap[] = [];
   bytes = 0;
-  private readonly changes = new Fifo<Entry>();
+  private readonly changes = new Fifo<Change>();
+  private readonly allocator = new ChangeAllocator();
   private dropped = 0;
   /** By the number of earlier changes. Thousands of watches that have waited for their turn must not each read all changes. */
   private readonly blocks = new Map<number, Block>();
@@ -36,7 +38,9 @@ export class History {
     return this.changes.at(this.changes.length - 1)?.revision ?? this.compacted;
   }
 
-  add(change: Entry): void {
+  /** Copies the value. */
+  add(item: Item): void {
+    const change = this.allocator.copy(item);
     this.changes.push(change);
     this.bytes += sizeOf(change);
     while (this.changes.length > MAX_HISTORY_CHANGES || this.bytes > MAX_HISTORY_BYTES) {
@@ -49,7 +53,7 @@ export class History {
   }
 
   /** The changes after a revision, of a key or of all keys with that prefix. None may be added meanwhile. */
-  *after(revision: number, key: string, isPrefix: boolean): Iterable<Entry> {
+  *after(revision: number, key: string, isPrefix: boolean): Iterable<Change> {
     const { changes } = this;
     const matches = (at: number): boolean =>
       isPrefix ? changes.at(at)!.key.startsWith(key) : changes.at(at)!.key === key;
@@ -73,7 +77,7 @@ export class History {
     }
   }
 
-  all(): Entry[] {
+  all(): Change[] {
     return this.changes.toArray();
   }
 
@@ -90,6 +94,6 @@ export class History {
   }
 }
 
-export function sizeOf({ key, length }: Entry): number {
+export function sizeOf({ key, length }: Pick<Change, 'key' | 'length'>): number {
   return key.length + length;
 }

@@ -134,7 +134,7 @@ export class MapPart implements Part<MapState>, MapRoom {
       if (!isSet && (action === Action.CHECK || !host.state.entries.has(key))) continue;
       revision ||= host.nextRevision();
       if (!isSet) deleted++;
-      const entry = new Entry(key, isSet ? step.value : NO_VALUE, revision, isSet && step.session ? session.id : '');
+      const entry = Entry.view(key, isSet ? step.value : NO_VALUE, revision, isSet && step.session ? session.id : '');
       this.write(entry, cmapValues?.get(key), false);
       if (isSet && ttlMs > 0) host.startTimer(key, ttlMs);
     }
@@ -151,12 +151,8 @@ export class MapPart implements Part<MapState>, MapRoom {
     const { key, revision } = entry;
     const last = state.entries.info(key)?.revision ?? 0;
     invariant(revision > last, "a key's revisions rise", revision, last);
-    invariant(
-      revision >= state.history.latest,
-      'the history is in the order of revisions',
-      revision,
-      state.history.latest,
-    );
+    const { latest } = state.history;
+    invariant(revision >= latest, 'the history is in the order of revisions', revision, latest);
     this.host.stopTimer(key);
     state.put(entry);
     invariant(state.entries.size > 0 || state.bytes === 0, 'only keys count towards the size of the map', state.bytes);

@@ -8,6 +8,7 @@ import { LATER } from '../../../replication/replicated-engine.js';
 import type { OpenCall, PartHost } from '../../../replication/sessions/part.js';
 import type { DurableKeys } from './cluster-keys.js';
 import { isClusterKey } from './cmap-values.js';
+import type { Change } from './change.js';
 import type { Entry } from './entry.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
 import type { MapState } from './state.js';
@@ -62,7 +63,7 @@ export class MapReads {
   /** The polls are answered later, when the whole transaction has been applied. */
   changed(change: Entry): void {
     const { key, revision } = change;
-    this.wake(this.byKey, key, revision - 1);
+    if (this.byKey.size > 0) this.wake(this.byKey, key, revision - 1);
     for (const length of this.prefixLengths)
       if (length <= key.length) this.wake(this.byPrefix, key.slice(0, length), revision - 1);
     this.replacedShare += Math.max(1 / MAX_HISTORY_CHANGES, sizeOf(change) / MAX_HISTORY_BYTES);
@@ -112,7 +113,7 @@ export class MapReads {
   /** A page ends between two revisions. */
   private changesAfter({ key, prefix }: Poll, after: number): Page {
     const { state, revision } = this.host;
-    const items: Entry[] = [];
+    const items: Change[] = [];
     if (state.history.gaps.some((gap) => after > gap.after && after < gap.before)) {
       const text = `revision ${after} was lost when the cluster was restored from a backup, or the operator accepted a loss`;
       throw new ClusterError('COMPACTED', `${text}. ${REMEDY}`);

@@ -2,7 +2,9 @@ import { concatenated, encodeEach } from '../../../replication/records.js';
 import { sessionKeyBytes } from '../../budget/budget.js';
 import { valueSize } from '../../protocol/map.js';
 import { MapRecord } from '../../protocol/map.proto.js';
+import type { Item } from '../../protocol/map.proto.js';
 import { PagedTable, itemsOf } from '../../store/table.js';
+import type { Change } from './change.js';
 import { ClusterKeys } from './cluster-keys.js';
 import { Entry, RECORD_BYTES, storedSize } from './entry.js';
 import { History, sizeOf } from './history.js';
@@ -27,18 +29,19 @@ export class MapState {
 
   /** Sets the key, or deletes it if the value is empty. */
   put(entry: Entry): void {
-    const { key, session } = entry;
+    const { key, session, length } = entry;
     const old = this.entries.info(key);
-    this.bytes += valueSize(entry) - valueSize(old);
-    if (entry.length !== old?.length)
-      this.storedBytes += storedSize(key, entry.length) - storedSize(key, old?.length ?? 0);
+    if (length !== old?.length) {
+      this.bytes += valueSize(entry) - valueSize(old);
+      this.storedBytes += storedSize(key, length) - storedSize(key, old?.length ?? 0);
+    }
     if (old !== undefined && old.session !== '') {
       const keys = this.sessionKeys.get(old.session)!;
       keys.delete(key);
       this.sessionBytes -= sessionKeyBytes(key);
       if (keys.size === 0) this.sessionKeys.delete(old.session);
     }
-    if (entry.length === 0) return this.entries.delete(key);
+    if (length === 0) return this.entries.delete(key);
     this.entries.put(entry);
     if (session === '') return;
     this.sessionBytes += sessionKeyBytes(key);
@@ -68,11 +71,11 @@ export class MapState {
 
   load(bytes: Uint8Array): void {
     const { entry, session, change, compacted, counters, gaps, cmapKey } = MapRecord.view(bytes);
-    if (entry !== undefined) this.put(new Entry(entry.key, entry.value, entry.revision, session));
+    if (entry !== undefined) this.put(Entry.view(entry.key, entry.value, entry.revision, session));
     if (change !== undefined) {
-      const { key, value, revision } = change;
+      const { key, revision } = change;
       const isPresent = this.entries.info(key)?.revision === revision;
-      this.history.add(isPresent ? this.entries.get(key)! : new Entry(key, value, revision));
+      this.history.add(isPresent ? this.entries.get(key)! : change);
     }
     if (compacted !== undefined) this.history.compacted = compacted;
     this.history.gaps.push(...gaps);
@@ -81,10 +84,10 @@ export class MapState {
   }
 
   /** `load` of every release takes the value of a key's latest change from its entry. */
-  private withoutCurrentValue(change: Entry): Entry {
+  private withoutCurrentValue(change: Change): Item {
     const { key, length, revision } = change;
     return length >= MIN_SHARED_BYTES && this.entries.info(key)?.revision === revision
-      ? new Entry(key, NO_VALUE, revision)
+      ? { key, value: NO_VALUE, revision }
       : change;
   }
 }

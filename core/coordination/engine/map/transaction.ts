@@ -52,22 +52,29 @@ export function checkTransaction(state: MapState, steps: readonly Step[], room: 
     cmapBytes += cmapSize(key, cmap) - cmapSize(key, cluster.get(key));
   }
   const after = { size, bytes, storedBytes, heapBytes };
-  const budget = room.budget();
+  if (size > before.size || bytes > before.bytes || storedBytes > before.storedBytes || heapBytes > before.heapBytes)
+    checkBudget(room.budget(), before, after);
+  if (cmapValues !== undefined) {
+    checkLimit(cluster.size, cmapKeys, MAX_CMAP_KEYS, 'the "cluster." keys have reached cmap\'s limit of 5000 keys');
+    checkLimit(cluster.bytes, cmapBytes, MAX_CMAP_BYTES, 'the "cluster." keys would exceed cmap\'s limit of 4 MiB');
+  }
+  return { steps, cmapValues, before, after };
+}
+
+function checkBudget(budget: Budget, before: Usage, after: Usage): void {
   // The texts are those of the earlier releases, because the length of a kept error counts towards their limits.
   if (budget.isFixed) {
-    checkLimit(before.size, size - before.size, FIXED_LIMITS.size, 'the map has reached its limit of 100,000 keys');
+    const { size, bytes } = before;
+    checkLimit(size, after.size - size, FIXED_LIMITS.size, 'the map has reached its limit of 100,000 keys');
     checkLimit(
-      before.bytes,
-      bytes - before.bytes,
+      bytes,
+      after.bytes - bytes,
       FIXED_LIMITS.bytes,
       'the values of the map would exceed its limit of 256 MiB',
     );
   }
   const refusal = refusalOf('the map', budget, before, after);
   if (refusal !== undefined) throw refusal;
-  checkLimit(cluster.size, cmapKeys, MAX_CMAP_KEYS, 'the "cluster." keys have reached cmap\'s limit of 5000 keys');
-  checkLimit(cluster.bytes, cmapBytes, MAX_CMAP_BYTES, 'the "cluster." keys would exceed cmap\'s limit of 4 MiB');
-  return { steps, cmapValues, before, after };
 }
 
 function heapSize(key: string, expires: boolean, hasSession: boolean): number {

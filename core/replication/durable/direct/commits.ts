@@ -55,11 +55,14 @@ export class Commits {
   report(index: number): void {
     const { nodeId, links, waiters, leader } = this;
     const message = encode(Kind.STORED, index);
-    const nodes = new Set<number>();
-    while ((waiters.at(0)?.index ?? Infinity) <= index) nodes.add(waiters.shift()!.node);
+    const nodes: number[] = [];
+    while ((waiters.at(0)?.index ?? Infinity) <= index) {
+      const { node } = waiters.shift()!;
+      if (!nodes.includes(node)) nodes.push(node);
+    }
     if (index > this.announced) {
       for (const node of nodes) links.sendUnreliably(node, message);
-      if (leader !== nodeId) links.send(leader, message);
+      if (leader !== nodeId) links.queue(leader, message);
       links.flush();
     }
     this.onStored(nodeId, index);
@@ -88,7 +91,7 @@ export class Commits {
     this.committedAt = this.clock.now();
     if (this.streak >= STREAK && this.choice.areAllClose)
       return this.links.sendToOthersBy(message, this.committedAt + ANNOUNCEMENT_DELAY_MS);
-    this.links.sendToOthers(message);
+    this.links.queueForOthers(message);
     this.links.flush();
   }
 }

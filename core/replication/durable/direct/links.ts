@@ -1,9 +1,10 @@
-import { concat, setU32, u32At } from '../../../base/bytes.js';
+import { viewOf } from '../../../base/bytes.js';
 import type { Timer } from '../../../base/clock.js';
 import { Fifo } from '../../../base/fifo.js';
+import { MalformedMessage } from '../../../base/message-view.js';
 import type { EpochContext } from '../epoch.js';
-import { Fn, doubleAt, setDouble } from '../wire.js';
-import { NO_BYTES, copyOf, decode, lengthAt } from './messages.js';
+import { Fn } from '../wire.js';
+import { NO_BYTES, copyOf, decode, joined, lengthAt } from './messages.js';
 import type { Message } from './messages.js';
 import { RoundTrips } from './round-trips.js';
 
@@ -19,6 +20,10 @@ const MAX_ECHO_MS = 250;
 /** A link is impaired beyond this backlog, or when an acknowledgement is this late after two timeouts. */
 const MAX_BACKLOG_BYTES = 512 * 1024;
 const MAX_SILENCE_MS = 100;
+
+/** A copy is cheaper to read than a new DataView. */
+const receivedHeader = new Uint8Array(Field.PAYLOAD);
+const receivedView = viewOf(receivedHeader);
 
 interface Segment {
   readonly number: number;
@@ -45,7 +50,7 @@ class Link implements Peer {
   received = 0;
   readonly outOfOrder = new Map<number, Uint8Array>();
   /** The beginning of a message, and the bytes that it lacks. */
-  partial: Uint8Array[] = [];
+  readonly partial: Uint8Array[] = [];
   missingBytes = 0;
   ackDueAt = Infinity;
   /** The latest datagram's time on the peer's clock, and that of its arrival until it is echoed. */
@@ -72,7 +77,10 @@ export class Links {
   private readonly links: Map<number, Link>;
   private own: Uint8Array[] = [];
   private readonly datagram = new Uint8Array(DATAGRAM_BYTES[0]!);
+  private readonly header = viewOf(this.datagram);
   private payloadBytes = 0;
+  /** A flush follows. */
+  private isDeliveringOwn = false;
   private dueAt = Infinity;
   private readonly timer: Timer;
   private readonly nextTurn: Timer;
@@ -84,10 +92,12 @@ export class Links {
     private readonly deliver: (message: Message, sender: number) => void,
   ) {
     this.links = new Map(members.filter((node) => node !== context.nodeId).map((node) => [node, new Link(node)]));
-    setDouble(this.datagram, Field.EPOCH, epoch);
+    this.header.setFloat64(Field.EPOCH, epoch, true);
     this.timer = context.clock.timer(() => this.expire());
     this.nextTurn = context.clock.timer(() => {
+      this.isDeliveringOwn = true;
       for (const message of this.own.splice(0)) deliver(decode(message), context.nodeId);
+      this.isDeliveringOwn = false;
       this.flush();
     });
   }
@@ -116,8 +126,18 @@ export class Links {
     if (!this.nextTurn.running) this.nextTurn.start(0);
   }
 
+  /** Queues a message to another node. The caller flushes, which saves a turn of the event loop. */
+  queue(node: number, message: Uint8Array): void {
+    this.links.get(node)?.queued.push(message);
+  }
+
   sendToOthers(message: Uint8Array): void {
-    for (const node of this.links.keys()) this.send(node, message);
+    this.queueForOthers(message);
+    if (!this.isDeliveringOwn && !this.nextTurn.running) this.nextTurn.start(0);
+  }
+
+  queueForOthers(message: Uint8Array): void {
+    for (const link of this.links.values()) link.queued.push(message);
   }
 
   /** The message leaves with the next one, with an acknowledgement, or at `dueAt`. */
@@ -148,21 +168,20 @@ export class Links {
 
   receive(datagram: Uint8Array, sender: number): void {
     const link = this.links.get(sender);
-    const to = u32At(datagram, Field.TO);
+    if (datagram.length < Field.PAYLOAD) throw new MalformedMessage('a datagram without its header');
+    receivedHeader.set(datagram.subarray(0, Field.PAYLOAD));
+    const header = receivedView;
+    const to = header.getUint32(Field.TO, true);
     if (link === undefined || (to !== 0 && to !== this.context.nodeId)) return;
     const now = this.context.clock.now();
-    this.readHeader(link, datagram, now, to === 0);
-    const number = doubleAt(datagram, Field.NUMBER);
+    this.readHeader(link, header, now, to === 0);
+    const number = header.getFloat64(Field.NUMBER, true);
     if (number === 0) {
       if (datagram.length > Field.PAYLOAD) this.deliver(decode(datagram, Field.PAYLOAD), sender);
       return;
     }
     link.ackDueAt = Math.min(link.ackDueAt, now + link.roundTrips.ackDelayMs);
-    if (number > link.received) link.outOfOrder.set(number, copyOf(datagram.subarray(Field.PAYLOAD)));
-    for (let payload; (payload = link.outOfOrder.get(link.received + 1)) !== undefined;) {
-      link.outOfOrder.delete(++link.received);
-      this.assemble(link, payload);
-    }
+    if (number > link.received) this.accept(link, number, copyOf(datagram.subarray(Field.PAYLOAD)));
     this.wakeAt(link.ackDueAt);
   }
 
@@ -177,10 +196,10 @@ export class Links {
     this.nextTurn.stop();
   }
 
-  private readHeader(link: Link, datagram: Uint8Array, now: number, isUnicast: boolean): void {
+  private readHeader(link: Link, header: DataView, now: number, isUnicast: boolean): void {
     const { unacknowledged } = link;
-    const quorumMs = doubleAt(datagram, Field.QUORUM_MS);
-    const stamp = doubleAt(datagram, Field.SENT_AT);
+    const quorumMs = header.getFloat64(Field.QUORUM_MS, true);
+    const stamp = header.getFloat64(Field.SENT_AT, true);
     if (stamp >= link.stamp) {
       link.quorumMs = quorumMs;
       link.stamp = stamp;
@@ -188,23 +207,39 @@ export class Links {
     }
     // A link whose unicasts are blocked has to become impaired.
     if (!isUnicast) return;
-    const echo = doubleAt(datagram, Field.ECHO);
+    const echo = header.getFloat64(Field.ECHO, true);
     if (!Number.isNaN(echo)) link.roundTrips.measured(Math.max(0, now - echo), now);
-    const ack = doubleAt(datagram, Field.ACK);
+    const ack = header.getFloat64(Field.ACK, true);
     while (unacknowledged.length > 0 && unacknowledged.at(0)!.number <= ack)
       link.backlogBytes -= unacknowledged.shift()!.payload.length;
   }
 
+  private accept(link: Link, number: number, payload: Uint8Array): void {
+    const { outOfOrder } = link;
+    if (number > link.received + 1) return void outOfOrder.set(number, payload);
+    link.received = number;
+    this.assemble(link, payload);
+    for (let next; outOfOrder.size > 0 && (next = outOfOrder.get(link.received + 1)) !== undefined;) {
+      outOfOrder.delete(++link.received);
+      this.assemble(link, next);
+    }
+  }
+
   private assemble(link: Link, payload: Uint8Array): void {
-    link.partial.push(payload);
-    link.missingBytes -= payload.length;
-    if (link.missingBytes > 0) return;
-    const bytes = joined(link.partial);
-    let at = 0;
-    for (; at + lengthAt(bytes, at) <= bytes.length; at += lengthAt(bytes, at))
-      this.deliver(decode(bytes, at), link.node);
-    link.partial = at < bytes.length ? [bytes.subarray(at)] : [];
-    link.missingBytes = at + lengthAt(bytes, at) - bytes.length;
+    const { partial } = link;
+    let bytes = payload;
+    if (partial.length > 0) {
+      partial.push(payload);
+      link.missingBytes -= payload.length;
+      if (link.missingBytes > 0) return;
+      bytes = joined(partial.splice(0));
+    }
+    for (let at = 0, end; at < bytes.length; at = end) {
+      end = at + lengthAt(bytes, at);
+      link.missingBytes = end - bytes.length;
+      if (link.missingBytes > 0) partial.push(bytes.subarray(at));
+      else this.deliver(decode(bytes, at), link.node);
+    }
   }
 
   private transmit(link: Link): void {
@@ -243,15 +278,15 @@ export class Links {
 
   /** The result is valid until the next call. */
   private fill(link: Link, to: number, number: number, payload: Uint8Array): Uint8Array {
-    const { datagram } = this;
+    const { datagram, header } = this;
     const now = this.context.clock.now();
     const heldMs = now - link.arrivedAt;
-    setU32(datagram, Field.TO, to);
-    setDouble(datagram, Field.NUMBER, number);
-    setDouble(datagram, Field.ACK, link.received);
-    setDouble(datagram, Field.SENT_AT, now);
-    setDouble(datagram, Field.ECHO, heldMs <= MAX_ECHO_MS ? link.stamp + heldMs : NaN);
-    setDouble(datagram, Field.QUORUM_MS, this.quorumMs);
+    header.setUint32(Field.TO, to, true);
+    header.setFloat64(Field.NUMBER, number, true);
+    header.setFloat64(Field.ACK, link.received, true);
+    header.setFloat64(Field.SENT_AT, now, true);
+    header.setFloat64(Field.ECHO, heldMs <= MAX_ECHO_MS ? link.stamp + heldMs : NaN, true);
+    header.setFloat64(Field.QUORUM_MS, this.quorumMs, true);
     datagram.set(payload, Field.PAYLOAD);
     return datagram.subarray(0, Field.PAYLOAD + payload.length);
   }
@@ -275,8 +310,4 @@ export class Links {
       this.wakeAt(Math.min(link.ackDueAt, link.timesOutAt));
     }
   }
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return parts.length === 1 ? parts[0]! : concat(parts);
 }

@@ -38,8 +38,8 @@ export function encode(kind: number, first = 0, second = 0, body = NO_BYTES): Ui
   setU32(bytes, Field.LENGTH, body.length);
   bytes[Field.KIND] = kind;
   setDouble(bytes, Field.FIRST, first);
-  setDouble(bytes, Field.SECOND, second);
-  bytes.set(body, Field.BODY);
+  if (second !== 0) setDouble(bytes, Field.SECOND, second);
+  if (body.length > 0) bytes.set(body, Field.BODY);
   return bytes;
 }
 
@@ -47,6 +47,10 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = slab.allocate(bytes.length);
   copy.set(bytes);
   return copy;
+}
+
+export function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return parts.length === 1 ? parts[0]! : slab.concat(parts);
 }
 
 /** The length of the message at this offset, or a lower bound if its header is incomplete. */

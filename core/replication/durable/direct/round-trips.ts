@@ -11,29 +11,20 @@ const TOLERATED_LOSS = 0.2;
 /** The measurements of the path to one member. */
 export class RoundTrips {
   private readonly timeout = new RetransmissionTimeout(MARGIN_MS);
+  /** Infinity before the first sample. */
+  shortestMs = Infinity;
+  /** An acknowledgement waits this long for a message that carries it. */
+  ackDelayMs = MIN_ACK_DELAY_MS;
+  timeoutMs = this.ackDelayMs + this.timeout.ms;
   private earlierMs = Infinity;
   private recentMs = Infinity;
   private samples = 0;
   private windowEndsAt = -Infinity;
   private loss = 0;
 
-  /** Infinity before the first sample. */
-  get shortestMs(): number {
-    return Math.min(this.earlierMs, this.recentMs);
-  }
-
   /** The round trip, with the time for the repair of losses. */
   get expectedMs(): number {
     return this.shortestMs + (this.loss > TOLERATED_LOSS ? this.loss * this.timeoutMs : 0);
-  }
-
-  /** An acknowledgement waits this long for a message that carries it. */
-  get ackDelayMs(): number {
-    return this.samples === 0 ? MIN_ACK_DELAY_MS : Math.max(MIN_ACK_DELAY_MS, this.shortestMs);
-  }
-
-  get timeoutMs(): number {
-    return this.ackDelayMs + this.timeout.ms;
   }
 
   measured(roundTripMs: number, now: number): void {
@@ -47,6 +38,9 @@ export class RoundTrips {
     this.recentMs = Math.min(this.recentMs, roundTripMs);
     this.timeout.measured(roundTripMs);
     this.loss -= this.loss / 16;
+    this.shortestMs = Math.min(this.earlierMs, this.recentMs);
+    this.ackDelayMs = Math.max(MIN_ACK_DELAY_MS, this.shortestMs);
+    this.timeoutMs = this.ackDelayMs + this.timeout.ms;
   }
 
   timedOut(): void {
