@@ -59,6 +59,18 @@ describe('the store of keys', () => {
     fc.assert(property, { numRuns: 50 });
   });
 
+  it('replaces a value of the same length, but not in a clone', () => {
+    const entryOf = (key: string, byte: number, revision: number) =>
+      new Entry(key, Uint8Array.of(byte, byte), revision);
+    const first = [entryOf('a', 1, 1), entryOf('b', 1, 0), entryOf('c', 1, 0)];
+    const second = [entryOf('a', 2, 2), entryOf('a', 3, 2 ** 53 - 1), entryOf('b', 2, 0), entryOf('c', 2, 2 ** 31)];
+    const table = write(new PagedTable(), first);
+    const clone = table.clone();
+    for (const entry of second) deepStrictEqual(write(table, [entry]).get(entry.key), entry);
+    expectTable(table, modelOf(second), '');
+    expectTable(clone, first, '');
+  });
+
   it('counts the keys of several layers, also between writes', () => {
     const property = fc.property(entries, entries, entries, text(0), (first, second, third, prefix) => {
       let layer: Layer = new BaseLayer();
