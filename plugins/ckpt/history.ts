@@ -23,9 +23,10 @@ export class History {
 
   /** Records a change made in `ring` by a client of `node`. */
   changed(ring: string, node: number): void {
-    const { last } = this;
-    if (last?.ring === ring) this.changes.pop();
-    this.add({ ring, count: (last?.count ?? 0) + 1, node });
+    const { changes, last } = this;
+    const change = { ring, count: (last?.count ?? 0) + 1, node };
+    if (last?.ring === ring) changes[changes.length - 1] = change;
+    else this.add(change);
   }
 
   add(change: Change): void {
