@@ -25,6 +25,9 @@ const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
 const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plugin-commands)\.js$/;
 
+/** The daemon's bundle evaluates this module only on demand, because it loads a library. */
+const XML_PARSER = /\/xml\.js$/;
+
 /** The SDK, and small libraries that the daemon always loads. */
 const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long)(\/|$)/;
 /** A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. */
@@ -107,11 +110,11 @@ async function bundleDaemon(shared) {
         kind === 'entry-point' || BUNDLED_PACKAGES.test(path) ? undefined : { path, external: true },
       );
     };
-  await bundleScript('daemon', without(shared), { entryPoints: [ENTRIES], sourcemap: true });
+  await bundleScript('daemon', without(shared), { entryPoints: [ENTRIES], sourcemap: true }, withStaticImports);
   // A script of their own, so that a daemon without them does not read them. Their engines exchange objects only with the daemon.
   const rows = readdirSync('dist/plugins').map((name) => `'chorale/${name}': () => import('./${name}/index.js')`);
   await bundleScript('plugins', without(used), {
-    stdin: { contents: `export default { ${rows.join()} };`, resolveDir: 'dist/plugins' },
+    stdin: { contents: withStaticImports(`export default { ${rows.join()} };`), resolveDir: 'dist/plugins' },
     ignoreAnnotations: false,
   });
   // Copied into plain objects, whose properties V8 reads faster than those of a module namespace.
@@ -180,13 +183,29 @@ async function bundleModule(outfile, options) {
   await build({ ...common, ...options, outfile, banner: { js: REQUIRE }, plugins: [{ name: 'module', setup }] });
 }
 
+/**
+ * esbuild wraps each module that an `import()` reaches in a function, which turns its constants and classes into variables. V8 cannot
+ * fold those, and a busy daemon would need about a tenth more CPU time.
+ */
+function withStaticImports(source) {
+  const imports = [];
+  const rest = source.replace(/\bimport\('(\.[^']+)'\)/g, (call, path) => {
+    if (XML_PARSER.test(path)) return call;
+    const name = `staticImport${imports.length}`;
+    imports.push(`import * as ${name} from '${path}';`);
+    return `Promise.resolve(${name})`;
+  });
+  // At the end, so that the lines stay those of the source map.
+  return [rest, ...imports].join('\n');
+}
+
 /** Writes a script for `runBundle`. */
-async function bundleScript(name, setup, options) {
+async function bundleScript(name, setup, options, transform = (source) => source) {
   const placeOf = (path) => relative(BUNDLE, TASKS.includes(relative('.', path)) ? bundleOf(path) : path);
   const asScript = ({ onLoad }) => {
     // A script has neither import.meta nor import(). A module locates its workers and files relative to its original path.
     onLoad({ filter: /\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8')
+      contents: transform(readFileSync(path, 'utf8'))
         .replace(REQUIRE, '')
         .replaceAll('import.meta.url', `new URL('${placeOf(path)}', bundleUrl).href`)
         .replaceAll(

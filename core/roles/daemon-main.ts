@@ -4,7 +4,7 @@ import { readDaemonArguments } from '../daemon/process/options.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { isSupportedPlatform, loadNative } from '../platform/native.js';
 
-/** Runs `choraled` and resolves to its exit code. Each mode imports lazily, so that the parent of a background daemon loads little. */
+/** Runs `choraled` and resolves to its exit code. Each mode imports lazily, which speeds up a start from the sources. */
 export async function main(args: readonly string[]): Promise<number> {
   const call = readDaemonArguments(args, process.env);
   if ('variables' in call) Object.assign(process.env, call.variables);
