@@ -40,6 +40,8 @@ export class Sequencer {
   private readonly frame = new SequencerFrame();
   /** Created on first use, because recordings number the timers. */
   private sendTimer: Timer | undefined;
+  /** The partly filled frame is queued and sent in one step, and needs no further turn. */
+  private isFilling = false;
   /** This node gives out no more numbers, and returns the right as soon as it has the token. */
   private isYielding = false;
   /** The numbers that it has given out since the token's last visit. */
@@ -72,6 +74,7 @@ export class Sequencer {
 
   /** Sends at the end of this turn: its messages share a frame, and none is delivered inside the call that sends it. */
   sendSoon(): void {
+    if (this.isFilling) return;
     this.sendTimer ??= this.ring.clock.timer(this.send);
     if (!this.sendTimer.running) this.sendTimer.start(0);
   }
@@ -240,7 +243,10 @@ export class Sequencer {
   private fill(first: number, count: number, now: number): boolean {
     const { ring } = this;
     if (count >= WINDOW || before(ring.numbering.numbered, first + count - 1)) return false;
+    this.isFilling = true;
     const sent = this.messages.fill(first, count);
+    this.isFilling = false;
+    if (this.requests.waiting > 0) this.sendSoon();
     if (sent === 0) return false;
     for (let i = 0; i < sent; i++) ring.roundTrips.countSender(ring.nodeId);
     this.requests.sent(sent);
