@@ -11,7 +11,7 @@ import { packageFolder } from '../../core/platform/package-folder.js';
 import { TestCluster } from '../cli/processes.js';
 import type { TestDaemon } from '../cli/processes.js';
 import { socketIn } from '../coordination/satellite-daemon.js';
-import { execFileSync } from '../support/commands.js';
+import { execFileSync, spawnSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 /** A WebAssembly module whose start function reads from its empty memory. */
@@ -111,6 +111,13 @@ describe('a native crash in a defined service', function () {
       expect(await client.call(how, 'add', [])).to.equal(1);
     });
   }
+
+  it("ends the process, and does not hang it, if malloc aborts outside a service's thread", () => {
+    const script = `require('${packageFolder()}native/build/Release/chorale.node').guardHeap(new Uint8Array(1));
+      require('${path('faulting.node')}').heap();`;
+    const options = { cwd: cluster.directory, timeout: 10_000, killSignal: 'SIGKILL' } as const;
+    expect(spawnSync(process.execPath, ['-e', script], options).signal).to.equal('SIGABRT');
+  });
 
   it('refuses a module that crashes in its import', async () => {
     expect((await load('early', "crash(0, 'segv');")).stderr).to.match(

@@ -1,4 +1,5 @@
 #include <dlfcn.h>
+#include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -17,9 +18,14 @@ constexpr int kMaxWaitMs = 5000;
 constexpr uint8_t kFull = 1;
 constexpr uint8_t kFatal = 3;
 
-thread_local uint8_t* flag = nullptr;
+/** A thread's first use of a `thread_local` allocates, so the signal handler would deadlock after an abort within malloc. */
+pthread_key_t flagKey;
+const bool hasFlagKey = pthread_key_create(&flagKey, nullptr) == 0;
+
+uint8_t* ThreadFlag() { return static_cast<uint8_t*>(pthread_getspecific(flagKey)); }
 
 size_t OnFullHeap(void*, size_t limit, size_t) {
+  uint8_t* const flag = ThreadFlag();
   uint8_t clear = 0;
   if (flag != nullptr && __atomic_compare_exchange_n(flag, &clear, kFull, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) {
     // Only Node.js can end a thread safely, so this one waits for its parent to do that.
@@ -41,6 +47,7 @@ bool (*handleWasmTrap)(int, siginfo_t*, void*) = nullptr;
  */
 void OnTrap(int number, siginfo_t* info, void* context) {
   if (number == SIGSEGV && handleWasmTrap(number, info, context)) return;
+  uint8_t* const flag = ThreadFlag();
   // A signal from kill(), as from systemd's watchdog, is meant for the process.
   if (flag == nullptr || info->si_code == SI_USER || info->si_code == SI_QUEUE) {
     sigaction(number, &previous[number], nullptr);
@@ -84,10 +91,10 @@ bool GuardHeap(Napi::Env env, Napi::Uint8Array memory) {
   using AddCallback = void (*)(void*, decltype(&OnFullHeap), void*);
   const auto current = reinterpret_cast<Current>(dlsym(RTLD_DEFAULT, "_ZN2v87Isolate10GetCurrentEv"));
   const auto add = reinterpret_cast<AddCallback>(dlsym(RTLD_DEFAULT, "_ZN2v87Isolate24AddNearHeapLimitCallbackEPFmPvmmES1_"));
-  if (current == nullptr || add == nullptr || flag != nullptr || memory.ElementLength() == 0) return false;
-  flag = memory.Data();
+  if (current == nullptr || add == nullptr || !hasFlagKey || memory.ElementLength() == 0) return false;
+  if (ThreadFlag() != nullptr || pthread_setspecific(flagKey, memory.Data()) != 0) return false;
   env.AddCleanupHook([kept = new Napi::Reference<Napi::Uint8Array>(Napi::Persistent(memory))] {
-    flag = nullptr;
+    pthread_setspecific(flagKey, nullptr);
     delete kept;
   });
   add(current(), OnFullHeap, nullptr);
