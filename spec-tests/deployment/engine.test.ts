@@ -1,6 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import { Operations } from '../../core/coordination/deployment/operations.js';
 import { membersLacking } from '../../core/daemon/members-lacking.js';
 import { currentIndices } from '../../core/daemon/durable-state.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
@@ -48,6 +49,28 @@ describe('the deployment service', () => {
     rig.sim.start(3);
     await rig.sim.until(namesCode, 'the upgrade');
   });
+
+  for (const isEarlier of [true, false]) {
+    it(`begins a service under the rules of an absent node of ${isEarlier ? 'an earlier' : 'this'} release`, async () => {
+      await start();
+      await settled(rig.deploy(1, { ...FIRST, name: 'other' }));
+      if (isEarlier) {
+        const { replica, operations } = rig.engine(3)[DURABLE]!;
+        operations.own.operations = operations.own.operations.filter((id) => id !== Operations.founded.id);
+        replica.requestRound();
+        await rig.sim.until(() => !rig.engine(1).mayFound, 'the earlier rules');
+      }
+      rig.sim.crash(3);
+      await rig.sim.formed(1, 2);
+      await settled(rig.deploy(1, FIRST));
+      await settled(rig.add(1, 'a'));
+      const namesCode = (): boolean => rig.engine(1).loader.definedEngine('a')!.current.header.releases !== undefined;
+      expect(namesCode()).to.equal(!isEarlier);
+      rig.sim.start(3);
+      expect(await settled(rig.add(3, 'a'))).to.include({ count: 2 });
+      expect(namesCode()).to.equal(true);
+    });
+  }
 
   it('lets no backup pass for complete on a node that has missed a deployment', async () => {
     await start();

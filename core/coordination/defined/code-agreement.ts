@@ -63,10 +63,11 @@ export class CodeAgreement {
   announcement(): Uint8Array {
     const { local, nodeId } = this;
     const { current } = this.host;
+    const charter = this.replica.charter === undefined && { lacksCharter: true };
     return concat([
       NodeCode.encode(local.nodeCode(nodeId, current.header.version)),
       RetryRequest.encode({ fingerprint: this.attempts.request(current) }),
-      CodeOffer.encode(this.host.isDeployed ? { offer: local.offer(nodeId) } : {}),
+      CodeOffer.encode(this.host.isDeployed ? { offer: local.offer(nodeId), ...charter } : {}),
       this.host.budget.announcement,
     ]);
   }
@@ -79,9 +80,11 @@ export class CodeAgreement {
       this.attempts.requested(RetryRequest.decode(announcement).fingerprint);
     // An absent node gets the current deployment when it returns, so an upgrade need not wait for it.
     header.voters = present.some(({ isDeployed }) => isDeployed) ? present : [...present, ...absent];
-    const offers = [...participants.values()].flatMap(({ announcement }) => CodeOffer.decode(announcement).offer ?? []);
+    const announced = Array.from(participants.values(), ({ announcement }) => CodeOffer.decode(announcement));
+    const offers = announced.flatMap(({ offer }) => offer ?? []);
+    const expected = announced.some(({ lacksCharter }) => lacksCharter) ? listed : [];
     // An absent node counts too, because it may have to apply this epoch's entries when it returns.
-    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedReleases)?.length === 0;
+    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedReleases, expected)?.length === 0;
     setOffers(this.host.current, isKnownToAll ? offers : []);
     // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
     if (header.releases === undefined) header.failure = '';

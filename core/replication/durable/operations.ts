@@ -61,10 +61,14 @@ export class Operations implements AgreedOperations {
     return false;
   }
 
-  /** The members and absent listed nodes that lack this generation, as they were last seen. Undefined before the first epoch. */
-  nodesBefore(generation: number): number[] | undefined {
+  /**
+   * The members and absent listed nodes that lack this generation, as they were last seen. Undefined before the first epoch.
+   * @param expected these nodes count too if they were never seen
+   */
+  nodesBefore(generation: number, expected: readonly number[] = []): number[] | undefined {
     if (this.nodes.length === 0) return undefined;
-    return this.nodes.flatMap(({ node, code }) => ((code?.generation ?? 0) < generation ? node : []));
+    const unseen = expected.filter((one) => !this.nodes.some(({ node }) => node === one));
+    return [...this.nodes.flatMap(({ node, code }) => ((code?.generation ?? 0) < generation ? node : [])), ...unseen];
   }
 
   applied(id: number): void {

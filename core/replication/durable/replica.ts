@@ -328,8 +328,8 @@ export class Replica<S> implements Durability {
   }
 
   /** @internal See `Operations.nodesBefore`. */
-  nodesBefore(generation: number): number[] | undefined {
-    return this.service.operations.nodesBefore(generation);
+  nodesBefore(generation: number, expected?: readonly number[]): number[] | undefined {
+    return this.service.operations.nodesBefore(generation, expected);
   }
 
   /** @internal See `DiskSpace.postponesSnapshot`. */
