@@ -32,6 +32,8 @@ export interface Daemon {
   readonly socketPath: string;
   /** The configuration in use. */
   readonly config: ClusterConfig;
+  /** @internal See `Part.ready`. */
+  ready(): Promise<unknown>;
   /** Rereads and applies the configuration. Resolves to a message for the operator; rejects if the configuration has errors. */
   reload(): Promise<string>;
   /** Leaves the ring gracefully and closes everything. A second call waits for the first. */
@@ -140,6 +142,10 @@ class RunningDaemon extends Composition implements Daemon {
       if (error instanceof StartError) throw error;
       throw new StartError(ExitCode.SERVICE_ENGINE, messageOf(error), { cause: error });
     }
+  }
+
+  ready(): Promise<unknown> {
+    return Promise.all(this.parts.flatMap((part) => part.ready?.() ?? []));
   }
 
   reload(): Promise<string> {

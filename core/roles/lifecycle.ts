@@ -20,6 +20,8 @@ const EXTENSION_MS = 15_000;
 
 /** Handles the signals, systemd notifications and shutdown of a running daemon. */
 export class DaemonLifecycle {
+  /** Resolves when the start can be reported, or the daemon has ended. */
+  readonly started: Promise<unknown>;
   private readonly log: Logger;
   private readonly stopped: Promise<DaemonEnd>;
   private reloading: Promise<void> = Promise.resolve();
@@ -48,11 +50,18 @@ export class DaemonLifecycle {
     daemon.node.onConfiguration(({ kind, ringId, members }) => {
       if (kind === 'regular') this.showStatus(formatRingId(ringId), members, false);
     });
+    let [isReady, isSynchronized] = [false, false];
     daemon.node.onSynchronized(() => {
       const { ringId = '', members } = daemon.node.status;
-      systemd.ready();
+      isSynchronized = true;
+      if (isReady) systemd.ready();
       this.showStatus(ringId, members, true);
     });
+    const ready = daemon.ready().then(() => {
+      isReady = true;
+      if (isSynchronized) systemd.ready();
+    });
+    this.started = Promise.race([ready, daemon.ended, this.stopped]);
   }
 
   /** Resolves to the exit code when the daemon has ended, for whatever reason. */

@@ -64,6 +64,7 @@ export async function runDaemon(options: RunOptions): Promise<number> {
   try {
     const lifecycle = await program.start(report);
     if (lifecycle === undefined) return await program.finish(DaemonExit.OK);
+    await lifecycle.started;
     report.started();
     return await program.finish(await lifecycle.end());
   } catch (error) {

@@ -1,6 +1,9 @@
 // @slow
-import { existsSync, readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { expect } from 'chai';
+import { freePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
 import { CHORALED, TestCluster, processesWith, run } from './processes.js';
 
@@ -37,9 +40,13 @@ describe('cli: choraled in the background', () => {
     expect(processesWith(cluster.directory)).to.deep.equal([]);
   });
 
-  it('leaves at "chorale leave"', async () => {
+  it('serves HTTP when the command returns, and leaves at "chorale leave"', async () => {
     cluster = await TestCluster.make();
+    const [file, port] = [cluster.configFile(1), await freePort(['127.0.0.1'])];
+    writeFileSync(file, readFileSync(file, 'utf8').replace('system {', `$&\nhttp: 127.0.0.1:${port}`));
     expect((await run(CHORALED, cluster.daemonArguments(1), cluster.env)).code).to.equal(0);
+    const socket = connect(port, '127.0.0.1');
+    await once(socket, 'connect').finally(() => socket.destroy());
     const left = await cluster.command(1, 'leave');
     expect({ code: left.code, stdout: left.stdout }).to.deep.equal({ code: 0, stdout: 'node 1 leaves the ring\n' });
     await eventually('the daemon to end', () => processesWith(cluster.directory).length === 0);

@@ -23,7 +23,7 @@ describe('daemon: the thread that serves HTTP', () => {
       node: () => () => undefined,
     } as unknown as HttpAnswers;
     const service = new HttpService({ host: '127.0.0.1', port }, answers, native, log);
-    service.start();
+    await service.start();
     try {
       expect(priorities, 'the thread has no real-time priority').to.deep.equal([true, false]);
       await new Lines(said).find(/^info HTTP is served/);

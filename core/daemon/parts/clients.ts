@@ -107,6 +107,7 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
 export const httpPart = definePart('http', (daemon): Part => {
   let service: HttpService | undefined;
   let rates: RateHistory | undefined;
+  let listening: Promise<void> | undefined;
   return {
     start: async () => {
       const { node, log, config } = daemon;
@@ -118,8 +119,9 @@ export const httpPart = definePart('http', (daemon): Part => {
       const answers = httpAnswers({ node, overview, rates, metrics, log, quorumConfig: () => daemon.config.quorum });
       const mounts = daemon.parts.flatMap((part) => part.httpMount ?? []);
       service = new HttpService(config.system.http, answers, optionalNative(), log, mounts);
-      service.start();
+      listening = service.start();
     },
+    ready: () => listening,
     extendOverview: (overview) => (service?.failure ? { ...overview, httpFailure: service.failure } : overview),
     stop: () => {
       rates?.stop();

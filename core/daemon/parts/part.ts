@@ -38,6 +38,8 @@ export interface Part<Prepared = unknown> {
   /** The node is built and not started. */
   attach?(node: ChoraleNode): void;
   start?(): void | Promise<void>;
+  /** The rest of the start, while the node runs and handles signals. Only the report of the start waits for it. Never rejects. */
+  ready?(): Promise<void> | undefined;
   /** Rejects if a reload to this configuration would. Acquires nothing. */
   checkReload?(next: ClusterConfig): Promise<unknown>;
   /** Does everything that can fail, and changes nothing. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
@@ -10,6 +11,8 @@ import type { AnswerMessage, QueryMessage, Queries, QueryName } from './queries.
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './thread/main.ts' : './thread/main.js', import.meta.url);
 /** Parsing the largest body of a mounted route can take 50 MiB. */
 const MEMORY = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 4 };
+/** A thread that hangs, as in the read of a certificate, must not fail the node's start. */
+const MAX_START_MS = 5000;
 
 export type HttpAnswers = {
   readonly [Name in QueryName]: (
@@ -33,6 +36,7 @@ export class HttpService {
   /** Why the server does not listen, or empty. */
   failure = '';
   private thread: RestartingThread | undefined;
+  private attempted: (() => void) | undefined;
 
   constructor(
     private readonly config: HttpConfig,
@@ -42,12 +46,15 @@ export class HttpService {
     private readonly mounts: readonly HttpMount[] = [],
   ) {}
 
-  /** Never throws: on failure the node runs without HTTP and retries. */
-  start(): void {
+  /** Resolves after the first attempt to listen. Never rejects: on failure the node runs without HTTP and retries. */
+  start(): Promise<void> {
+    const attempt = new Promise<void>((resolve) => (this.attempted = resolve));
     this.thread = new RestartingThread(this.native, this.createWorker, (error) => {
       this.failure = messageOf(error);
       this.log.log('error', `The HTTP server failed and restarts in ${RESTART_SECONDS} s: ${this.failure}`);
+      this.attempted?.();
     });
+    return Promise.race([attempt, sleep(MAX_START_MS, undefined, { ref: false })]);
   }
 
   close(): void {
@@ -69,6 +76,7 @@ export class HttpService {
       if (!('severity' in message)) return void this.answer(worker, message);
       this.failure = message.failure ?? this.failure;
       this.log.log(message.severity, message.text);
+      if (message.failure !== undefined) this.attempted?.();
     });
   };
 
