@@ -18,6 +18,10 @@ describe('the direct path', () => {
     expect((await runSoleWriter(1)).violations).to.deep.equal([]);
   });
 
+  it("ends the ring's term of a service that has become idle", async () => {
+    expect((await runDirect(71)).violations).to.deep.equal([]);
+  });
+
   for (const seed of seeds(96)) {
     it(`holds the durable properties with seed ${seed}`, async () => {
       expect((await runDirect(seed)).violations).to.deep.equal([]);

@@ -79,8 +79,10 @@ export class LeaderChoice {
   }
 
   onTerm(leader: number): void {
-    if (leader === NO_LEADER) this.leaderlessAt = this.context.clock.now();
     this.measure();
+    if (leader !== NO_LEADER) return;
+    this.leaderlessAt = this.context.clock.now();
+    this.used();
   }
 
   /** The nearest other voters with which this node is `enough`. */
@@ -143,6 +145,8 @@ export class LeaderChoice {
     this.measure();
     this.tellAll(Kind.PING);
     if (++this.probes < FIRST_PROBES) this.timer.start(FIRST_INTERVAL_MS);
+    // The answers to a later probe end the ring's term. Otherwise the next write would take the ring, however late it comes.
+    else if (this.prefersRing(NO_LEADER)) this.used();
   }
 
   private tellAll(kind: number): void {
