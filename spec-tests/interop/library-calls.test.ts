@@ -42,7 +42,8 @@ describe("Random calls of Corosync's client libraries", function () {
 
   /** Makes all the calls on a ring of two daemons of one kind. */
   async function run(kind: Kind, program: string): Promise<Map<string, Outcome>> {
-    const lab = new Lab({ nodes: 2, transport: 'udpu' });
+    // These daemons run at normal priority, and a new ring after a pause of one second would add events on one side only.
+    const lab = new Lab({ nodes: 2, transport: 'udpu', token: 'default' });
     try {
       const [one, two] = lab.start(kind, kind) as [Daemon, Daemon];
       await lab.oneRing();
