@@ -1,6 +1,7 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
+import { LeaderChoice, NO_LEADER } from '../../core/replication/durable/direct/leader-choice.js';
 import { runDirect } from '../sim/mutations/direct-run.js';
 import { LAYOUTS, runHops } from '../sim/mutations/durable-hops-run.js';
 import { runSoleWriter } from '../sim/mutations/sole-writer-run.js';
@@ -20,6 +21,20 @@ describe('the direct path', () => {
 
   it("ends the ring's term of a service that has become idle", async () => {
     expect((await runDirect(71)).violations).to.deep.equal([]);
+  });
+
+  it('stops probing when its last peer has stopped', () => {
+    const due: (() => void)[] = [];
+    const timer = (expire: () => void) => ({
+      running: false,
+      start: () => void due.push(expire),
+      stop: () => undefined,
+    });
+    const links = { peers: new Map(), isImpaired: true };
+    new LeaderChoice({ nodeId: 1, clock: { now: () => 0, timer } }, {} as never, links as never).onTerm(NO_LEADER);
+    expect(due).to.have.length(1);
+    for (let probe = 0; probe < 10; probe++) due.pop()?.();
+    expect(due).to.have.length(0);
   });
 
   for (const seed of seeds(96)) {

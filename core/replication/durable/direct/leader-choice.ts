@@ -48,7 +48,7 @@ export class LeaderChoice {
 
   /** Only a service that is in use measures, so that an idle node sleeps. */
   used(): void {
-    if (this.timer.running) return;
+    if (this.timer.running || (this.probes > 0 && this.links.peers.size === 0)) return;
     this.timer.start(this.probes === 0 ? 0 : INTERVAL_MS_PER_PEER * this.links.peers.size);
   }
 
