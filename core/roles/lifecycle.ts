@@ -20,8 +20,8 @@ const EXTENSION_MS = 15_000;
 
 /** Handles the signals, systemd notifications and shutdown of a running daemon. */
 export class DaemonLifecycle {
-  /** Resolves when the start can be reported, or the daemon has ended. */
-  readonly started: Promise<unknown>;
+  /** Resolves when the start can be reported, or to the daemon's end if that comes first. */
+  readonly started: Promise<DaemonEnd | undefined>;
   private readonly log: Logger;
   private readonly stopped: Promise<DaemonEnd>;
   private reloading: Promise<void> = Promise.resolve();
@@ -57,7 +57,7 @@ export class DaemonLifecycle {
       if (isReady) systemd.ready();
       this.showStatus(ringId, members, true);
     });
-    const ready = daemon.ready().then(() => {
+    const ready = daemon.ready().then((): undefined => {
       isReady = true;
       if (isSynchronized) systemd.ready();
     });

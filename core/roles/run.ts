@@ -64,8 +64,9 @@ export async function runDaemon(options: RunOptions): Promise<number> {
   try {
     const lifecycle = await program.start(report);
     if (lifecycle === undefined) return await program.finish(DaemonExit.OK);
-    await lifecycle.started;
-    report.started();
+    const { exitCode = DaemonExit.OK, reason = 'the node has stopped: see its log' } = (await lifecycle.started) ?? {};
+    if (exitCode === DaemonExit.OK) report.started();
+    else if (report !== reportToStderr) await report.failed(exitCode, reason);
     return await program.finish(await lifecycle.end());
   } catch (error) {
     const { exitCode, text } = failureOf(error);

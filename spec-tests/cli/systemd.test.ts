@@ -121,6 +121,14 @@ describe('cli: what systemd is told', () => {
     expect(logged).to.deep.equal([]);
   });
 
+  it('reports no readiness after the stop has begun', () => {
+    const sent: string[] = [];
+    const systemd = new Systemd({ sdNotify: (state) => sent.push(state) > 0 }, environment, log);
+    systemd.stopping();
+    systemd.ready();
+    expect(sent).to.deep.equal(['STOPPING=1']);
+  });
+
   it('fails with one warning, however often', () => {
     const sdNotify = (): boolean => {
       throw new Error('no such socket');

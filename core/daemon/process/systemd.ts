@@ -26,6 +26,7 @@ const RETRY_MS = 50;
 /** Sends sd_notify messages. Does nothing unless systemd started the daemon. */
 export class Systemd {
   private isReady = false;
+  private isStopping = false;
   /** Messages that got EAGAIN. They must not be lost, because systemd waits for READY=1. */
   private waiting: string[] = [];
   private retry: NodeJS.Timeout | undefined;
@@ -46,7 +47,7 @@ export class Systemd {
 
   /** Call when the node's services are usable; only the first call counts. */
   ready(): void {
-    if (this.isReady) return;
+    if (this.isReady || this.isStopping) return;
     this.isReady = true;
     this.send('READY=1');
   }
@@ -66,6 +67,7 @@ export class Systemd {
   }
 
   stopping(): void {
+    this.isStopping = true;
     clearInterval(this.watchdog);
     this.send('STOPPING=1');
   }
