@@ -18,6 +18,7 @@ export class AisLog {
   readonly got = new Set<number>();
   /** The last number assigned to a sent message or event. */
   lastNumber = 0;
+  publishedEvents = 0;
 
   constructor(readonly log: ServiceLog) {}
 }

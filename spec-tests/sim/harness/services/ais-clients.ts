@@ -6,8 +6,8 @@ import { CkptLibrary, CreationFlags as CkptFlags, OpenFlags as CkptOpen } from '
 import type { Ckpt, CkptCheckpoint } from '../../../../plugins/ckpt/index.js';
 import { ClmLibrary, ClusterChange } from '../../../../plugins/clm/index.js';
 import type { Clm } from '../../../../plugins/clm/index.js';
-import { ChannelOpenFlags, EvtLibrary, FilterType } from '../../../../plugins/evt/index.js';
-import type { Evt, EvtChannel } from '../../../../plugins/evt/index.js';
+import { ChannelOpenFlags, EvtLibrary, FilterType, SA_EVT_EVENTID_LOST } from '../../../../plugins/evt/index.js';
+import type { Evt, EvtChannel, EvtEvent } from '../../../../plugins/evt/index.js';
 import { Lck, LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from '../../../../plugins/lck/index.js';
 import type { LckResource } from '../../../../plugins/lck/index.js';
 import { CreationFlags as MsgFlags, MsgLibrary, OpenFlags as MsgOpen } from '../../../../plugins/msg/index.js';
@@ -179,6 +179,7 @@ export class CkptUser extends AisClient<Ckpt> {
 export class EvtUser extends AisClient<Evt> {
   private channel: EvtChannel | undefined;
   private readonly received = new Set<number>();
+  private lossNotices = 0;
   /** The number of each publisher's last event that was not retained. */
   private readonly last = new Map<string, number>();
 
@@ -187,7 +188,10 @@ export class EvtUser extends AisClient<Evt> {
   }
 
   protected initialize(): Promise<Evt> {
-    const eventDeliver = (_: number, event: { dataGet(): Uint8Array }): void => this.delivered(textOf(event.dataGet()));
+    const eventDeliver = (_: number, event: EvtEvent): void => {
+      if (event.attributesGet().eventId === SA_EVT_EVENTID_LOST) this.lossNoticed();
+      else this.delivered(textOf(event.dataGet()));
+    };
     return new EvtLibrary(this.program).initialize({ eventDeliver }, B_01_01, AUTOMATIC);
   }
 
@@ -208,7 +212,15 @@ export class EvtUser extends AisClient<Evt> {
     event.attributesSet({ patterns: [], priority: 3, retentionTime, publisherName: '' });
     const number = ++this.shared.lastNumber;
     const text = `${number} ${this.life.process.index} ${isRetained ? 'retained' : 'once'}`;
+    this.shared.publishedEvents++;
     this.follow(event.publish(bytesOf(text)), 'publish', ['NO_RESOURCES']);
+  }
+
+  /** Each partition can cause a notice, but only if it has cost this client an event. */
+  private lossNoticed(): void {
+    this.saw('loss notice');
+    const missed = this.shared.publishedEvents - this.received.size;
+    if (++this.lossNotices > missed) this.problem(`got ${this.lossNotices} loss notices for ${missed} missed events`);
   }
 
   private delivered(text: string): void {
