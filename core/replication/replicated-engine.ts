@@ -229,6 +229,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   /** @internal Without them every operation is a change, and no handle outlasts its node's state. */
   protected createRejoinRules?(): RejoinRules<S>;
 
+  /** @internal Replaces this node's rank in announcing expiries. */
+  protected expiryRank?(): number;
+
   // Methods that a service calls
 
   /** @internal `requireQuorum` is in force on this node. */
@@ -485,7 +488,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       participants: () => this.participants,
       assign: (members) => void Object.assign(this, members),
       guaranteeOf: (operation) => this.ordered[operation]?.guarantee,
-      rank: () => [...this.participants.keys()].indexOf(this.nodeId),
+      rank: () => this.expiryRank?.() ?? [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
       announcement: () => this.announcement(),
       stage: () => this.stage(),

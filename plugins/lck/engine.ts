@@ -234,6 +234,14 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     this.awaitLostHolders(node);
   }
 
+  /**
+   * @internal Every node announces its own deadline, so that the earliest counts. An idle token can still reach some nodes one `hold`
+   * after the failure, and their deadlines are that much later.
+   */
+  protected override expiryRank(): number {
+    return 0;
+  }
+
   /** The lease of a lost holder has ended. */
   protected override expired(holder: OwnerId): void {
     this.turns.inOrder(this.state.ownersGone((owner) => owner === holder));

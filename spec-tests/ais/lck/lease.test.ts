@@ -10,7 +10,7 @@ import { CREATE, EX, LckCluster } from './cluster.js';
 import { leaseTests } from './lease-tests.js';
 
 describe('LCK: the holder lease', () => {
-  leaseTests(seeds(16));
+  leaseTests(seeds(16, [12]));
 
   it('calls lockStripped for each granted lock of a lost handle', async () => {
     const all = await LckCluster.of([1, 2]);
