@@ -10,7 +10,7 @@ import type { RemoteHost } from './remote-host.js';
 import type { RelayStatus } from './status.js';
 import { mtuOf } from './status.js';
 
-/** The number of relays that are tried at once, as in memberlist. */
+/** The number of answering hosts that are tried as relays at once, as in memberlist. */
 const CANDIDATES = 3;
 /** With more hosts than this the probes slow down, so that they do not add to the load of a cluster in which all are late. */
 const FEW_HOSTS = 8;
@@ -116,10 +116,15 @@ export class Relay {
   private candidates(host: RemoteHost): HostLink[] {
     const others = [...this.links.hosts.values()].filter((other) => other !== host && other.path.isOffered === true);
     const answers = ({ route, path }: RemoteHost): boolean => route.length > 0 && !path.isSearching;
-    return [others.filter(answers), others.filter((other) => !answers(other))]
-      .flatMap((group) => group.map((_, i) => group[(i + CANDIDATES * host.path.probes) % group.length]!))
-      .slice(0, CANDIDATES)
-      .flatMap(({ directLinks }) => directLinks);
+    const inTurn = (group: RemoteHost[], count: number): RemoteHost[] =>
+      group.slice(0, count).map((_, i) => group[(i + count * host.path.probes) % group.length]!);
+    const answering = inTurn(others.filter(answers), CANDIDATES);
+    // The only working relay may receive from this node without answering it, so one such host is always tried.
+    const silent = inTurn(
+      others.filter((other) => !answers(other)),
+      Math.max(1, CANDIDATES - answering.length),
+    );
+    return [...answering, ...silent].flatMap(({ directLinks }) => directLinks);
   }
 
   /** Handles the PROBE or PROBE_REPLY of `host` at `offset`, whose last hop was `over`. */

@@ -7,12 +7,14 @@ import { generatePlan } from './harness/generate.js';
 import { without } from './harness/plan.js';
 import { runPlan, runSeed } from './harness/run.js';
 
+const PINNED_SEEDS = { paths: [30], relays: [], connectivity: [69, 77] };
+
 describe('sim: the relay', function () {
   this.timeout(600_000);
 
   for (const failover of RELAY_KINDS) {
     it(`${failover}: breaks no property`, async () => {
-      for (const seed of seeds(32, failover === 'connectivity' ? [69, 77] : []))
+      for (const seed of seeds(32, PINNED_SEEDS[failover]))
         expect((await runSeed(seed, { failover })).violations, `seed ${seed}`).to.deep.equal([]);
     });
   }
