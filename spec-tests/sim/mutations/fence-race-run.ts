@@ -108,16 +108,28 @@ class RaceRun extends ClusterRun {
     const side = nodeIds.slice(0, 1 + random.below(nodeIds.length - 1));
     const sides = [side, nodeIds.slice(side.length)];
     this.part(side);
+    let healsAt = Infinity;
     if (rule === 'two_node' && random.chance(0.2)) world.powerOff(random.pick(nodeIds));
-    else if (rule === 'two_node' && switches.commandMs < 3000 && random.chance(0.3))
-      this.after(Math.max(4000, switches.outageMs), () => cluster.partition());
+    else if (rule === 'two_node' && switches.commandMs < 3000 && random.chance(0.3)) {
+      const splitMs = Math.max(4000, switches.outageMs);
+      healsAt = cluster.now + splitMs;
+      this.after(splitMs, () => cluster.partition());
+    }
     const isDecided = (): boolean =>
       world.up.size < nodeIds.length &&
       [...world.up].every((node) =>
         nodeIds.every((one) => world.up.has(one) || world.engine(node).stateOf(one) === 'fenced'),
       ) &&
       sides.some((nodes) => nodes.every((node) => !world.up.has(node)));
-    await world.until(isDecided, 'the fencing of one side', 600_000);
+    // A victim that returns in time is spared. The wait outlasts every agent.
+    const isSpared = (): boolean =>
+      cluster.now > healsAt + 120_000 &&
+      world.up.size === nodeIds.length &&
+      nodeIds
+        .map((node) => world.engine(node))
+        .every((engine) => engine.mayStartWork && nodeIds.every((one) => engine.stateOf(one) === 'member'));
+    await world.until(() => isDecided() || isSpared(), 'the fencing of one side', 600_000);
+    if (isSpared()) return;
     await cluster.run(switches.commandMs + 1000);
     if (!sides.some((nodes) => nodes.join() === [...world.up].join()))
       this.violate(
