@@ -48,7 +48,7 @@ export class PagedTable implements Table {
   }
 
   info(key: string): EntryInfo | undefined {
-    if (key !== this.sought) this.seek(key);
+    this.seek(key);
     return this.index < 0 ? undefined : (this.found ??= this.pages[this.at]!.info(this.index));
   }
 

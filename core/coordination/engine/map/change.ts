@@ -19,7 +19,10 @@ export class Change implements Item {
   }
 }
 
-/** Packs the values of consecutive changes into shared buffers, so that the garbage collector does not have to move them. */
+/**
+ * Packs the values of consecutive changes into shared buffers, so that the garbage collector does not have to move them. A `Slab` would
+ * keep a view of each value in the heap.
+ */
 export class ChangeAllocator {
   private buffer = new Uint8Array(0);
   private used = 0;

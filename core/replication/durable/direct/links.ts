@@ -170,12 +170,11 @@ export class Links {
     const link = this.links.get(sender);
     if (datagram.length < Field.PAYLOAD) throw new MalformedMessage('a datagram without its header');
     receivedHeader.set(datagram.subarray(0, Field.PAYLOAD));
-    const header = receivedView;
-    const to = header.getUint32(Field.TO, true);
+    const to = receivedView.getUint32(Field.TO, true);
     if (link === undefined || (to !== 0 && to !== this.context.nodeId)) return;
     const now = this.context.clock.now();
-    this.readHeader(link, header, now, to === 0);
-    const number = header.getFloat64(Field.NUMBER, true);
+    this.readHeader(link, receivedView, now, to === 0);
+    const number = receivedView.getFloat64(Field.NUMBER, true);
     if (number === 0) {
       if (datagram.length > Field.PAYLOAD) this.deliver(decode(datagram, Field.PAYLOAD), sender);
       return;
