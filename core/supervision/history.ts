@@ -13,6 +13,8 @@ export interface PastEvent {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
   readonly text: string;
+  /** The time of the earlier event from which the text was derived. */
+  readonly causeMs?: number | undefined;
 }
 
 /** @internal */
@@ -24,6 +26,8 @@ export interface HistoryOptions<Event> {
   /** It is equal on all nodes that have seen the event. */
   idOf(event: Event): string;
   workloadOf(event: Event): string | undefined;
+  /** Orders the events of one millisecond. By default, they are in the order in which this node has learned of them. */
+  breakTie?(a: Event, b: Event): number;
   /** Multicasts a message for `delivered`. */
   send(message: string): void;
 }
@@ -32,6 +36,7 @@ type Message<Event> = { readonly digest: number } | { readonly events: readonly 
 
 /**
  * The past events of a manager. Each node stores those that it sees, and the members of a new ring exchange what they have missed.
+ * After an exchange, all members have the same version of each event, including those that they recorded during it.
  * No decision depends on it, so it needs neither quorum nor a working disk.
  *
  * @internal
@@ -42,6 +47,8 @@ export class History<Event extends PastEvent> {
   /** By digest: the first member that has announced it on this ring. */
   private readonly senders = new Map<number, number>();
   private hasSent = false;
+  /** The ids of the events that this node has recorded since its digest, and not sent. */
+  private readonly unsent = new Set<string>();
 
   constructor(private readonly options: HistoryOptions<Event>) {
     this.saving = options.clock.timer(() => this.save());
@@ -49,12 +56,13 @@ export class History<Event extends PastEvent> {
 
   /** The oldest first. */
   get events(): Event[] {
-    return [...this.byId.values()].sort((a, b) => a.timeMs - b.timeMs);
+    return [...this.byId.values()].sort((a, b) => this.compare(a, b));
   }
 
   latest(matches: (event: Event) => boolean): Event | undefined {
     let latest: Event | undefined;
-    for (const event of this.byId.values()) if (matches(event) && event.timeMs >= (latest?.timeMs ?? 0)) latest = event;
+    for (const event of this.byId.values())
+      if (matches(event) && (latest === undefined || this.compare(event, latest) >= 0)) latest = event;
     return latest;
   }
 
@@ -74,36 +82,54 @@ export class History<Event extends PastEvent> {
   }
 
   add(event: Event): void {
-    const id = this.options.idOf(event);
-    const known = this.byId.get(id);
-    // Nodes may have dated or explained an event differently. All keep the version that says most.
-    if (known !== undefined && (known.text.length - event.text.length || event.timeMs - known.timeMs) >= 0) return;
-    this.byId.set(id, event);
-    if (!this.saving.running) this.saving.start(SAVE_MS);
+    this.unsent.add(this.options.idOf(event));
+    this.merge(event);
   }
 
   /** Call it after each synchronization in which all members know the exchange. */
   exchange(): void {
     this.senders.clear();
+    this.unsent.clear();
     this.hasSent = false;
     this.trim();
-    const lines = [...this.byId].map(([id, { timeMs, text }]) => `${id} ${timeMs} ${text.length}`);
+    const lines = [...this.byId].map(([id, { timeMs, text }]) => `${id} ${timeMs} ${text}`);
     this.send({ digest: digestOf(lines.sort().join()) });
   }
 
   delivered(json: string, sender: number): void {
     const message = JSON.parse(json) as Message<Event>;
-    if ('events' in message) return message.events.forEach((event) => this.add(event));
+    if ('events' in message) {
+      for (const event of message.events) this.merge(event);
+      // The histories differed until now, so the members may have explained their latest events differently.
+      return this.sendEvents([...this.unsent].map((id) => this.byId.get(id)!));
+    }
     const { senders } = this;
     if (!senders.has(message.digest)) senders.set(message.digest, sender);
     if (this.hasSent || senders.size < 2 || ![...senders.values()].includes(this.options.nodeId)) return;
     this.hasSent = true;
-    for (const { events } = this; events.length > 0;) this.send({ events: events.splice(0, EVENTS_PER_MESSAGE) });
+    this.sendEvents(this.events);
   }
 
   /** Call it when the engine stops. */
   flush(): void {
     if (this.saving.running) this.save();
+  }
+
+  private compare(a: Event, b: Event): number {
+    return a.timeMs - b.timeMs || (this.options.breakTie?.(a, b) ?? 0);
+  }
+
+  private merge(event: Event): void {
+    const id = this.options.idOf(event);
+    const known = this.byId.get(id);
+    if (known !== undefined && !supersedes(event, known)) return;
+    this.byId.set(id, event);
+    if (!this.saving.running) this.saving.start(SAVE_MS);
+  }
+
+  private sendEvents(events: Event[]): void {
+    this.unsent.clear();
+    while (events.length > 0) this.send({ events: events.splice(0, EVENTS_PER_MESSAGE) });
   }
 
   private send(message: Message<Event>): void {
@@ -130,8 +156,17 @@ export class History<Event extends PastEvent> {
       counts.set(workloadOf(event), rank + 1);
       return { event, rank };
     });
-    for (const { event } of ranked.sort((a, b) => a.rank - b.rank).slice(MAX_EVENTS)) this.byId.delete(idOf(event));
+    for (const { event } of ranked.sort((a, b) => a.rank - b.rank).slice(MAX_EVENTS)) {
+      this.byId.delete(idOf(event));
+      this.unsent.delete(idOf(event));
+    }
   }
+}
+
+/** A total order of one event's versions: the most recent cause wins, then the longest text, then the earliest time. */
+function supersedes(a: PastEvent, b: PastEvent): boolean {
+  const order = (a.causeMs ?? 0) - (b.causeMs ?? 0) || a.text.length - b.text.length || b.timeMs - a.timeMs;
+  return order === 0 ? a.text > b.text : order > 0;
 }
 
 /** FNV-1a. */

@@ -23,13 +23,22 @@ export interface ApplicationEvent {
   readonly text: string;
 }
 
+interface StoredEvent extends ApplicationEvent {
+  /** The model's `lastId` at the event. */
+  readonly step: number;
+  readonly causeMs?: number | undefined;
+}
+
+/** The order of the events of one step. */
+const KINDS: readonly ApplicationEvent['kind'][] = ['frozen', 'unfrozen', 'failed', 'stopped', 'started'];
+
 export function shortNameOf({ name }: Pick<Application, 'name'>): string {
   return name.slice('safApp='.length);
 }
 
 /** Derives the history from the model: where each application has started, failed and stopped, and why. */
 export class ApplicationHistory {
-  readonly stored: History<ApplicationEvent>;
+  readonly stored: History<StoredEvent>;
   /** By application: the node of each SU that did its work when it was last observed. */
   private readonly working = new Map<string, ReadonlyMap<string, string>>();
   /** By SU: the reason for a stop that the next observation will find. */
@@ -45,6 +54,7 @@ export class ApplicationHistory {
       idOf: ({ id }) => id,
       // The retries on a broken standby must not displace the application's moves.
       workloadOf: ({ application, kind }) => (kind === 'failed' ? `${application} ${kind}` : application),
+      breakTie: (a, b) => a.step - b.step || KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || (a.id < b.id ? -1 : 1),
       send: (history) => replica.command(Operations.reported, { reports: [], history }),
     });
   }
@@ -52,7 +62,8 @@ export class ApplicationHistory {
   /** The oldest first. A stop during a partition is recorded by its node, and again by the others when they learn of it. */
   get events(): ApplicationEvent[] {
     const stopped = new Set<string>();
-    return this.stored.events.filter(({ application, node, kind }) => {
+    const events = this.stored.events.map(({ step: _step, causeMs: _causeMs, ...event }) => event);
+    return events.filter(({ application, node, kind }) => {
       const key = JSON.stringify([application, node]);
       if (kind === 'started') stopped.delete(key);
       if (kind !== 'stopped') return true;
@@ -101,21 +112,21 @@ export class ApplicationHistory {
       this.reasons.delete(name);
       if (reason !== undefined) this.add(application, 'stopped', node, ` stops on ${node}, because`, reason);
     }
-    for (const node of new Set([...now].flatMap(([name, host]) => (before.has(name) ? [] : host))))
-      this.add(
-        application,
-        'started',
-        node,
-        ` runs on ${node}, because`,
-        this.whyStarted(application, node, before.size > stopped.length),
-      );
+    const started = new Set([...now].flatMap(([name, host]) => (before.has(name) ? [] : host)));
+    if (started.size === 0) return;
+    const shortName = shortNameOf(application);
+    const last = this.stored.latest((one) => one.application === shortName && one.kind !== 'failed');
+    for (const node of started) {
+      const reason = this.whyStarted(last, node, before.size > stopped.length);
+      this.add(application, 'started', node, ` runs on ${node}, because`, reason, last?.timeMs);
+    }
   }
 
-  private whyStarted(application: Application, node: string, hasOtherParts: boolean): string {
-    const name = shortNameOf(application);
-    const last = this.stored.latest((one) => one.application === name && one.kind !== 'failed');
+  private whyStarted(last: ApplicationEvent | undefined, node: string, hasOtherParts: boolean): string {
     if (last === undefined) return 'it was added, or the cluster has started';
-    const failure = this.stored.latest((one) => one.application === name && one.kind === 'failed' && one.node !== node);
+    const failure = this.stored.latest(
+      (one) => one.application === last.application && one.kind === 'failed' && one.node !== node,
+    );
     const returns = last.kind === 'stopped' && last.node === node;
     if (returns && failure !== undefined && failure.timeMs > last.timeMs) return failure.reason;
     if (last.kind === 'stopped') return last.reason === LOCKED ? 'an operator has unlocked it' : last.reason;
@@ -151,12 +162,14 @@ export class ApplicationHistory {
     node: string | undefined,
     phrase: string,
     cause: string,
+    causeMs?: number,
   ): void {
     const { replica } = this;
     const [application, reason] = [shortNameOf(of), cause.slice(0, MAX_REASON_LENGTH)];
-    const id = [replica.ringId(), replica.state().lastId, application, kind, node].join(' ');
+    const step = replica.state().lastId;
+    const id = [replica.ringId(), step, application, kind, node].join(' ');
     const text = `${application}${phrase} ${reason}`;
-    this.stored.add({ id, timeMs: this.timeMs(), application, kind, node, reason, text });
+    this.stored.add({ id, timeMs: this.timeMs(), application, kind, node, reason, text, step, causeMs });
     // The node of a failure logs that itself.
     if (kind !== 'failed' && of.groups[0]?.isIndependent) replica.context.log.log('notice', text);
   }

@@ -56,7 +56,8 @@ describe('AMF: whole clusters under faults', function () {
   });
 
   // With seed 2773291, one SU is locked while another has failed to terminate.
-  for (const seed of seeds(240, [2773291])) {
+  // With seeds 32 and 106, an application starts while the members' histories differ.
+  for (const seed of seeds(240, [2773291, 32, 106])) {
     it(`work has one owner at a time, and in the end all is done, with seed ${seed}`, async () => {
       expect((await runApplications(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });
