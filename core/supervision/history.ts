@@ -92,7 +92,7 @@ export class History<Event extends PastEvent> {
     this.unsent.clear();
     this.hasSent = false;
     this.trim();
-    const lines = [...this.byId].map(([id, { timeMs, text }]) => `${id} ${timeMs} ${text}`);
+    const lines = [...this.byId].map(([id, { timeMs, causeMs, text }]) => `${id} ${timeMs} ${causeMs} ${text}`);
     this.send({ digest: digestOf(lines.sort().join()) });
   }
 
