@@ -2,22 +2,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../long/releases.js';
-import { PREVIOUS_RELEASE } from '../released/releases.js';
+import { PREVIOUS_RELEASE, RELEASES } from '../released/releases.js';
 import { range } from '../support/effort.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const NODES = [1, 2, 3];
 const CALL_INTERVAL_MS = 50;
+/** The last release that restarts a service for each deployment. */
+const RESTARTING_RELEASE = RELEASES.findLast(({ version }) => version === '0.5.0')!;
 
-describe('deployed services in a rolling upgrade', () => {
+for (const { version, commit } of new Set([RESTARTING_RELEASE, PREVIOUS_RELEASE]))
+  describe(`deployed services in a rolling upgrade from release ${version}`, () => testUpgrade(commit));
+
+function testUpgrade(commit: string): void {
   let rig: ManagedDaemons;
-  needsReleases(PREVIOUS_RELEASE.commit);
+  needsReleases(commit);
   before(async () => (rig = await ManagedDaemons.make(3)));
   after(() => rig.close());
 
   it('serve, and are created and changed through old and new nodes', async () => {
     const { cluster } = rig;
-    const daemons = NODES.map((node) => cluster.start(node, [], {}, releasedDaemon(PREVIOUS_RELEASE.commit)));
+    const daemons = NODES.map((node) => cluster.start(node, [], {}, releasedDaemon(commit)));
     await Promise.all(daemons.map((daemon) => daemon.isWith(cluster, NODES)));
     await rig.deploy(1, counterSource('a', 'released'));
     const clients = await Promise.all(NODES.map((node) => rig.connect(node)));
@@ -50,10 +55,10 @@ describe('deployed services in a rolling upgrade', () => {
       await deploy(1, 'through a new node', 1);
       await deploy(3, 'through an old node', 2);
       await rig.deploy(1, counterSource('b', 'mixed'));
-      await restart(1, releasedDaemon(PREVIOUS_RELEASE.commit));
+      await restart(1, releasedDaemon(commit));
       await restart(1);
       await restart(2);
-      await restart(3, releasedDaemon(PREVIOUS_RELEASE.commit), () => deploy(2, 'without the old node', 3, [1, 2]));
+      await restart(3, releasedDaemon(commit), () => deploy(2, 'without the old node', 3, [1, 2]));
       await deploy(2, 'after its return', 4);
       await restart(3);
       await deploy(3, 'upgraded', 4);
@@ -66,4 +71,4 @@ describe('deployed services in a rolling upgrade', () => {
     expect((await load).filter(({ status }) => status === 'rejected')).to.deep.equal([]);
     expect(counts.sort((a, b) => a - b)).to.deep.equal(range(1, counts.length));
   });
-});
+}

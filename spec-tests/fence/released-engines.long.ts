@@ -4,10 +4,12 @@ import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import type { FenceEngine } from '../../plugins/fence/engine.js';
 import { needsReleases, releasedDaemon } from '../long/releases.js';
-import { releasesFrom } from '../released/releases.js';
+import { RELEASES } from '../released/releases.js';
 import { FenceCluster } from './cluster.js';
 
 const OLD = 5;
+/** A later release reports its member list, which proves that the absent node has no work and needs no fencing. */
+const WITHOUT_MEMBER_LISTS = RELEASES.filter(({ version }) => ['0.4.0', '0.5.0'].includes(version));
 
 async function mixedCluster(commit: string): Promise<FenceCluster> {
   const file = new URL('../../plugins/fence/engine.js', pathToFileURL(releasedDaemon(commit)));
@@ -15,7 +17,7 @@ async function mixedCluster(commit: string): Promise<FenceCluster> {
   return FenceCluster.started({ nodes: 5, engine: (nodeId) => (nodeId === OLD ? released.FenceEngine : undefined) });
 }
 
-for (const { version, commit } of releasesFrom('0.4.0')) {
+for (const { version, commit } of WITHOUT_MEMBER_LISTS) {
   describe(`fence: beside the engine of release ${version} (${commit})`, () => {
     needsReleases(commit);
 

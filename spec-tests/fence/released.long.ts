@@ -37,7 +37,9 @@ for (const { version, commit } of releasesFrom('0.5.0')) {
       const { waitingFeatures } = JSON.parse(await cluster.command(node, 'status', '--json')) as {
         waitingFeatures: { nodes: number[] }[];
       };
-      expect([...new Set(waitingFeatures.flatMap(({ nodes }) => nodes))]).to.deep.equal([...old]);
+      // Later releases have all features that the status lists.
+      const awaited = version === '0.5.0' ? [...old] : [];
+      expect([...new Set(waitingFeatures.flatMap(({ nodes }) => nodes))]).to.deep.equal(awaited);
     }
 
     afterEach(function () {

@@ -70,6 +70,7 @@ function build(commit: string, directory: string): string {
   if (existsSync(join(directory, cipher))) run('sed', '-i', "s#hashes/blake2'#hashes/blake2.js'#", cipher);
   // Its types were checked against its own dependencies, of which some are no longer installed.
   run('sed', '-i', 's#tsc -p#node_modules/typescript-native/bin/tsc --noCheck -p#', 'package.json');
+  run('sed', '-i', 's#build/main.js"#build/main.js --no-check"#', 'package.json');
   run('npm', 'run', 'build');
   return directory;
 }
