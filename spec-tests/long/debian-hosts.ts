@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import { attempt } from '../../core/base/errors.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import { builtFrom, contentsOf } from './build-cache.js';
@@ -135,7 +136,8 @@ export class DebianHosts {
         code?: number;
         signal?: string;
       };
-      throw new Error(`n${host}# ${line}\n${stdout}${stderr}(ended with ${signal ?? code})`, { cause: error });
+      const message = `n${host}# ${line}\n${stdout}${stderr}(ended with ${signal ?? code})`;
+      throw this.withJournal(host, new Error(message, { cause: error }));
     }
   }
 
@@ -162,7 +164,7 @@ export class DebianHosts {
       return last.includes(text);
     };
     await eventually(`"${text}" of "${command}" on n${host}`, shown, limitMs).catch((error: Error) => {
-      throw new Error(`${error.message}; it showed\n${last}`);
+      throw this.withJournal(host, new Error(`${error.message}; it showed\n${last}`));
     });
   }
 
@@ -170,6 +172,26 @@ export class DebianHosts {
     await this.powerOff(...this.hosts);
     execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), ['down']);
     for (const folder of [this.files, this.shared]) rmSync(folder, { recursive: true });
+  }
+
+  /**
+   * Appends the tail of the host's journal to the error's stack when that is first read. Mocha reads it before the `after` hooks
+   * stop the host, and callers that poll never read it.
+   */
+  private withJournal(host: number, error: Error): Error {
+    const { stack } = error;
+    const journal = (): string => {
+      const words = ['exec', `${host}`, 'journalctl --no-pager -o short-precise -n 60'];
+      const options = { env: this.env, encoding: 'utf8', stdio: 'pipe', timeout: 20_000 } as const;
+      return attempt(() => execFileSync(join(CHECKOUT, 'spec-tests/lab/debian'), words, options)) ?? '(unreadable)';
+    };
+    let report: string | undefined;
+    return Object.defineProperty(error, 'stack', {
+      get: () => (report ??= `${stack}\nThe journal of n${host} ends with:\n${journal()}`),
+      set: (text: string) => {
+        report = text;
+      },
+    });
   }
 
   private lab(...words: string[]): Promise<{ stdout: string; stderr: string }> {
