@@ -57,7 +57,7 @@ export class DaemonProcess {
       'unset NODE_EXTRA_CA_CERTS',
       `exec ${program} -f -c ${configuration}`,
     ].join('\n');
-    const command = [...this.pinning, 'unshare', '-m', '--uts', 'bash', '-ec', script];
+    const command = [...this.pinning, 'unshare', '-m', '--uts', 'bash', '--norc', '-ec', script];
     this.child = hosts.spawn(host, command, ['ignore', 'pipe', 'pipe']);
     for (const stream of [this.child.stdout!, this.child.stderr!]) {
       stream.on('data', (chunk: Buffer) => {

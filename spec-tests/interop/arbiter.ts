@@ -25,13 +25,13 @@ export class Arbiter {
 
   start(): void {
     const script = 'mount -t tmpfs none /run; mkdir /run/corosync-qnetd; exec corosync-qnetd -f -s off';
-    this.run('ip', 'netns', 'exec', namespaceOf(this.host), 'unshare', '-m', 'bash', '-ec', script);
+    this.run('ip', 'netns', 'exec', namespaceOf(this.host), 'unshare', '-m', 'bash', '--norc', '-ec', script);
   }
 
   /** corosync-qdevice reads its part of the configuration from the daemon's cmap, and ends with the daemon. */
   startDevice(daemon: Daemon): ChildProcess {
     const script = 'mkdir -p /run/corosync-qdevice && exec corosync-qdevice -f';
-    return this.run('nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts', 'bash', '-ec', script);
+    return this.run('nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts', 'bash', '--norc', '-ec', script);
   }
 
   async close(): Promise<void> {

@@ -116,7 +116,9 @@ export function moveAway(cluster: WatchedCluster, host: number, roundTripMs: num
   const connect = `{ : < /dev/tcp/${addressOf(host)}/9; } 2> /dev/null`;
   // The first attempt may wait for ARP.
   const script = `${connect}; from=$(date +%s%3N); ${connect}; echo $(($(date +%s%3N) - from))`;
-  const ms = Number(execFileSync('ip', ['netns', 'exec', namespaceOf(1), 'bash', '-c', script], { encoding: 'utf8' }));
+  const ms = Number(
+    execFileSync('ip', ['netns', 'exec', namespaceOf(1), 'bash', '--norc', '-c', script], { encoding: 'utf8' }),
+  );
   report(`round trip to host ${host}: ${ms} ms`);
   expect(ms, 'the round trip').to.be.at.least(roundTripMs - 5);
 }

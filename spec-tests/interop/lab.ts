@@ -166,7 +166,7 @@ export class Daemon {
       `mount --bind ${state} /var/lib/corosync`,
       `${program} -f -c ${this.configuration ?? this.lab.configuration}`,
     ].join('\n');
-    const child = spawn(NETLAB, ['exec', `${this.host}`, 'unshare', '-m', '--uts', 'bash', '-ec', script], {
+    const child = spawn(NETLAB, ['exec', `${this.host}`, 'unshare', '-m', '--uts', 'bash', '--norc', '-ec', script], {
       env: { ...process.env, ...this.environment },
       stdio: ['ignore', 'pipe', 'pipe'],
     });

@@ -87,7 +87,7 @@ describe('a machine whose name server does not answer', function () {
     const state = CONFIGURATION.replace('system {', `system {\n  state_dir: ${directory}/state`);
     writeFileSync(join(directory, 'corosync.conf'), state);
     const script = `${MACHINE}exec ${process.execPath} server.cjs`;
-    machine = exec('unshare', '--net', '--mount', '--uts', 'bash', '-ec', script);
+    machine = exec('unshare', '--net', '--mount', '--uts', 'bash', '--norc', '-ec', script);
     await says('silent');
   });
 

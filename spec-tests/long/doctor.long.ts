@@ -42,7 +42,7 @@ describe('chorale doctor on laboratory hosts', function () {
     const file = daemon?.kind === 'chorale' ? '' : `-c ${lab.configuration}`;
     const script = `${daemon ? '' : `${empty};`} ${prepare}; exec ${process.execPath} ${CHORALE} doctor --json ${file}`;
     const env = { ...process.env, CHORALE_RUN_DIR: '/run/chorale' };
-    const child = spawn(enter[0]!, [...enter.slice(1), 'bash', '-ec', script], {
+    const child = spawn(enter[0]!, [...enter.slice(1), 'bash', '--norc', '-ec', script], {
       env,
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -27,7 +27,18 @@ export class Hosts {
       symlinkSync(join(CHECKOUT, `dist/core/cli/${name}.js`), join(this.shared, 'bin', name));
     execFileSync(NETLAB, ['up', `${count}`]);
     for (let host = 1; host <= count; host++) {
-      const boot = ['unshare', '-muipf', '--kill-child', '--mount-proc', 'bash', '-c', BOOT, `n${host}`, this.shared];
+      const boot = [
+        'unshare',
+        '-muipf',
+        '--kill-child',
+        '--mount-proc',
+        'bash',
+        '--norc',
+        '-c',
+        BOOT,
+        `n${host}`,
+        this.shared,
+      ];
       const { pid, stdout } = spawn(NETLAB, ['exec', `${host}`, ...boot], { stdio: ['pipe', 'pipe', 'inherit'] });
       await once(stdout, 'data');
       this.firstProcesses.set(host, execFileSync('pgrep', ['-P', `${pid}`], { encoding: 'utf8' }).trim());
@@ -45,6 +56,7 @@ export class Hosts {
       '-n',
       '-p',
       'bash',
+      '--norc',
       '-ec',
       `exec 2>&1; ${script}`,
     ];
