@@ -31,7 +31,7 @@ describe('the examples of the AIS services’ reference pages', () => {
     for (const id of [1, 2, 3]) cluster.configure(id, ['token: 3000', 'token_coefficient: 650']);
     // Inside the checkout, where chorale is found.
     directory = mkdtempSync(join(ROOT, 'spec-tests/long/.readmes-'));
-    writeFileSync(join(directory, 'runner.ts'), RUNNER);
+    writeFileSync(join(directory, 'runner.js'), RUNNER);
     for (const [name, { code }] of PROGRAMS) {
       const onNodeOne = code.replace(/(new \w+Library)\(\)/g, "$1({ instance: 'n1' })");
       expect(onNodeOne).to.not.equal(code);
@@ -45,7 +45,7 @@ describe('the examples of the AIS services’ reference pages', () => {
 
   it('work as they stand while the cluster has not noticed yet that a node is dead', async () => {
     const [one, , three] = await cluster.formed();
-    const runner = start(join(directory, 'runner.ts'), [], cluster.env);
+    const runner = start(join(directory, 'runner.js'), [], cluster.env);
     const heard = new Lines(runner.stdout);
     const errors = new Lines(runner.stderr);
     await heard.find(/^ready$/);
