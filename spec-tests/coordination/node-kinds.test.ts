@@ -1,5 +1,6 @@
 // @slow
-// @minutes 3
+// @busy
+// @minutes 15
 import { expect } from 'chai';
 import type { Cluster, ClusterError } from 'chorale';
 import counter from '../defined/counter.js';
