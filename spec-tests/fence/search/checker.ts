@@ -16,6 +16,15 @@ interface CleanStop {
   readonly witnesses: Set<Daemon>;
 }
 
+/** A brief outage that the owner's work must outlast. */
+interface Outage {
+  readonly owner: Host;
+  /** The owner's `Resource.changes` before it. */
+  readonly changes: number;
+  /** The hosts whose network returns before the owner's, for as long as they keep quorum. */
+  readonly mayFence: Set<Host>;
+}
+
 /** Checks at each event that there is one copy and no needless victim. */
 export class Checker implements Observer {
   /** The first one. Later ones could be its consequences. */
@@ -28,6 +37,7 @@ export class Checker implements Observer {
   private readonly stops = new Map<Host, CleanStop>();
   /** The ring on which a daemon was quorate when its port was closed, until it loses that quorum. */
   private readonly closedOn = new Map<Daemon, string | undefined>();
+  private outage: Outage | undefined;
 
   constructor(private readonly world: World) {
     const timer = world.clock.timer(() => {
@@ -46,6 +56,21 @@ export class Checker implements Observer {
   knowsStop(ring: readonly Host[], host: Host): boolean {
     const witnesses = this.stops.get(host)?.witnesses;
     return ring.some(({ daemon }) => daemon !== undefined && !daemon.isStopping && witnesses?.has(daemon));
+  }
+
+  /** `last`: the host whose network returns after the others'. */
+  beginOutage(last: Host): void {
+    const [owner] = this.world.copies;
+    if (owner === undefined) return;
+    const earlier = owner === last ? this.world.hosts.filter((host) => host !== last) : [];
+    this.outage = { owner, changes: owner.resource.changes, mayFence: new Set(earlier) };
+  }
+
+  endOutage(): void {
+    if (this.outage === undefined) return;
+    const { owner, changes } = this.outage;
+    if (owner.resource.changes !== changes) this.violate(Property.OUTLASTS, `n${owner.id} restarts the work`);
+    this.outage = undefined;
   }
 
   changed(): void {
@@ -84,6 +109,8 @@ export class Checker implements Observer {
     if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (daemon.isQuorate) this.closedOn.set(daemon, daemon.node.status.ringId);
     this.dropWitness(victim);
+    // A side that has kept quorum sees an ordinary failure, and waits only `post_fail_delay`.
+    if (victim === this.outage?.owner && this.outage.mayFence.has(by)) this.endOutage();
   }
 
   resetting(victim: Host): void {
@@ -101,6 +128,7 @@ export class Checker implements Observer {
   }
 
   private sample(host: Host): void {
+    if (!host.isQuorate) this.outage?.mayFence.delete(host);
     if (this.world.setting.method === 'watchdog') this.track(this.quorateSince, host, isOnQuorateRing(host));
     if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);
   }

@@ -55,12 +55,11 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
       if (checker.violation !== undefined) break;
       const isLoneOutage =
         step.action === 'outage' && [step, ...steps.slice(-1)].every(({ wait }) => wait === 'settle');
-      const steady = isLoneOutage && toleratesOutage(world) ? world.copies[0] : undefined;
-      const changes = steady?.resource.changes;
+      if (isLoneOutage && toleratesOutage(world)) checker.beginOutage(world.host(step.node));
       steps.push(step);
       perform(world, step.action, world.host(step.node));
       await (step.wait === 'settle' ? settle(world, checker) : world.cluster.run(step.wait));
-      if (steady?.resource.changes !== changes) checker.violate(Property.OUTLASTS, `n${steady!.id} restarts the work`);
+      checker.endOutage();
     }
     owner = world.copies[0]?.id;
     await finish(world, checker);

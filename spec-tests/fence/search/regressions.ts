@@ -101,6 +101,11 @@ export const REGRESSIONS: readonly Regression[] = [
     name: `an application outlasts the restart of a switch: ${cluster}`,
     history: `${cluster} amf 20 1 leases: outage 1 settle, outage 2 settle`,
   })),
+  ...['off amf 20 1719', 'reboot amf 20 32'].map((setting) => ({
+    name: `a majority that keeps quorum in an outage fences an owner that returns too late: ${setting}`,
+    history: `majority 3 ${setting}: outage 1 settle`,
+    owner: 2,
+  })),
   ...MANAGERS.map((manager) => ({
     name: `a handover of ${manager} does not wait for the fencing of another node`,
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,
