@@ -34,9 +34,11 @@ class Reporter extends Mocha.reporters.Base {
       progress(test);
       rows.add(test.file!, test.title, true);
     });
-    runner.on(EVENT_TEST_FAIL, (test, error: Error) => {
+    runner.on(EVENT_TEST_FAIL, (test, error: Error & { actual?: unknown }) => {
       // The full report comes at the end, which an interrupted run does not reach.
       console.log(`FAILED: ${test.titlePath().join(' › ')}: ${String(error.message).slice(0, 500)}`);
+      // Chai's message abbreviates a list of violations to "[ Array(1) ]". Mocha has turned the whole value into text.
+      if (typeof error.actual === 'string') console.log(`  actual: ${error.actual.slice(0, 2000)}`);
       rows.add(test.file ?? '', test.title, false);
     });
     // The title of a skipped suite says what it needs.
