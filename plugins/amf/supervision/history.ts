@@ -36,6 +36,10 @@ export function shortNameOf({ name }: Pick<Application, 'name'>): string {
   return name.slice('safApp='.length);
 }
 
+function publicPartOf({ id, timeMs, application, kind, node, reason, text }: StoredEvent): ApplicationEvent {
+  return { id, timeMs, application, kind, node, reason, text };
+}
+
 /** Derives the history from the model: where each application has started, failed and stopped, and why. */
 export class ApplicationHistory {
   readonly stored: History<StoredEvent>;
@@ -62,7 +66,7 @@ export class ApplicationHistory {
   /** The oldest first. A stop during a partition is recorded by its node, and again by the others when they learn of it. */
   get events(): ApplicationEvent[] {
     const stopped = new Set<string>();
-    const events = this.stored.events.map(({ step: _step, causeMs: _causeMs, ...event }) => event);
+    const events = this.stored.events.map(publicPartOf);
     return events.filter(({ application, node, kind }) => {
       const key = JSON.stringify([application, node]);
       if (kind === 'started') stopped.delete(key);
