@@ -26,6 +26,8 @@ export class RelayPath {
   isSuspect = false;
   /** The number of probes so far, which rotates the candidate relays. */
   probes = 0;
+  /** The earliest time at which a reply to the host may go through all relays. */
+  nextFloodAt = -Infinity;
   /** Probes since the last answer over the current path. */
   private unanswered = 0;
   private probedAt = -Infinity;
@@ -37,6 +39,10 @@ export class RelayPath {
 
   get isSearching(): boolean {
     return this.unanswered >= SEARCH_PROBES;
+  }
+
+  get hasFailed(): boolean {
+    return this.unanswered >= FAILED_PROBES;
   }
 
   /** The time of the next probe; Infinity on a healthy direct path. */
@@ -60,12 +66,12 @@ export class RelayPath {
   answeredDirectly(now: number, isLinkUp: boolean): void {
     this.directAnsweredAt = now;
     const isStable = isLinkUp && (now >= this.stableAt || now < this.startingUntil);
-    if (this.via === undefined || isStable || this.unanswered >= FAILED_PROBES) this.reset();
+    if (this.via === undefined || isStable || this.hasFailed) this.reset();
   }
 
   /** A probe has reached the host through a relay. */
   answeredVia(via: HostLink, payload: number, now: number, isReachable: boolean): void {
-    if (via !== this.via && this.unanswered < FAILED_PROBES) return;
+    if (via !== this.via && !this.hasFailed) return;
     if (this.via === undefined) this.stableAt = now + STABLE_MS;
     if (!isReachable) this.startingUntil = now + SILENT_MS;
     this.via = via;

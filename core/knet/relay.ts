@@ -112,9 +112,13 @@ export class Relay {
     return true;
   }
 
+  private relaysFor(host: RemoteHost): RemoteHost[] {
+    return [...this.links.hosts.values()].filter((other) => other !== host && other.path.isOffered === true);
+  }
+
   /** The links to a few hosts that may reach `host`: others after each probe, and first those that answer directly. */
   private candidates(host: RemoteHost): HostLink[] {
-    const others = [...this.links.hosts.values()].filter((other) => other !== host && other.path.isOffered === true);
+    const others = this.relaysFor(host);
     const answers = ({ route, path }: RemoteHost): boolean => route.length > 0 && !path.isSearching;
     const inTurn = (group: RemoteHost[], count: number): RemoteHost[] =>
       group.slice(0, count).map((_, i) => group[(i + count * host.path.probes) % group.length]!);
@@ -182,9 +186,22 @@ export class Relay {
     host.pinged(probe.seq, true, over);
     if (probe.isRelayed) host.pinged(probe.seq, false, over);
     host.path.reverseRelayedAt = probe.isRelayed ? now : -Infinity;
-    for (const hop of this.hopsTo(host).add(over)) this.send(PacketType.PROBE_REPLY, host, hop, probe);
+    for (const hop of this.replyHops(host, over, now)) this.send(PacketType.PROBE_REPLY, host, hop, probe);
     // Perhaps it is this node's replies that are lost.
     if (probe.isSearching) this.suspect(host.nodeId);
+  }
+
+  /**
+   * A probe and its reply must never both depend on a rotation of candidates, because two rotations can miss each other forever.
+   * So if the probes arrive only through a relay, and the way back is unknown, one reply per interval goes through every host.
+   */
+  private replyHops(host: RemoteHost, over: HostLink, now: number): Set<HostLink> {
+    const { path } = host;
+    const hops = this.hopsTo(host).add(over);
+    const floods = over.host !== host && path.hasFailed && now >= path.nextFloodAt;
+    if (floods || over.host === host) path.nextFloodAt = now + this.probeMs;
+    if (floods) for (const hop of this.relaysFor(host).flatMap(({ directLinks }) => directLinks)) hops.add(hop);
+    return hops;
   }
 
   private answered(host: RemoteHost, { hop, link, sentAt, payload }: Probe, now: number): void {

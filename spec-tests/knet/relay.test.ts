@@ -168,6 +168,20 @@ describe('knet: the relay', () => {
     for (const node of leaves) expect(net.send(node + 1)).to.have.length(15);
   });
 
+  for (const size of [8, 14]) {
+    it(`finds a different single relay for each direction among ${size} nodes`, () => {
+      for (let back = 4; back <= size; back += 2) {
+        const net = new Transports(size);
+        const allBut = (relay: number): number[] => [...Array(size).keys()].filter((node) => node !== relay - 1);
+        net.fail({ kind: 'loss', probability: 1, from: allBut(3), to: [1] }, 0);
+        net.fail({ kind: 'loss', probability: 1, from: allBut(back), to: [0] }, 0);
+        for (const node of net.nodes) for (const nodeId of net.members) node.relay.suspect(nodeId);
+        net.run(500);
+        expect([net.path(1, 2).via, net.path(2, 1).via]).to.deep.equal([3, back]);
+      }
+    });
+  }
+
   it('fragments to the MTU of the second hop', () => {
     const net = new Transports(3);
     net.fail({ kind: 'loss', probability: 1, minBytes: 1000, from: [1], to: [2] });

@@ -37,7 +37,7 @@ export const relayMutations: readonly Mutation[] = [
     'the two directions may need different paths',
     'paths',
     'knet/relay.ts',
-    'this.hopsTo(host).add(over)',
+    'this.replyHops(host, over, now)',
     '[over]',
   ),
   mutation(
@@ -45,15 +45,15 @@ export const relayMutations: readonly Mutation[] = [
     'another relay replaces one that does not answer',
     'relays',
     'knet/relay-path.ts',
-    'via !== this.via && this.unanswered < FAILED_PROBES',
-    'via !== this.via && (this.via !== undefined || this.unanswered < FAILED_PROBES)',
+    'via !== this.via && !this.hasFailed',
+    'via !== this.via && (this.via !== undefined || !this.hasFailed)',
   ),
   mutation(
     'direct-path-always-waits',
     'the direct path returns at once if the relay fails',
     'paths',
     'knet/relay-path.ts',
-    'isStable || this.unanswered >= FAILED_PROBES',
+    'isStable || this.hasFailed',
     'isStable',
   ),
   mutation(
