@@ -13,7 +13,7 @@ export interface PastEvent {
   /** Milliseconds since 1970. */
   readonly timeMs: number;
   readonly text: string;
-  /** The time of the earlier event from which the text was derived. */
+  /** The logical time of the earlier event from which the text was derived. */
   readonly causeMs?: number | undefined;
 }
 
@@ -26,23 +26,29 @@ export interface HistoryOptions<Event> {
   /** It is equal on all nodes that have seen the event. */
   idOf(event: Event): string;
   workloadOf(event: Event): string | undefined;
-  /** Orders the events of one millisecond. By default, they are in the order in which this node has learned of them. */
+  /** Orders concurrent events of one millisecond. By default, they are in the order in which this node has learned of them. */
   breakTie?(a: Event, b: Event): number;
   /** Multicasts a message for `delivered`. */
   send(message: string): void;
 }
 
-type Message<Event> = { readonly digest: number } | { readonly events: readonly Event[] };
+type Stamped<Event> = Event & { readonly logicalMs?: number };
+type Message<Event> = { readonly digest: number } | { readonly events: readonly Stamped<Event>[] };
 
 /**
  * The past events of a manager. Each node stores those that it sees, and the members of a new ring exchange what they have missed.
  * After an exchange, all members have the same version of each event, including those that they recorded during it.
  * No decision depends on it, so it needs neither quorum nor a working disk.
  *
+ * The nodes' clocks may differ, so a hybrid logical clock orders the events: each follows all that its witnesses knew.
+ * The logical time is never displayed, because one clock in the future advances it for good.
+ *
  * @internal
  */
 export class History<Event extends PastEvent> {
   private readonly byId = new Map<string, Event>();
+  private readonly logicalTimes = new WeakMap<Event, number>();
+  private logicalMs = 0;
   private readonly saving: Timer;
   /** By digest: the first member that has announced it on this ring. */
   private readonly senders = new Map<number, number>();
@@ -66,13 +72,21 @@ export class History<Event extends PastEvent> {
     return latest;
   }
 
+  logicalTimeOf(event: Event): number {
+    return this.logicalTimes.get(event)!;
+  }
+
   load(): void {
     try {
       const bytes = this.options.store.load(KEY);
-      const events = bytes === undefined ? [] : (JSON.parse(new TextDecoder().decode(bytes)) as Event[]);
-      if (!events.every(({ timeMs, text }) => Number.isFinite(timeMs) && typeof text === 'string'))
+      const events = bytes === undefined ? [] : (JSON.parse(new TextDecoder().decode(bytes)) as Stamped<Event>[]);
+      if (
+        !events.every(
+          ({ timeMs, logicalMs = 0, text }) => [timeMs, logicalMs].every(Number.isFinite) && typeof text === 'string',
+        )
+      )
         throw new Error('it has an unknown format');
-      for (const event of events) this.byId.set(this.options.idOf(event), event);
+      for (const event of events) this.merge(event);
     } catch (error) {
       this.options.log.log(
         'warning',
@@ -81,9 +95,10 @@ export class History<Event extends PastEvent> {
     }
   }
 
-  add(event: Event): void {
+  /** Only a time that is equal on all members, such as that of a message, may advance the logical clock. */
+  add(event: Event, isTimeAgreed = true): void {
     this.unsent.add(this.options.idOf(event));
-    this.merge(event);
+    this.record({ ...event, logicalMs: Math.max(this.logicalMs + 1, isTimeAgreed ? event.timeMs : 0) });
   }
 
   /** Call it after each synchronization in which all members know the exchange. */
@@ -92,14 +107,16 @@ export class History<Event extends PastEvent> {
     this.unsent.clear();
     this.hasSent = false;
     this.trim();
-    const lines = [...this.byId].map(([id, { timeMs, causeMs, text }]) => `${id} ${timeMs} ${causeMs} ${text}`);
+    const lines = [...this.byId].map(([id, one]) =>
+      [id, this.logicalTimeOf(one), one.timeMs, one.causeMs, one.text].join(' '),
+    );
     this.send({ digest: digestOf(lines.sort().join()) });
   }
 
   delivered(json: string, sender: number): void {
     const message = JSON.parse(json) as Message<Event>;
     if ('events' in message) {
-      for (const event of message.events) this.merge(event);
+      for (const event of message.events) this.record(event);
       // The histories differed until now, so the members may have explained their latest events differently.
       return this.sendEvents([...this.unsent].map((id) => this.byId.get(id)!));
     }
@@ -116,20 +133,34 @@ export class History<Event extends PastEvent> {
   }
 
   private compare(a: Event, b: Event): number {
-    return a.timeMs - b.timeMs || (this.options.breakTie?.(a, b) ?? 0);
+    return this.logicalTimeOf(a) - this.logicalTimeOf(b) || a.timeMs - b.timeMs || (this.options.breakTie?.(a, b) ?? 0);
   }
 
-  private merge(event: Event): void {
+  private record(event: Stamped<Event>): void {
+    if (this.merge(event) && !this.saving.running) this.saving.start(SAVE_MS);
+  }
+
+  /** Returns whether the history has changed. */
+  private merge(stamped: Stamped<Event>): boolean {
+    const { logicalMs = stamped.timeMs, ...fields } = stamped;
+    const event = fields as Event;
     const id = this.options.idOf(event);
     const known = this.byId.get(id);
-    if (known !== undefined && !supersedes(event, known)) return;
-    this.byId.set(id, event);
-    if (!this.saving.running) this.saving.start(SAVE_MS);
+    const knownMs = known === undefined ? -Infinity : this.logicalTimeOf(known);
+    const kept = known === undefined || supersedes(event, known) ? event : known;
+    this.byId.set(id, kept);
+    this.logicalTimes.set(kept, Math.max(knownMs, logicalMs));
+    this.logicalMs = Math.max(this.logicalMs, logicalMs);
+    return kept !== known || logicalMs > knownMs;
+  }
+
+  private stamped(events: readonly Event[]): Stamped<Event>[] {
+    return events.map((event) => ({ ...event, logicalMs: this.logicalTimeOf(event) }));
   }
 
   private sendEvents(events: Event[]): void {
     this.unsent.clear();
-    while (events.length > 0) this.send({ events: events.splice(0, EVENTS_PER_MESSAGE) });
+    while (events.length > 0) this.send({ events: this.stamped(events.splice(0, EVENTS_PER_MESSAGE)) });
   }
 
   private send(message: Message<Event>): void {
@@ -140,7 +171,7 @@ export class History<Event extends PastEvent> {
     this.saving.stop();
     this.trim();
     try {
-      this.options.store.save(KEY, new TextEncoder().encode(JSON.stringify(this.events)));
+      this.options.store.save(KEY, new TextEncoder().encode(JSON.stringify(this.stamped(this.events))));
     } catch (error) {
       this.options.log.log('warning', `Cannot store the history: ${(error as Error).message}`);
     }

@@ -51,6 +51,7 @@ export class ApplicationHistory {
   constructor(
     private readonly replica: Replica,
     private readonly timeMs: () => number,
+    private readonly isTimeAgreed: () => boolean,
   ) {
     const { nodeId, clock, log, store } = replica.context;
     this.stored = new History({
@@ -122,17 +123,25 @@ export class ApplicationHistory {
     const last = this.stored.latest((one) => one.application === shortName && one.kind !== 'failed');
     for (const node of started) {
       const reason = this.whyStarted(last, node, before.size > stopped.length);
-      this.add(application, 'started', node, ` runs on ${node}, because`, reason, last?.timeMs);
+      this.add(
+        application,
+        'started',
+        node,
+        ` runs on ${node}, because`,
+        reason,
+        last && this.stored.logicalTimeOf(last),
+      );
     }
   }
 
-  private whyStarted(last: ApplicationEvent | undefined, node: string, hasOtherParts: boolean): string {
+  private whyStarted(last: StoredEvent | undefined, node: string, hasOtherParts: boolean): string {
     if (last === undefined) return 'it was added, or the cluster has started';
     const failure = this.stored.latest(
       (one) => one.application === last.application && one.kind === 'failed' && one.node !== node,
     );
     const returns = last.kind === 'stopped' && last.node === node;
-    if (returns && failure !== undefined && failure.timeMs > last.timeMs) return failure.reason;
+    if (returns && failure !== undefined && this.stored.logicalTimeOf(failure) > this.stored.logicalTimeOf(last))
+      return failure.reason;
     if (last.kind === 'stopped') return last.reason === LOCKED ? 'an operator has unlocked it' : last.reason;
     if (last.kind === 'unfrozen') return last.reason;
     return hasOtherParts ? 'that node is ready for its part' : 'the cluster has started again';
@@ -173,7 +182,10 @@ export class ApplicationHistory {
     const step = replica.state().lastId;
     const id = [replica.ringId(), step, application, kind, node].join(' ');
     const text = `${application}${phrase} ${reason}`;
-    this.stored.add({ id, timeMs: this.timeMs(), application, kind, node, reason, text, step, causeMs });
+    this.stored.add(
+      { id, timeMs: this.timeMs(), application, kind, node, reason, text, step, causeMs },
+      this.isTimeAgreed(),
+    );
     // The node of a failure logs that itself.
     if (kind !== 'failed' && of.groups[0]?.isIndependent) replica.context.log.log('notice', text);
   }

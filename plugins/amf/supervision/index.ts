@@ -37,7 +37,11 @@ export class Supervision {
     changed: (to: ReplyTo) => void,
     private readonly unfrozen: (application: Application) => void,
   ) {
-    this.history = new ApplicationHistory(replica, () => this.timeMs);
+    this.history = new ApplicationHistory(
+      replica,
+      () => this.timeMs,
+      () => this.messageTime !== undefined,
+    );
     this.carriers = new UnitCarriers(replica);
     replica.serve(Operations.freeze, (request, context) => {
       this.setFrozen(request, replica.hostOf(context.node));
