@@ -198,6 +198,7 @@ export class Relay {
   private replyHops(host: RemoteHost, over: HostLink, now: number): Set<HostLink> {
     const { path } = host;
     const hops = this.hopsTo(host).add(over);
+    if (!this.isInForce) return hops;
     const floods = over.host !== host && path.hasFailed && now >= path.nextFloodAt;
     if (floods || over.host === host) path.nextFloodAt = now + this.probeMs;
     if (floods) for (const hop of this.relaysFor(host).flatMap(({ directLinks }) => directLinks)) hops.add(hop);

@@ -210,6 +210,17 @@ describe('knet: the relay', () => {
     expect(net.targeted).to.have.keys([1, 2, 3]);
   });
 
+  it('answers a probe after a restart without it', () => {
+    const relay = [0, 1, 2];
+    const net = new Transports(3, relay);
+    relay.pop();
+    net.start(3);
+    net.nodes[0]!.relay.suspect(3);
+    net.run(500);
+    expect(net.targeted).to.have.keys([1, 3]);
+    expect(net.send(1)).to.deep.equal([2, 3]);
+  });
+
   it('stops at an obstacle', () => {
     const net = new Transports(3);
     net.cut('1>3 3>1');
