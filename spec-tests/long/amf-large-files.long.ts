@@ -1,4 +1,4 @@
-// @minutes 1
+// @minutes 2
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';

@@ -42,8 +42,14 @@ export class GroupPlan {
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
     const usable = usableUnits(group, admittedByTrial(group, keptApart(group, units)));
     const placement = place(group, usable, instances.filter(isAssignable));
+    // An SG may have thousands of SIs, and is planned in one turn of the event loop, so the phases share one scan.
+    const misplaced = group.units.flatMap((unit) =>
+      instances
+        .filter((instance) => unit.state.assignments[instance.name]?.ha !== placement.of(unit, instance))
+        .map((instance) => ({ unit, instance })),
+    );
     for (const phase of PHASES) {
-      const steps = group.units.flatMap((unit) => instances.flatMap((one) => stepOf(unit, one, placement, phase)));
+      const steps = misplaced.flatMap(({ unit, instance }) => stepOf(unit, instance, placement, phase));
       // The phases before this one only take work away.
       if (
         steps.some(({ ha }) => ha === ACTIVE) &&
@@ -265,11 +271,10 @@ function isEnding(unit: Unit, instance: Instance): boolean {
 /** The phases of a reassignment, in order. */
 const PHASES = ['quiesce', 'clear', 'activate', 'remove', 'stand by'] as const;
 
-/** The step of this phase that brings an SU's assignment of an SI closer to its placement, if any. */
+/** The step of this phase that brings a misplaced assignment closer to its placement, if any. */
 function stepOf(unit: Unit, instance: Instance, placement: Placement, phase: (typeof PHASES)[number]): Step | [] {
   const present = unit.state.assignments[instance.name]?.ha;
   const ha = placement.of(unit, instance);
-  if (present === ha) return [];
   if (phase === 'quiesce')
     return present === ACTIVE ? { unit, instance, ha: isEnding(unit, instance) ? QUIESCING : QUIESCED } : [];
   const isStandby = (other: Unit): boolean => other.state.assignments[instance.name]?.ha === STANDBY;
