@@ -156,9 +156,9 @@ class Run {
   checkOrder(): void {
     for (const { process } of this.workers) {
       const last = new Map<string, number>();
-      for (const { subscription, event, data } of process.delivered) {
+      for (const { id, subscription, event, data } of process.delivered) {
         const { retentionTime, priority } = event.attributesGet();
-        if (retentionTime > 0n) continue;
+        if (retentionTime > 0n || id === SA_EVT_EVENTID_LOST) continue;
         const number = Number(data.split(' ')[0]);
         const publisher = this.events[number]!.by.process;
         const key = `${this.idOf(publisher)} ${subscription} ${priority}`;
