@@ -40,7 +40,8 @@ async function open({ socket: path }: Daemon, name: string, sections: number, by
     maxSectionIdSize: 10,
   };
   const flags = OpenFlags.CREATE | OpenFlags.READ | OpenFlags.WRITE;
-  return { checkpoint: await ckpt.checkpointOpen(name, attributes, flags, SA_TIME_END), close: () => ckpt.finalize() };
+  const timeout = BigInt(PATIENCE_MS) * 1_000_000n;
+  return { checkpoint: await ckpt.checkpointOpen(name, attributes, flags, timeout), close: () => ckpt.finalize() };
 }
 
 function bytesReceived({ pid }: Daemon): number {
@@ -56,11 +57,14 @@ describe('a join with 100 MB over 100 Mbit/s', function () {
     const title = `${sections} sections on ${nodes} nodes with ${transport}${killsDonor ? ', and kill -9 of the donor' : ''}`;
     it(`delays no call on another node: ${title} @alone`, async () => {
       lab = new Lab({ nodes, transport, token: 'default', services: ['chorale/ckpt'], clientsOutside: true });
-      const holders = lab.start(...Array.from({ length: nodes - 1 }, () => 'chorale' as const));
+      const holders = lab.start(...Array.from({ length: nodes }, () => 'chorale' as const));
       await lab.oneRing();
       const bytes = STATE_BYTES / sections;
       const openLarge = (daemon: Daemon) => open(daemon, 'large', sections, bytes);
       const filler = await openLarge(holders[0]!);
+      // One of two nodes serves only if it has had quorum, so the joiner takes part until the checkpoint is open.
+      const joiner = holders.pop()!;
+      await joiner.stop();
       const create = (id: number) => filler.checkpoint.sectionCreate({ sectionId: `${id}` }, Buffer.alloc(bytes, id));
       await times(sections, create, Math.min(200, Math.ceil(sections / 200)));
       await filler.close();
@@ -89,14 +93,15 @@ describe('a join with 100 MB over 100 Mbit/s', function () {
         }),
       );
       const before = holders.map(bytesReceived);
-      const joiner = lab.daemon(nodes, 'chorale').start();
-      const began = await joiner.output.find(/ckpt transfers its state/, 0, joiner.name, PATIENCE_MS);
+      const restart = joiner.output.count;
+      joiner.start();
+      const began = await joiner.output.find(/ckpt transfers its state/, restart, joiner.name, PATIENCE_MS);
       const donor = killsDonor ? holders[Number(/from node (\d)/.exec(began)![1]) - 1] : undefined;
       if (donor !== undefined) {
-        await joiner.output.find(/ckpt is still transferring/, 0, joiner.name, PATIENCE_MS);
+        await joiner.output.find(/ckpt is still transferring/, restart, joiner.name, PATIENCE_MS);
         await donor.kill();
       }
-      const ended = await joiner.output.find(/ckpt has transferred/, 0, joiner.name, PATIENCE_MS);
+      const ended = await joiner.output.find(/ckpt has transferred/, restart, joiner.name, PATIENCE_MS);
       isJoining = false;
 
       const { checkpoint, close } = await openLarge(joiner);
