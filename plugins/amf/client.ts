@@ -12,7 +12,7 @@ import {
   readTrackFlags,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session, TrackBuffer, TrackMode } from 'chorale/sdk/library';
-import parseTask from './configuration/parse-task.js';
+import { parseText } from './configuration/parse-task.js';
 import type { Callback, HealthCheck, Member, ProtectionGroup } from './messages.proto.js';
 import type { AdminOperation } from './states.js';
 import type { AmfTree } from './model/tree.js';
@@ -303,7 +303,7 @@ export class Amf extends AisHandle<AmfCallbacks> {
   /** Loads a configuration, in any format, into the cluster. With `preview`, only returns the plan. */
   async load(text: string, file: string, { preview = false } = {}): Promise<readonly string[]> {
     // Reject an invalid configuration here, so that it costs the daemons no time.
-    const parsed = parseTask.run({ text, file });
+    const parsed = parseText({ text, file });
     if ('problem' in parsed) throw invalid(parsed.problem);
     return (await this.call(preview ? Operations.preview : Operations.configure, { file, text })).lines;
   }

@@ -2,7 +2,7 @@ import { finishSteps, isFromNode } from 'chorale/sdk/engine';
 import type { Logger, OrderedContext, OwnerId, ReplyTo, Steps, TurnQueue, Workers } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
-import parseTask from './configuration/parse-task.js';
+import parseTask, { parseText, unpack } from './configuration/parse-task.js';
 import type { Accepted, Parsed } from './configuration/parse-task.js';
 import { isPlain } from './configuration/sections.js';
 import { formatOf, mayUseAllNodes } from './configuration/text.js';
@@ -166,13 +166,13 @@ export class Loader {
     this.dependencies.workers.run(parseTask, input, (result) => {
       this.running--;
       if ('failure' in result) return done(new SaError('ERR_NO_RESOURCES', `cannot parse ${file}: ${result.failure}`));
-      this.last = { ...input, parsed: result.output };
-      done(resultOf(result.output));
+      this.last = { ...input, parsed: unpack(result.output) };
+      done(resultOf(this.last.parsed));
     });
   }
 
   private parseNow(source: ConfigurationText): Accepted | SaError {
-    return resultOf(this.cached(source) ?? parseTask.run(source));
+    return resultOf(this.cached(source) ?? parseText(source));
   }
 
   /** For a ring with members of earlier releases, which use a configuration as soon as it is delivered, and know no agents. */

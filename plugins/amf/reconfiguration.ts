@@ -1,4 +1,5 @@
 import type { Steps } from 'chorale/sdk/engine';
+import { forEachInBatches } from './batches.js';
 import { outlastsProcesses, trialIn } from './configuration/agents.js';
 import type {
   ApplicationConfiguration,
@@ -268,8 +269,10 @@ function* entitiesOf({
 }: ClusterConfiguration): Steps<readonly [Map<string, UnitConfiguration>, Map<string, InstanceConfiguration>]> {
   const [sus, sis] = [new Map<string, UnitConfiguration>(), new Map<string, InstanceConfiguration>()];
   for (const { name, groups, instances } of applications) {
-    for (const sg of groups) for (const su of sg.units) sus.set(`safSu=${su.name},safSg=${sg.name},safApp=${name}`, su);
-    for (const si of instances) sis.set(`safSi=${si.name},safApp=${name}`, si);
+    yield* forEachInBatches(groups, (sg) => {
+      for (const su of sg.units) sus.set(`safSu=${su.name},safSg=${sg.name},safApp=${name}`, su);
+    });
+    yield* forEachInBatches(instances, (si) => sis.set(`safSi=${si.name},safApp=${name}`, si));
     yield;
   }
   return [sus, sis] as const;

@@ -1,3 +1,4 @@
+import { finishSteps } from 'chorale/sdk/engine';
 import type {
   ApplicationConfiguration,
   ClusterConfiguration,
@@ -7,7 +8,7 @@ import type {
   UnitConfiguration,
 } from './types.js';
 import { CLUSTER } from './directives.js';
-import { levelsOf } from './levels.js';
+import { levelsInSteps } from './levels.js';
 import { MAX_COMPONENTS, MAX_EXPANDED_BYTES, expandedSize, tooManyComponents } from './limits.js';
 
 /** Throws a configuration error. `names` is the path of the entity, outermost first. */
@@ -56,7 +57,7 @@ function checkApart(applications: readonly ApplicationConfiguration[], reject: R
         );
     }
   }
-  const { cyclic } = levelsOf(applications, othersOf);
+  const { cyclic } = finishSteps(levelsInSteps(applications, othersOf));
   if (cyclic !== undefined)
     reject([cyclic], 'apartFrom leads back to it: write it only in the application that gives way');
 }
@@ -164,7 +165,7 @@ function checkDependencies<T extends { readonly name: string }>(
   for (const one of all) {
     for (const other of dependenciesOf(one)) if (!names.has(other)) reject(one.name, missing(other));
   }
-  const { cyclic } = levelsOf(all, dependenciesOf);
+  const { cyclic } = finishSteps(levelsInSteps(all, dependenciesOf));
   if (cyclic !== undefined) reject(cyclic, 'it depends on itself');
 }
 

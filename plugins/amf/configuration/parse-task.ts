@@ -3,7 +3,7 @@ import type { ConfigurationText } from '../messages.proto.js';
 import { AmfConfigurationError, readForNodes } from './index.js';
 import { hasParameterCalledName } from './sections.js';
 import { formatOf, withoutOtherSections } from './text.js';
-import type { ClusterConfiguration } from './types.js';
+import type { ClusterConfiguration, InstanceConfiguration } from './types.js';
 
 export interface Accepted {
   readonly configuration: ClusterConfiguration;
@@ -16,20 +16,49 @@ export interface Accepted {
 export type Parsed = Accepted | { readonly problem: string };
 
 /** Parses and checks a configuration, which takes up to a second. */
+export function parseText({ text, file, nodes }: ConfigurationText): Parsed {
+  try {
+    const configuration = readForNodes(text, file, nodes?.split(','));
+    if (formatOf(text) !== 'sections') return { configuration };
+    return {
+      configuration,
+      section: withoutOtherSections(text),
+      hasParameterCalledName: hasParameterCalledName(text),
+    };
+  } catch (error) {
+    if (error instanceof AmfConfigurationError) return { problem: error.message };
+    throw error;
+  }
+}
+
+/**
+ * The ring's thread reads thousands of SIs faster as JSON than as a structured clone. The rest is cloned, because JSON would
+ * copy the components that SUs share.
+ */
+interface Packed {
+  readonly rest: Parsed;
+  /** For each application. */
+  readonly instances: readonly string[];
+}
+
 export default {
   module: import.meta.url,
-  run({ text, file, nodes }: ConfigurationText) {
-    try {
-      const configuration = readForNodes(text, file, nodes?.split(','));
-      if (formatOf(text) !== 'sections') return { configuration };
-      return {
-        configuration,
-        section: withoutOtherSections(text),
-        hasParameterCalledName: hasParameterCalledName(text),
-      };
-    } catch (error) {
-      if (error instanceof AmfConfigurationError) return { problem: error.message };
-      throw error;
-    }
+  run(source: ConfigurationText) {
+    const parsed = parseText(source);
+    const applications = 'problem' in parsed ? [] : parsed.configuration.applications;
+    return {
+      rest: withInstances(parsed, () => []),
+      instances: applications.map((one) => JSON.stringify(one.instances)),
+    };
   },
-} satisfies WorkerTask<ConfigurationText, Parsed>;
+} satisfies WorkerTask<ConfigurationText, Packed>;
+
+export function unpack({ rest, instances }: Packed): Parsed {
+  return withInstances(rest, (at) => JSON.parse(instances[at]!) as InstanceConfiguration[]);
+}
+
+function withInstances(parsed: Parsed, instancesAt: (at: number) => InstanceConfiguration[]): Parsed {
+  if ('problem' in parsed) return parsed;
+  const applications = parsed.configuration.applications.map((one, at) => ({ ...one, instances: instancesAt(at) }));
+  return { ...parsed, configuration: { ...parsed.configuration, applications } };
+}

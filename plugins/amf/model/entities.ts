@@ -1,6 +1,8 @@
 import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import type { Steps } from 'chorale/sdk/engine';
+import { BATCH_SIZE, forEachInBatches } from '../batches.js';
 import type {
+  ApplicationConfiguration,
   ClusterConfiguration,
   ComponentConfiguration,
   GroupConfiguration,
@@ -11,7 +13,7 @@ import type {
 } from '../configuration/types.js';
 import { outlastsProcesses, timeoutIn } from '../configuration/agents.js';
 import { asksForEscalation, hasOnlyAgents } from '../configuration/escalation.js';
-import { levelsOf } from '../configuration/levels.js';
+import { levelsInSteps } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
 import type { Effects } from './effects.js';
 import type {
@@ -81,7 +83,7 @@ export class Cluster implements Administered {
   static *build(configuration: ClusterConfiguration, effects: Effects): Steps<Cluster> {
     const cluster = new Cluster(configuration, effects);
     for (const one of configuration.applications) {
-      cluster.add(new Application(cluster, one));
+      yield* cluster.add(yield* Application.build(cluster, one));
       yield;
     }
     const { nodes, applications, instances, groups, units } = cluster;
@@ -90,10 +92,11 @@ export class Cluster implements Administered {
     return cluster;
   }
 
-  private add(application: Application): void {
+  private *add(application: Application): Steps {
     this.applications.push(application);
     for (const group of application.groups) this.groups.push(group);
-    for (const unit of application.groups.flatMap(({ units }) => units)) {
+    const units = application.groups.flatMap((group) => group.units);
+    yield* forEachInBatches(units, (unit) => {
       this.units.push(unit);
       for (const one of unit.components) {
         this.components.set(one.name, one);
@@ -101,11 +104,11 @@ export class Cluster implements Administered {
         this.proxied.push(one);
         this.proxiedApplications.add(application);
       }
-    }
-    for (const instance of application.instances) {
+    });
+    yield* forEachInBatches(application.instances, (instance) => {
       this.instances.set(instance.name, instance);
       for (const { name } of instance.works) this.works.set(name, instance);
-    }
+    });
   }
 
   get rules(): AmfRules {
@@ -178,27 +181,42 @@ export class Application implements Administered {
   readonly name: string;
   state: ApplicationRecord = unlocked();
   readonly above: readonly Administered[];
-  readonly groups: readonly Group[];
-  readonly instances: readonly Instance[];
+  readonly groups: Group[] = [];
+  readonly instances: Instance[] = [];
 
-  constructor(cluster: Cluster, { name, groups, instances }: ClusterConfiguration['applications'][number]) {
+  private constructor(cluster: Cluster, name: string) {
     this.name = `safApp=${name}`;
     this.above = [cluster];
-    this.groups = groups.map((group) => new Group(this, cluster, group));
-    const groupsByName = new Map(this.groups.map((group) => [group.configuration.name, group]));
-    this.instances = instances.map((one, order) => new Instance(this, groupsByName.get(one.group)!, one, order));
-    const byName = new Map(this.instances.map((instance) => [instance.configuration.name, instance]));
-    for (const instance of this.instances) {
+  }
+
+  static *build(cluster: Cluster, configuration: ApplicationConfiguration): Steps<Application> {
+    const application = new Application(cluster, configuration.name);
+    const { groups, instances } = application;
+    yield* forEachInBatches(configuration.groups, (one) => groups.push(new Group(application, cluster, one)));
+    const groupsByName = new Map(groups.map((group) => [group.configuration.name, group]));
+    for (const one of configuration.instances) {
+      const instance = new Instance(application, groupsByName.get(one.group)!, one, instances.length);
+      yield* instance.buildWorks();
       instance.group.instances.push(instance);
+      if (instances.push(instance) % BATCH_SIZE === 0) yield;
+    }
+    yield* application.linkSponsors();
+    for (const group of groups) group.instances.sort((a, b) => a.order - b.order);
+    return application;
+  }
+
+  private *linkSponsors(): Steps {
+    const { instances } = this;
+    const byName = new Map<string, Instance>();
+    yield* forEachInBatches(instances, (one) => byName.set(one.configuration.name, one));
+    yield* forEachInBatches(instances, (instance) => {
       // A reconfiguration may have removed a sponsor already.
       instance.sponsors.push(...instance.configuration.dependencies.flatMap(({ name }) => byName.get(name) ?? []));
       for (const sponsor of instance.sponsors) sponsor.dependents.push(instance);
-    }
-    if (this.instances.some(({ sponsors }) => sponsors.length > 0)) {
-      const { levels } = levelsOf(this.instances, ({ sponsors }) => sponsors.map((one) => one.name));
-      for (const one of this.instances) one.group.depth = Math.max(one.group.depth, levels.get(one.name) ?? 0);
-    }
-    for (const group of this.groups) group.instances.sort((a, b) => a.order - b.order);
+    });
+    if (instances.every(({ sponsors }) => sponsors.length === 0)) return;
+    const { levels } = yield* levelsInSteps(instances, ({ sponsors }) => sponsors.map((one) => one.name));
+    for (const one of instances) one.group.depth = Math.max(one.group.depth, levels.get(one.name) ?? 0);
   }
 
   /** Its components are not checked, recovered or moved. */
@@ -280,6 +298,7 @@ export class Unit implements Administered {
   /** The CSI assignments, by component name. */
   get duties(): ReadonlyMap<string, readonly Duty[]> {
     const duties = new Map<string, Duty[]>();
+    if (!this.hasAssignments) return duties;
     for (const instance of this.group.instances) {
       const assignment = this.state.assignments[instance.name];
       if (assignment === undefined) continue;
@@ -350,6 +369,10 @@ export class Unit implements Administered {
   get isNodeDisabled(): boolean {
     const { disabled, sparesIndependent } = this.node.state;
     return disabled === true && !(sparesIndependent && this.group.isIndependent);
+  }
+
+  get hasAssignments(): boolean {
+    return Object.keys(this.state.assignments).length > 0;
   }
 
   get hasActiveAssignment(): boolean {
@@ -474,7 +497,7 @@ export class Instance {
   state: InstanceRecord = { admin: UNLOCKED, former: {} };
   readonly sponsors: Instance[] = [];
   readonly dependents: Instance[] = [];
-  readonly works: readonly Work[];
+  readonly works: Work[] = [];
   /** Some of its CSIs depend on others. */
   readonly hasLevels: boolean;
 
@@ -487,8 +510,12 @@ export class Instance {
     this.name = `safSi=${configuration.name},${application.name}`;
     this.order = orderOf(configuration.rank, place);
     this.hasLevels = configuration.work.some(({ dependencies }) => dependencies.length > 0);
-    const levels = this.hasLevels ? levelsOf(configuration.work, ({ dependencies }) => dependencies).levels : undefined;
-    this.works = configuration.work.map((work) => new Work(this, work, levels?.get(work.name) ?? 0));
+  }
+
+  *buildWorks(): Steps {
+    const { work } = this.configuration;
+    const levels = this.hasLevels ? (yield* levelsInSteps(work, ({ dependencies }) => dependencies)).levels : undefined;
+    yield* forEachInBatches(work, (one) => this.works.push(new Work(this, one, levels?.get(one.name) ?? 0)));
   }
 
   get isUnlocked(): boolean {

@@ -36,14 +36,16 @@ export class GroupPlan {
     noteFirstStart(group);
     if (this.dropDead(group) || this.cutShort(group)) return true;
     if (group.units.some((unit) => isBeingCleaned(unit) || unit.node.state.lingers)) return false;
-    const instances = group.instances.filter((instance) => !isBlocked(group, instance));
-    if (!instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))) return false;
-    if (this.conclude(group, instances)) return true;
+    const assigned = group.units.filter((unit) => unit.hasAssignments);
+    const instances = group.instances.filter((instance) => !isBlocked(assigned, instance));
+    if (!instances.every((instance) => assigned.every((unit) => isSettled(unit, instance)))) return false;
+    if (this.conclude(assigned, instances)) return true;
     const units = group.units.filter((unit) => unit.isInService && unit.state.admitted);
     const usable = usableUnits(group, admittedByTrial(group, keptApart(group, units)));
     const placement = place(group, usable, instances.filter(isAssignable));
     // An SG may have thousands of SIs, and is planned in one turn of the event loop, so the phases share one scan.
-    const misplaced = group.units.flatMap((unit) =>
+    const involved = group.units.filter((unit) => unit.hasAssignments || !placement.isFree(unit));
+    const misplaced = involved.flatMap((unit) =>
       instances
         .filter((instance) => unit.state.assignments[instance.name]?.ha !== placement.of(unit, instance))
         .map((instance) => ({ unit, instance })),
@@ -132,9 +134,9 @@ export class GroupPlan {
   }
 
   /** Records completed removals and completed quiescing. */
-  private conclude(group: Group, instances: readonly Instance[]): boolean {
+  private conclude(units: readonly Unit[], instances: readonly Instance[]): boolean {
     let changed = false;
-    for (const unit of group.units) {
+    for (const unit of units) {
       for (const instance of instances) {
         const assignment = unit.state.assignments[instance.name];
         if (assignment?.ends) {
@@ -184,6 +186,7 @@ export class GroupPlan {
   /** Updates standby ranks. No callback is sent, because the HA state stays the same. */
   private rank(group: Group, placement: Placement): void {
     for (const unit of group.units) {
+      if (placement.isFree(unit)) continue;
       for (const instance of group.instances) {
         const assignment = unit.state.assignments[instance.name];
         if (assignment?.ha === STANDBY && placement.of(unit, instance) === STANDBY) {
@@ -226,7 +229,7 @@ function isInterrupted(instance: Instance, placement: Placement): boolean {
 function isStillNeeded({ unit, instance }: Step, placement: Placement): boolean {
   if (!unit.cluster.rules.has('orderedStops') || unit.state.disabled || !isWorking(unit, instance)) return false;
   const stopsFirst = (dependent: Instance, holder: Unit): boolean => {
-    if (!isWorking(holder, dependent) || isBlocked(holder.group, dependent)) return false;
+    if (!isWorking(holder, dependent) || isBlocked(holder.group.units, dependent)) return false;
     if (holder === unit && sharesProgram(unit, instance, dependent)) return false;
     if (dependent.toleranceOf(instance) === 0 && isInterrupted(instance, placement)) return true;
     // Otherwise the dependent keeps running, unless it moves or stops anyway.
@@ -238,8 +241,8 @@ function isStillNeeded({ unit, instance }: Step, placement: Placement): boolean 
 }
 
 /** The SI is active on an SU whose termination failed, so it cannot be reassigned. */
-function isBlocked(group: Group, { name }: Instance): boolean {
-  return group.units.some(
+function isBlocked(units: readonly Unit[], { name }: Instance): boolean {
+  return units.some(
     (unit) =>
       unit.state.assignments[name]?.ha === ACTIVE &&
       unit.components.some(({ state }) => state.presence === Presence.TERMINATION_FAILED),

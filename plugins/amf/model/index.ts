@@ -1,6 +1,7 @@
 import type { AdvisedTimeouts } from 'chorale/sdk/agents';
 import { finishSteps } from 'chorale/sdk/engine';
 import type { Steps } from 'chorale/sdk/engine';
+import { forEachInBatches } from '../batches.js';
 import { RECOVERIES } from '../configuration/types.js';
 import type { ClusterConfiguration, Recovery as Reaction } from '../configuration/types.js';
 import { AssignmentState, HaState, Presence } from '../states.js';
@@ -428,7 +429,9 @@ export class AmfModel {
     }
     if (!this.cluster.state.started) return changed;
     for (const application of due) {
-      for (const instance of application.instances) if (this.sponsor(instance)) changed.add(application);
+      yield* forEachInBatches(application.instances, (instance) => {
+        if (this.sponsor(instance)) changed.add(application);
+      });
       yield;
     }
     for (const group of groups) {

@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { finishSteps } from '../../../core/base/turns.js';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
+import parseTask, { parseText, unpack } from '../../../plugins/amf/configuration/parse-task.js';
 import { planOf } from '../../../plugins/amf/reconfiguration.js';
 import { AmfState } from '../../../plugins/amf/replicated-state.js';
 import { expectProportional } from '../../support/growth.js';
@@ -28,6 +29,24 @@ describe('AMF: large configurations', function () {
       });
     });
   }
+
+  it('reach the event loop unchanged from the thread that parses them', () => {
+    for (const fileOf of Object.values(LARGE_FILES)) {
+      const source = { file: 'amf', text: fileOf(3, '/bin/a') };
+      const received = unpack(structuredClone(parseTask.run(source)));
+      expect(received).to.have.property('configuration');
+      expect(received).to.deep.equal(parseText(source));
+      expect(JSON.stringify(received), 'the order of keys').to.equal(JSON.stringify(parseText(source)));
+    }
+  });
+
+  it('are built in many steps, also within one application', () => {
+    const effects = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
+    for (const what of ['groups', 'a chain of instances', 'a chain of work, each depending on the next two']) {
+      const configuration = readConfiguration(LARGE_FILES[what]!(1200, '/bin/a'), 'amf');
+      expect([...new AmfState().prepare(configuration, effects)].length, what).to.be.above(10);
+    }
+  });
 
   const read = (a: object) => () => readConfiguration(JSON.stringify({ applications: { a } }), 'amf.json');
   const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `n${at}`);

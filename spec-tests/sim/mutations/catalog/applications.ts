@@ -20,7 +20,7 @@ export const applicationMutations: readonly Mutation[] = [
     id: 'next-owner-before-the-last-has-let-go',
     breaks: 'a step begins when all have answered to the one before',
     file: 'plugins/amf/model/group-plan.ts',
-    find: 'if (!instances.every((instance) => group.units.every((unit) => isSettled(unit, instance)))) return false;',
+    find: 'if (!instances.every((instance) => assigned.every((unit) => isSettled(unit, instance)))) return false;',
     replace: '',
     properties: ONE_OWNER,
     runs: 'applications',
