@@ -35,30 +35,29 @@ export function parseText({ text, file, nodes }: ConfigurationText): Parsed {
  * The ring's thread reads thousands of SIs faster as JSON than as a structured clone. The rest is cloned, because JSON would
  * copy the components that SUs share.
  */
-interface Packed {
-  readonly rest: Parsed;
-  /** For each application. */
-  readonly instances: readonly string[];
+type Packed = Parsed & { readonly instancesByApplication?: readonly string[] };
+
+interface Input extends ConfigurationText {
+  /** A released daemon omits it: that runs this task too, once its package has been replaced. */
+  readonly packs?: boolean;
 }
 
 export default {
   module: import.meta.url,
-  run(source: ConfigurationText) {
-    const parsed = parseText(source);
-    const applications = 'problem' in parsed ? [] : parsed.configuration.applications;
-    return {
-      rest: withInstances(parsed, () => []),
-      instances: applications.map((one) => JSON.stringify(one.instances)),
-    };
+  run(input: Input): Packed {
+    const parsed = parseText(input);
+    if (!input.packs || 'problem' in parsed) return parsed;
+    const instancesByApplication = parsed.configuration.applications.map((one) => JSON.stringify(one.instances));
+    return { ...withInstances(parsed, () => []), instancesByApplication };
   },
-} satisfies WorkerTask<ConfigurationText, Packed>;
+} satisfies WorkerTask<Input, Packed>;
 
-export function unpack({ rest, instances }: Packed): Parsed {
-  return withInstances(rest, (at) => JSON.parse(instances[at]!) as InstanceConfiguration[]);
+export function unpack({ instancesByApplication: texts, ...parsed }: Packed): Parsed {
+  if (texts === undefined || 'problem' in parsed) return parsed;
+  return withInstances(parsed, (at) => JSON.parse(texts[at]!) as InstanceConfiguration[]);
 }
 
-function withInstances(parsed: Parsed, instancesAt: (at: number) => InstanceConfiguration[]): Parsed {
-  if ('problem' in parsed) return parsed;
+function withInstances(parsed: Accepted, instancesAt: (at: number) => InstanceConfiguration[]): Accepted {
   const applications = parsed.configuration.applications.map((one, at) => ({ ...one, instances: instancesAt(at) }));
   return { ...parsed, configuration: { ...parsed.configuration, applications } };
 }
