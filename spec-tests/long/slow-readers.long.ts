@@ -89,8 +89,8 @@ describe('slow readers under a flood', function () {
     for (const { child } of members) child.kill('SIGUSR1');
   }
 
-  const heldAt = (daemon: Daemon): Promise<string> =>
-    daemon.output.find(/the senders of group news are held back/, 0, daemon.name, PATIENCE_MS);
+  const heldAt = (daemon: Daemon, patienceMs = PATIENCE_MS): Promise<string> =>
+    daemon.output.find(/the senders of group news are held back/, 0, daemon.name, patienceMs);
 
   /** Lets the flood go on, and then expects that every member gets every message. */
   async function finish(floodMs: number, maxBytes = MAX_DAEMON_BYTES): Promise<void> {
@@ -117,7 +117,8 @@ describe('slow readers under a flood', function () {
       const before = memoryOf(two, 'RssAnon');
       const sender = new Member(one, 'flood', 0);
       await begin(sender, ...Array.from({ length: 30 }, (_, i) => new Member(two, 'read', 500 + 50 * i)));
-      await heldAt(one);
+      // The hold may begin at 1.2 GiB, and on two CPUs the flood gains only about 12 MB/s on these readers.
+      await heldAt(one, 3 * PATIENCE_MS);
       const isNamed = (): boolean =>
         /process \d+ on node 2 reads too slowly/.test(one.exec(process.execPath, CHORALE, 'status'));
       await eventually('the warning in the status', isNamed, PATIENCE_MS);
