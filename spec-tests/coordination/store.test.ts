@@ -90,6 +90,22 @@ describe('the store of keys', () => {
     fc.assert(property, { numRuns: 30 });
   });
 
+  for (const length of [100, 2600, 9000, 40_000]) {
+    it(`loads sorted values of ${length} bytes with at most two allocations for each page, and little spare room`, () => {
+      const table = new PagedTable();
+      const buffers = new Set<ArrayBufferLike>();
+      for (let at = 1000; at < 1600; at++) {
+        table.put(Entry.view(`k${at}`, new Uint8Array(length), at));
+        // The first page grows in steps, so that a small table stays small.
+        for (const page of [...table.snapshot()].slice(1)) buffers.add(page.contents.buffer);
+      }
+      const pages = [...table.snapshot()];
+      expect(buffers.size).to.be.within(1, 2 * pages.length);
+      for (const { contents } of pages.slice(0, -1))
+        expect(contents.buffer.byteLength - contents.length).to.be.at.most(4096);
+    });
+  }
+
   it('gives up the pages of deleted keys, and copies none after a snapshot has ended', () => {
     const all = Array.from({ length: 5000 }, (_, at) => new Entry(`k${at}`, new Uint8Array(100), 0));
     const table = write(new PagedTable(), all);

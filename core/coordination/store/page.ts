@@ -32,6 +32,11 @@ export class Page {
     this.bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
+  /** An empty page that takes so many bytes of records without another allocation. */
+  static withCapacity(bytes: number): Page {
+    return new Page(Buffer.allocUnsafeSlow(bytes), 0, 0);
+  }
+
   /** All records. Like the other views, it is valid until the page changes. */
   get contents(): Uint8Array {
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset, this.length);
@@ -108,16 +113,15 @@ export class Page {
     const { key, length, revision, session } = entry;
     const keyBytes = Buffer.byteLength(key);
     const sessionBytes = session === '' ? 0 : Buffer.byteLength(session);
-    const versionBytes = revision === 0 && sessionBytes === 0 ? 0 : VERSION_BYTES + sessionBytes;
-    const page = this.resized(index, replaces, fieldBytes(keyBytes) + fieldBytes(length) + 1 + versionBytes);
+    const page = this.resized(index, replaces, recordBytes(entry, keyBytes));
     const { bytes } = page;
     const { hashes } = this;
     page.hashes =
       replaces || hashes === undefined ? hashes : hashes.slice(0, index) + hashOf(key) + hashes.slice(index);
     let at = writeKey(bytes, page.starts[index]!, key, keyBytes, length);
     entry.copyValue(bytes, at);
-    bytes[at + length] = Number(versionBytes > 0);
-    if (versionBytes === 0) return page;
+    bytes[at + length] = Number(hasVersion(entry));
+    if (!hasVersion(entry)) return page;
     at += length + 1;
     setRevision(bytes, at, revision);
     setU32(bytes, at + 8, sessionBytes);
@@ -157,6 +161,14 @@ export class Page {
     return new Page(bytes, this.count + next.count, this.length + next.length);
   }
 
+  /** Frees the unused capacity, unless there is little of it. */
+  trim(): void {
+    const { bytes, length } = this;
+    if (bytes.length - length <= 2 * MAX_SPARE_BYTES) return;
+    this.bytes = allocate(length);
+    bytes.copy(this.bytes, 0, 0, length);
+  }
+
   private get starts(): number[] {
     return (this.offsets ??= startsOf(this.bytes, this.length));
   }
@@ -171,11 +183,12 @@ export class Page {
     if (page !== this) this.holders--;
     else if (growth === 0) return this;
     page.length += growth;
-    if (page !== this || page.length > bytes.length || bytes.length - page.length > 2 * MAX_SPARE_BYTES) {
+    if (page !== this || page.length > bytes.length) {
       page.bytes = allocate(page.length);
       bytes.copy(page.bytes, 0, 0, start);
       bytes.copy(page.bytes, start + size, end, length);
     } else bytes.copyWithin(start + size, end, length);
+    if (growth < 0) page.trim();
     const { starts } = page;
     if (!removes) starts.splice(index, 0, start);
     for (let at = index + 1; at < starts.length; at++) starts[at]! += growth;
@@ -183,6 +196,17 @@ export class Page {
     page.count = starts.length - 1;
     return page;
   }
+}
+
+/** The length of an entry's record in a page. */
+export function recordBytes(entry: Entry, keyBytes = Buffer.byteLength(entry.key)): number {
+  const { length, session } = entry;
+  const sessionBytes = session === '' ? 0 : Buffer.byteLength(session);
+  return fieldBytes(keyBytes) + fieldBytes(length) + 1 + (hasVersion(entry) ? VERSION_BYTES + sessionBytes : 0);
+}
+
+function hasVersion({ revision, session }: Entry): boolean {
+  return revision !== 0 || session !== '';
 }
 
 function revisionAt(bytes: Uint8Array, at: number): number {

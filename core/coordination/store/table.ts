@@ -1,6 +1,6 @@
 import { Entry } from '../engine/map/entry.js';
 import type { Item } from '../protocol/map.proto.js';
-import { Page } from './page.js';
+import { Page, recordBytes } from './page.js';
 import type { EntryInfo } from './page.js';
 
 /** A longer page is split, unless it has only one entry. */
@@ -141,14 +141,24 @@ export class PagedTable implements Table {
   /** Writes a whole record at the last key that was sought. */
   private putRecord(entry: Entry): void {
     const { pages, at, position } = this;
-    const { length } = pages[at]!;
+    const { length, count } = pages[at]!;
     const replaces = this.index >= 0;
     this.sought = undefined;
     if (!replaces) this.size++;
+    const followsLastKey = at === pages.length - 1 && position === count && count > 0;
+    if (followsLastKey && length + recordBytes(entry) > this.pageBytes) return this.putInNewLastPage(entry);
     if (!replaces && length > this.pageBytes) return this.putBeside(at, position, entry);
     const page = (pages[at] = pages[at]!.with(position, replaces, entry));
     if (page.length < length) this.merge(at);
     else this.split(at);
+  }
+
+  /** A snapshot is loaded in the order of its keys. Growing and splitting the last page would copy each record several times. */
+  private putInNewLastPage(entry: Entry): void {
+    const page = Page.withCapacity(Math.max(this.pageBytes, recordBytes(entry))).with(0, false, entry);
+    this.pages.at(-1)!.trim();
+    this.pages.push(page);
+    this.bounds.push(page.key(0));
   }
 
   /** A large value is not copied to make room for its neighbour. */
