@@ -18,6 +18,15 @@ export function hasUnknownOwner(cluster: Cluster, name: string): boolean {
   return isFrozen !== 0 && entryOf(cluster, `owner ${name}`)[1] < stamp;
 }
 
+/** The services that wait because a node has failed to stop them and is now absent, each with that node. */
+export function absentFailures(cluster: Cluster): [ServiceRecord, number][] {
+  return flagged(cluster).flatMap((record): [ServiceRecord, number][] => {
+    const nodeId = cluster.flag(record, 'failed');
+    const isWaiting = nodeId !== 0 && record.owner === 0 && !cluster.has(record, 'frozen');
+    return isWaiting && !cluster.isPresent(nodeId) ? [[record, nodeId]] : [];
+  });
+}
+
 export interface DerivedFlagsDependencies {
   readonly nodeId: number;
   fencing(): Fencing | undefined;

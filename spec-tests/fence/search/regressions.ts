@@ -111,6 +111,10 @@ export const REGRESSIONS: readonly Regression[] = [
     history: `majority 5 off ${manager} 5000 1: break 5 0, drain 1 4000, hang 5 20000`,
     owner: 2,
   })),
+  {
+    name: 'a service moves after a failed stop if its node leaves just after its fabric fencing',
+    history: 'majority 4 fabric rgmanager 20 201: jam 1 1751, power 2 2669, stop 1 215, start 2 settle',
+  },
 ];
 
 /** These need a built release. */
