@@ -2,7 +2,7 @@ import { finishSteps, isFromNode } from 'chorale/sdk/engine';
 import type { Logger, OrderedContext, OwnerId, ReplyTo, Steps, TurnQueue, Workers } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
-import parseTask, { parseText, unpack } from './configuration/parse-task.js';
+import parseTask, { PARAMETER_CALLED_NAME, parseText, unpack, upgradeProblem } from './configuration/parse-task.js';
 import type { Accepted, Parsed } from './configuration/parse-task.js';
 import { isPlain } from './configuration/sections.js';
 import { formatOf, mayUseAllNodes } from './configuration/text.js';
@@ -189,7 +189,7 @@ export class Loader {
   /** An earlier release ignores `base`, also of a proposal from before it joined, and takes `*` for the name of a node. */
   private objection(source: ConfigurationText, accepted: Accepted): SaError | undefined {
     if (accepted.hasParameterCalledName && !this.dependencies.rules.has('parametersCalledName'))
-      return needsUpgrade(source, 'a parameter or variable called "name" in a section');
+      return needsUpgrade(source, PARAMETER_CALLED_NAME);
     if (source.trial !== undefined && !this.dependencies.rules.has('trials'))
       return new SaError('ERR_NO_RESOURCES', 'a node of an earlier release has joined');
     if (this.dependencies.rules.has('storedDefinition')) return undefined;
@@ -283,8 +283,7 @@ function changedMeanwhile(): SaError {
 }
 
 function needsUpgrade({ file }: ConfigurationText, what: string): SaError {
-  const problem = `it has ${what}, and a member runs an earlier release: upgrade all nodes first`;
-  return new SaError('ERR_INVALID_PARAM', `${file}: ${problem}`);
+  return new SaError('ERR_INVALID_PARAM', upgradeProblem(file, what));
 }
 
 function isSameCall(one: ReplyTo, other: ReplyTo | undefined): boolean {

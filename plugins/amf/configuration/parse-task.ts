@@ -1,5 +1,6 @@
 import type { WorkerTask } from 'chorale/sdk/engine';
 import type { ConfigurationText } from '../messages.proto.js';
+import { withoutEscalationMarks } from './escalation.js';
 import { AmfConfigurationError, readForNodes } from './index.js';
 import { hasParameterCalledName } from './sections.js';
 import { formatOf, withoutOtherSections } from './text.js';
@@ -14,6 +15,13 @@ export interface Accepted {
 
 /** `problem` includes the file and line. */
 export type Parsed = Accepted | { readonly problem: string };
+
+export const PARAMETER_CALLED_NAME = 'a parameter or variable called "name" in a section';
+
+/** The reason to refuse a file that an earlier release would read differently. */
+export function upgradeProblem(file: string, what: string): string {
+  return `${file}: it has ${what}, and a member runs an earlier release: upgrade all nodes first`;
+}
 
 /** Parses and checks a configuration, which takes up to a second. */
 export function parseText({ text, file, nodes }: ConfigurationText): Parsed {
@@ -46,11 +54,21 @@ export default {
   module: import.meta.url,
   run(input: Input): Packed {
     const parsed = parseText(input);
-    if (!input.packs || 'problem' in parsed) return parsed;
+    if ('problem' in parsed) return parsed;
+    if (!input.packs) return forReleasedDaemon(parsed, input.file);
     const instancesByApplication = parsed.configuration.applications.map((one) => JSON.stringify(one.instances));
     return { ...withInstances(parsed, () => []), instancesByApplication };
   },
 } satisfies WorkerTask<Input, Packed>;
+
+/** A released daemon must get the configuration that its own parser would give, or none: its peers may still use that parser. */
+function forReleasedDaemon({ configuration, hasParameterCalledName }: Accepted, file: string): Parsed {
+  const refusal = (what: string): Parsed => ({ problem: upgradeProblem(file, what) });
+  if (hasParameterCalledName) return refusal(PARAMETER_CALLED_NAME);
+  const groups = configuration.applications.flatMap((one) => one.groups);
+  if (groups.some(({ apartFrom }) => apartFrom !== undefined)) return refusal('apartFrom');
+  return { configuration: withoutEscalationMarks(configuration) };
+}
 
 export function unpack({ instancesByApplication: texts, ...parsed }: Packed): Parsed {
   if (texts === undefined || 'problem' in parsed) return parsed;

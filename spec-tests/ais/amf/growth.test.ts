@@ -33,7 +33,6 @@ describe('AMF: large configurations', function () {
   it('reach the event loop unchanged from the thread that parses them', () => {
     for (const fileOf of Object.values(LARGE_FILES)) {
       const source = { file: 'amf', text: fileOf(3, '/bin/a') };
-      expect(parseTask.run(source), 'the result for a released daemon').to.deep.equal(parseText(source));
       const received = unpack(structuredClone(parseTask.run({ ...source, packs: true })));
       expect(received).to.have.property('configuration');
       expect(received).to.deep.equal(parseText(source));
