@@ -8,6 +8,8 @@ export interface Fault {
   readonly count: number;
   /** Of the last failure, in milliseconds since 1970. */
   readonly timeMs: number;
+  /** Orders the workload's failures, from 1 on. The times cannot, because the nodes' clocks differ. */
+  readonly sequence: number;
   readonly cause: string;
   /** The workload has left the node for these failures. */
   readonly hasMoved?: true;
@@ -47,9 +49,9 @@ export function noteInability(record: FaultRecord, failure: Failure, cannot: 'st
 export function noteSuccess(record: FaultRecord, node: string, action: 'start' | 'probe'): void {
   const known = faultOn(record, node);
   if (known === undefined || (action === 'probe' && known.cannot !== 'probe')) return;
-  const { count, timeMs, cause, hasMoved } = known;
+  const { count, timeMs, sequence, cause, hasMoved } = known;
   if (count === 0 || hasMoved) forgetFault(record, node);
-  else record.faults = { ...record.faults, [node]: { count, timeMs, cause } };
+  else record.faults = { ...record.faults, [node]: { count, timeMs, sequence, cause } };
 }
 
 /** @internal */
@@ -67,12 +69,15 @@ export function faultOn({ faults }: FaultRecord, node: string): Fault | undefine
 /** @internal Ranks a node for a workload; smaller is better. The nodes that it has given up come last, and take turns. */
 export function penaltyOf(record: FaultRecord, node: string): number {
   const fault = faultOn(record, node);
-  return fault?.hasMoved || fault?.cannot ? fault.timeMs : 0;
+  return fault?.hasMoved || fault?.cannot ? fault.sequence : 0;
 }
 
-function note(record: FaultRecord, { node, timeMs, cause }: Failure, rest: Omit<Fault, 'timeMs' | 'cause'>): void {
-  // The nodes' clocks differ, and the times must keep the order of the failures.
-  const latest = Math.max(0, ...Object.values(record.faults ?? {}).map((one) => one.timeMs));
-  const fault = { ...rest, timeMs: Math.max(timeMs, latest + 1), cause: cause.slice(0, MAX_CAUSE_LENGTH) };
+function note(
+  record: FaultRecord,
+  { node, timeMs, cause }: Failure,
+  rest: Omit<Fault, 'timeMs' | 'sequence' | 'cause'>,
+): void {
+  const latest = Math.max(0, ...Object.values(record.faults ?? {}).map((one) => one.sequence));
+  const fault = { ...rest, timeMs, sequence: latest + 1, cause: cause.slice(0, MAX_CAUSE_LENGTH) };
   record.faults = { ...record.faults, [node]: fault };
 }

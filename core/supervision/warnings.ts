@@ -35,9 +35,10 @@ export function supervisionWarnings(workloads: readonly Supervised[], nowMs: num
       // A semicolon would begin the remedy.
       const values = { name, node, cause: fault.cause.replaceAll(';', ',') };
       const times = count === 1 ? 'once' : `${count} times`;
+      // A clock that was far ahead must not keep the warning until its time has come.
+      const isRecent = Math.abs(nowMs - timeMs) < (count === 1 ? FIRST_FAILURE_MS : REPEATED_FAILURE_MS);
       if (cannot !== undefined) warnings.push(SUPERVISION.raise('workload-cannot-start', values));
-      else if (nowMs - timeMs < (count === 1 ? FIRST_FAILURE_MS : REPEATED_FAILURE_MS))
-        warnings.push(SUPERVISION.raise('workload-failing', { ...values, times, manager }));
+      else if (isRecent) warnings.push(SUPERVISION.raise('workload-failing', { ...values, times, manager }));
     }
     if (warnings.length >= MAX_WARNINGS) break;
   }

@@ -1,5 +1,7 @@
 // @simulation
 import { expect } from 'chai';
+import { countFailure, faultOn, noteInability, penaltyOf } from '../../../core/supervision/faults.js';
+import { supervisionWarnings } from '../../../core/supervision/warnings.js';
 import { ManagedByAmf, ManagedByRgmanager } from '../../sim/mutations/policy-managers.js';
 import type { Managed } from '../../sim/mutations/policy-managers.js';
 
@@ -26,6 +28,11 @@ async function historiesOf(world: Managed, skewMs: number): Promise<string[][]> 
   const engine = world.engine(1);
   const { events } = 'past' in engine ? engine.past : engine.supervision.history;
   expect(events.at(-1)!.timeMs).to.be.closeTo(Number(epochNs() / 1_000_000n), 60_000);
+  const skewedMs = Number(epochNs() / 1_000_000n) + skewMs;
+  expect(
+    events.some(({ timeMs }) => Math.abs(timeMs - skewedMs) < 120_000),
+    'an event of the wrong clock',
+  ).to.equal(true);
   return [1, 2, 3].map((nodeId) => world.history(nodeId));
 }
 
@@ -33,6 +40,28 @@ describe('the history with a wrong clock on one node', () => {
   for (const Manager of [ManagedByAmf, ManagedByRgmanager])
     it(`has the same events, order and reasons: ${Manager.name}`, async () => {
       const [expected] = await historiesOf(new Manager(1), 0);
-      for (const history of await historiesOf(new Manager(1), YEAR_MS)) expect(history).to.deep.equal(expected);
+      for (const skewMs of [YEAR_MS, -YEAR_MS])
+        for (const history of await historiesOf(new Manager(1), skewMs)) expect(history).to.deep.equal(expected);
     });
+});
+
+describe('a failure that was reported with a time in the future', () => {
+  const early = { node: 'n1', timeMs: 2 * YEAR_MS, cause: 'exit code 7' };
+  const later = { ...early, node: 'n2', timeMs: YEAR_MS };
+
+  it('prolongs no warning', () => {
+    const record = {};
+    for (const failure of [early, later]) countFailure(record, failure, true);
+    const nodes = ['n1', 'n2'].map((node) => ({ node, fault: faultOn(record, node), deadLink: undefined }));
+    const warningsAt = (nowMs: number): string[] =>
+      supervisionWarnings([{ manager: 'amf', name: 'web', isFrozen: false, nodes }], nowMs).map(({ text }) => text);
+    expect(warningsAt(YEAR_MS + 1000).join()).to.include('n2');
+    expect(warningsAt(YEAR_MS + 61_000)).to.deep.equal([]);
+  });
+
+  it('keeps the turn of its node', () => {
+    const record = {};
+    for (const failure of [early, later]) noteInability(record, failure, 'start');
+    expect(penaltyOf(record, 'n1')).to.be.above(0).and.below(penaltyOf(record, 'n2'));
+  });
 });

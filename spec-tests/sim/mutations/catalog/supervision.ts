@@ -134,7 +134,7 @@ export const supervisionMutations: readonly Mutation[] = [
     'two-nodes-take-turns',
     'a node that was given up comes last',
     'faults.ts',
-    '? fault.timeMs : 0',
+    '? fault.sequence : 0',
     '? 0 : 0',
     [RULES.moves],
   ),
