@@ -10,10 +10,15 @@ export interface ClusterConfParts {
   node(id: number): string;
   /** Further elements of the cluster. */
   readonly more: string;
+  /** The daemons run at their default priority. */
+  readonly isRealTime?: boolean;
 }
 
 /** Replaces the files of three nodes by a cluster.conf that loads the fence service. */
-export function writeClusterConf(cluster: TestCluster, { version = 1, node, more }: ClusterConfParts): void {
+export function writeClusterConf(
+  cluster: TestCluster,
+  { version = 1, node, more, isRealTime }: ClusterConfParts,
+): void {
   const [, port] = /port(?:: |=")(\d{4,})/.exec(readFileSync(cluster.configFile(1), 'utf8'))!;
   const ids = [1, 2, 3];
   const nodes = ids.map(
@@ -32,7 +37,7 @@ export function writeClusterConf(cluster: TestCluster, { version = 1, node, more
   </logging>
   <service name="chorale/cman" run_dir="${directory}"/>
   <service name="chorale/fence" ver="0" run_dir="${directory}" socket_prefix="${directory}/fenced"/>
-  <system state_dir="${cluster.stateDirectory(id)}" sched_rr="no" flight_recorder="${cluster.directory}/flight-${id}"/>
+  <system state_dir="${cluster.stateDirectory(id)}" sched_rr="${isRealTime ? 'yes' : 'no'}" flight_recorder="${cluster.directory}/flight-${id}"/>
 </cluster>
 `;
     writeFileSync(cluster.configFile(id), text, { mode: 0o600 });

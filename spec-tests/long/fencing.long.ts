@@ -1,5 +1,5 @@
 // @minutes 2
-// @needs fence_ifmib snmpd snmpget
+// @needs root fence_ifmib snmpd snmpget
 // @minutes-alone 0.5
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -124,6 +124,8 @@ describe('fencing with real agents and daemons', () => {
       node: () => '<fence><method name="power"><device name="pdu"/></method></fence>',
       more: `<fence_daemon clean_start="1" monitor_interval="0"/>
         <fencedevices><fencedevice name="pdu" agent="${agent}"/></fencedevices>`,
+      // Otherwise each ring thread competes with the compiler threads of three daemons that have just started.
+      isRealTime: true,
     });
     const daemons = await cluster.formed();
     const times: number[] = [];
