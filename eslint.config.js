@@ -102,6 +102,7 @@ const programs = {
   'sdk/index.ts': [...level1, 'host', 'node', 'sdk', 'coordination/defined', 'coordination/protocol'],
   cli,
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
+  // The commands of plugins push their edits of corosync.conf through it.
   'cli/commands/edit-cluster-file.ts': [...cli, 'management/cli'],
   'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
   // The HTTP routes check their input as the client library does.
