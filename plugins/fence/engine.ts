@@ -188,6 +188,11 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return status.nodes.some((node) => node.nodeId === nodeId && !isUnprotected(node, status));
   }
 
+  /** @internal */
+  hasMethod(nodeId: number): boolean {
+    return this.local.configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
+  }
+
   isPresumed(nodeId: number): boolean {
     return this.state.isPresumed(nodeId);
   }

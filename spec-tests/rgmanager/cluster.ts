@@ -71,6 +71,10 @@ export interface ManagerClusterOptions {
   readonly seed?: number;
   /** Default: true. */
   readonly hasFence?: boolean;
+  /** Further attributes of `<fence_daemon>`. */
+  readonly fenceDaemon?: Attributes;
+  /** This node has no fence method. */
+  readonly withoutMethod?: number;
   /** False: every partition is quorate, as with `two_node`. */
   readonly hasQuorum?: boolean;
   /** The keys of the `quorum` section. Default: a plain majority. */
@@ -186,12 +190,16 @@ export class ManagerCluster {
   configure(rm: readonly ClusterElement[], nodeIds = this.ids, version = ++this.version): void {
     const fence = (port: string) => element('method', { name: '1' }, element('device', { name: 'power', port }));
     const nodes = this.ids.map((id) =>
-      element('clusternode', { name: `n${id}`, nodeid: `${id}` }, element('fence', {}, fence(`${id}`))),
+      element(
+        'clusternode',
+        { name: `n${id}`, nodeid: `${id}` },
+        element('fence', {}, ...(id === this.options.withoutMethod ? [] : [fence(`${id}`)])),
+      ),
     );
     const root = element(
       'cluster',
       { name: 'test', config_version: `${version}` },
-      element('fence_daemon', { post_join_delay: '3' }),
+      element('fence_daemon', { post_join_delay: '3', ...this.options.fenceDaemon }),
       element('clusternodes', {}, ...nodes),
       element('fencedevices', {}, element('fencedevice', { name: 'power', agent: 'fence_power' })),
       element('rm', { status_poll_interval: '1', ...this.options.attributes }, ...rm),

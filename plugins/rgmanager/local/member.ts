@@ -298,7 +298,8 @@ export class Member {
     // The domain forgets a fabric fencing when the node's fence service ends, which can be before the failure is cleared.
     for (const [{ policy }, nodeId] of absentFailures(cluster)) {
       const isWanted = this.dependencies.configurations.definitionOf(policy.name)?.fencesOnStopFailure === true;
-      if (isWanted && fencing?.hasStopped?.(nodeId) !== true) fencing?.demand(nodeId);
+      // A victim that nothing can fence would block all takeovers, and not only this service.
+      if (isWanted && fencing?.hasMethod?.(nodeId) && !fencing.hasStopped?.(nodeId)) fencing.demand(nodeId);
     }
     for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
       // A node on the ring has only lost its engine, which finds the services again when it restarts.
