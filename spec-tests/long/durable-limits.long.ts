@@ -7,7 +7,7 @@ import type { Cluster } from 'chorale';
 import { ChoraleNodes } from '../../bench/coordination/chorale-nodes.js';
 import { outage } from '../../bench/coordination/measure.js';
 import { NODES, Servers } from '../../bench/coordination/system.js';
-import { statusField, usageOf } from '../../bench/ring/proc.js';
+import { statusField } from '../../bench/ring/proc.js';
 import { eventually } from '../support/wait.js';
 
 const KEYS = 100_000;
@@ -37,13 +37,6 @@ describe('a map of 100,000 keys and 256 MiB @alone', function () {
     if (value !== undefined || emptyFailoverMs !== undefined)
       expect(Buffer.from(value!)).to.deep.equal(valueOf(KEYS - 1));
     return Math.round(performance.now() - began);
-  }
-
-  async function areIdle(...ids: number[]): Promise<boolean> {
-    const cpuSeconds = (): number => ids.reduce((sum, id) => sum + usageOf(servers.pid(id)).cpuSeconds, 0);
-    const before = cpuSeconds();
-    await sleep(1000);
-    return cpuSeconds() - before < 0.25;
   }
 
   /** The median of three. */
@@ -115,8 +108,6 @@ describe('a map of 100,000 keys and 256 MiB @alone', function () {
 
   it('restarts a node from its disk in under 5 s', async () => {
     await servers.kill(3);
-    // In production their snapshots and digests after the flood do not take this node's CPUs.
-    await eventually('idle peers', () => areIdle(1, 2), 60_000);
     const ms = await start(3);
     report(`restart: ${ms} ms`);
     expect(ms).to.be.below(5000);
