@@ -129,7 +129,7 @@ export class LocalCopy<S> {
   checkpoint(done: () => void): void {
     const { machine, downgrade } = this;
     downgrade.update(machine.applied);
-    if (!downgrade.awaitsSnapshot || this.isLoading || !this.mayCompact() || this.log.health.state !== 'ok')
+    if (!downgrade.awaitsSnapshot || !this.mayCompact() || this.log.health.state !== 'ok')
       return this.replay.storeNow(done);
     machine.save(() => {
       downgrade.update(machine.applied);
@@ -248,6 +248,8 @@ export class LocalCopy<S> {
   }
 
   private mayCompact(): boolean {
+    // A snapshot that began during the replay would slow it down, and leave most of the log in place.
+    if (this.isLoading) return false;
     const { health, durableIndex, sizes } = this.log;
     const canWait = health.state === 'ok' && durableIndex > 0 && sizes.entries < KEPT_LOG_BYTES;
     return !this.replay.isPending && (this.stopped === undefined || !canWait);

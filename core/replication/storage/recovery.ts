@@ -9,7 +9,8 @@ import type { SegmentId, SnapshotFile } from './format.js';
 import { SnapshotCursor } from './snapshot-file.js';
 import type { Steps } from './steps.js';
 
-const READ_BYTES = 4 * 1024 * 1024;
+/** A segment ends a little beyond 4 MiB, and must be copied if it takes several reads. */
+const READ_BYTES = 8 * 1024 * 1024;
 
 export interface Segment extends SegmentId {
   /** The index of the log's last entry when the segment began. */
