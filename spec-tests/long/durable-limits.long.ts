@@ -77,6 +77,11 @@ describe('a map of 100,000 keys and 256 MiB @alone', function () {
     nodes = await ChoraleNodes.start(servers, directory, false, 'budget {\n  map: 265 MiB\n}\n');
     cluster = await eventually('the daemon', () => nodes.connect(2).catch(() => undefined));
     await cluster.map.set(keyOf(0), 'probe');
+    // A node that has never had the state cannot stand in for the one that is killed.
+    for (const node of NODES) {
+      await using client = await eventually('the daemon', () => nodes.connect(node).catch(() => undefined));
+      await client.map.set(keyOf(0), 'probe');
+    }
     emptyFailoverMs = await failoverMs();
     const began = performance.now();
     await fill(KEYS);
