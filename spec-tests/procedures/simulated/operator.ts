@@ -24,6 +24,8 @@ const REFUSAL_MS = 5000;
 const STOP_ALL_MS = 5000;
 /** The time from a daemon's end to its next start: a restart of the unit, or a reboot. */
 const DOWNTIME_MS = [300, 15_000] as const;
+/** The others have a new ring by this time after a graceful stop. */
+const RING_CHANGE_MS = 50;
 /** Whatever keeps `chorale recover` from lowering the expected votes. */
 const UNFORCIBLE = /^device \{\nmodel[^}]*\}[^}]*\}\n|^allow_downscale.*\n/m;
 
@@ -115,7 +117,7 @@ export class SimulatedOperator implements Operator {
   async start(host: number): Promise<void> {
     const { cluster } = this;
     const isAlone = cluster.daemons.length === 0;
-    if (!this.farBehind.has(host)) this.workloads.writeBallast(false).catch(() => undefined);
+    if (!this.farBehind.has(host)) this.writeBallast().catch(() => undefined);
     for (const { id, daemon } of cluster.hosts) if (daemon === undefined) this.farBehind.add(id);
     // Hosts that start much later than the others meet startup fencing, by design.
     await cluster.sleep(isAlone ? cluster.random.uniform(300, 2000) : cluster.random.logUniform(...DOWNTIME_MS));
@@ -278,6 +280,12 @@ export class SimulatedOperator implements Operator {
       () => this.cluster.when(async () => (obstacles = await check()).length === 0),
       () => obstacles.join(', '),
     );
+  }
+
+  /** One entry stands for seconds of changes. A member that missed one in flight would fetch far more than can really be in flight. */
+  private async writeBallast(): Promise<void> {
+    await this.cluster.sleep(RING_CHANGE_MS);
+    await this.workloads.writeBallast(false);
   }
 
   private without(hosts: readonly number[]): number[] {
