@@ -11,6 +11,12 @@ const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */
 const NO_FILE: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ELOOP', 'ENXIO']);
 
+interface Writer {
+  readonly nodeId: number;
+  /** Rejects unless this process has the lock of the state directory. */
+  readonly holdLock?: (() => Promise<void>) | undefined;
+}
+
 /**
  * The state directory of a running node: one file per key, readable only by its owner, with Corosync's format and names (`ringid_1`).
  * Other threads write it, so that a hanging disk does not stall the ring.
@@ -23,10 +29,9 @@ export class FileDisk implements Disk {
   /** The device of the directory's file system at start. */
   private readonly device: number | undefined;
 
-  /** @param holdLock rejects unless this process has the lock of the state directory */
   constructor(
     directory: string,
-    private readonly holdLock?: () => Promise<void>,
+    private readonly writer?: Writer,
   ) {
     this.directory = resolve(directory);
     this.device = deviceOf(this.directory);
@@ -60,8 +65,10 @@ export class FileDisk implements Disk {
 
   private async replace(path: string, bytes: Uint8Array): Promise<void> {
     await checkMounted(this.directory, this.device);
-    await this.holdLock?.();
-    if (!(await overwrite(path, bytes))) await replaceFile(path, bytes);
+    await this.writer?.holdLock?.();
+    if (await overwrite(path, bytes)) return;
+    // Nodes that share the directory also share some keys, and one must not rename another's unfinished file.
+    await replaceFile(path, bytes, this.writer && { temporary: `${path}.${this.writer.nodeId}.new` });
   }
 }
 

@@ -59,6 +59,19 @@ describe('file disk', () => {
     expect(statSync(join(directory, 'long')).ino).not.to.equal(long);
   });
 
+  it('lets nodes that share the directory replace one file at the same time', async () => {
+    const disks = [1, 2, 3].map((nodeId) => new FileDisk(directory, { nodeId }));
+    const contents = disks.map((_, at) => Buffer.alloc(5000 + at, at));
+    for (let round = 0; round < 10; round++) {
+      const errors = await Promise.all(
+        disks.map((one, at) => new Promise((done) => one.write('rgmanager.flags', contents[at]!, done))),
+      );
+      expect(errors.filter(Boolean)).to.deep.equal([]);
+      expect(contents).to.deep.include(disk.read('rgmanager.flags'));
+    }
+    expect(readdirSync(directory)).to.deep.equal(['rgmanager.flags']);
+  });
+
   it('waits for no pipe, and puts a file in its place', async () => {
     execFileSync('mkfifo', [join(directory, 'ringid_1')]);
     expect(() => disk.read('ringid_1')).to.throw(/not a regular file/);

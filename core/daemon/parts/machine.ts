@@ -38,8 +38,9 @@ export const loggingPart = definePart('logging', (daemon): Part => {
 
 /** The state directory, and the machine's clock and entropy. */
 export const machinePart = definePart('machine', (daemon): Part => {
-  const { system, file } = daemon.config;
-  const { stateLock, disk = new FileDisk(system.stateDir, stateLock?.hold) } = daemon.get(dependencies.options);
+  const { system, file, localNode } = daemon.config;
+  const { stateLock, disk = new FileDisk(system.stateDir, { nodeId: localNode.nodeId, holdLock: stateLock?.hold }) } =
+    daemon.get(dependencies.options);
   const written = new WriteBehindStore(disk, nodeClock, daemon.log);
   const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
   return {
