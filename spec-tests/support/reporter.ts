@@ -38,7 +38,7 @@ class Reporter extends Mocha.reporters.Base {
       // The full report comes at the end, which an interrupted run does not reach.
       console.log(`FAILED: ${test.titlePath().join(' › ')}: ${String(error.message).slice(0, 500)}`);
       // Chai's message abbreviates a list of violations to "[ Array(1) ]". Mocha has turned the whole value into text.
-      if (typeof error.actual === 'string') console.log(`  actual: ${error.actual.slice(0, 2000)}`);
+      if (typeof error.actual === 'string') console.log(`  actual: ${abridged(error.actual)}`);
       rows.add(test.file ?? '', test.title, false);
     });
     // The title of a skipped suite says what it needs.
@@ -71,3 +71,8 @@ class Reporter extends Mocha.reporters.Base {
 
 // By a name, because Mocha would load a file with `require`, which knows no TypeScript.
 Object.assign(Mocha.reporters, { project: Reporter });
+
+/** Keeps both ends: a list begins with the first violation, and a daemon's log ends with the cause. */
+function abridged(text: string): string {
+  return text.length <= 5000 ? text : `${text.slice(0, 1000)}\n[…]\n${text.slice(-4000)}`;
+}
