@@ -9,6 +9,8 @@ import { endProcess } from './end-process.js';
 import { programFile, readmeCommand } from './program-file.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
+/** The examples' own value suits an idle machine. Here a short stall would cause a failover that no test expects. */
+const HOST_TIMEOUT_MS = 3000;
 
 /** A process of an example, and what it has printed so far. */
 export class ExampleProcess {
@@ -71,11 +73,12 @@ export class ExampleRun {
     const own = config
       .replace(`/tmp/${name}-example`, join(this.directory, 'state'))
       .replace(`../../dist/examples/${name}/index.js`, programFile(join(example, 'index.ts')).at(-1)!)
+      .replace(/host_timeout: \d+/, `host_timeout: ${HOST_TIMEOUT_MS}`)
       .replace(/mcastport: \d+/, `mcastport: ${reservePort()}`);
     this.copyApplications(example);
-    // These nodes restart often, so they skip the waits and work that only pay off for a long-running node.
-    const quick = 'totem {\ntoken: 1000\ntoken_coefficient: 0\n}\n';
-    writeFileSync(join(this.directory, 'corosync.conf'), `${own}\n${quick}`);
+    // Real-time daemons that start together would starve those of parallel tests, whose leases then expire.
+    const priority = 'system {\nsched_rr: no\n}\n';
+    writeFileSync(join(this.directory, 'corosync.conf'), `${own}\n${priority}`);
   }
 
   /** Maps an example's port to one that does not collide with parallel tests. */
