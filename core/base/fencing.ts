@@ -68,12 +68,12 @@ export interface Fencing {
    * request, and gets true. A request whose attempt fails is not repeated. `by` appears in the history.
    */
   request?(nodeId: number, by: string): boolean;
+  /** @internal Like `request`, for an absent node outside the domain that may have left work running. */
+  requestAbsent?(nodeId: number, by: string): boolean;
   /** @internal The reason why `request` spares this member: the others would not keep quorum. */
   obstacleToRequest?(nodeId: number): string | undefined;
   /** The configuration in use has a fence method or a watchdog for the node. */
   canFence?(nodeId: number): boolean;
-  /** @internal It has a fence method. A watchdog cannot fence a node that has left the domain. */
-  hasMethod?(nodeId: number): boolean;
   /**
    * The node is `fenced` only because startup fencing has waited for a watchdog that no member saw armed. If its daemon stopped
    * gracefully, the node was not reset, and what it left running still runs. An agent or an operator's acknowledgement ends that.

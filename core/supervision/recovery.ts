@@ -20,9 +20,16 @@ export interface StopFailureFencingOptions {
   fencing(): Fencing | undefined;
   /** By node: a workload that it has failed to stop, and that asks for fencing then. */
   failures(): ReadonlyMap<number, string>;
+  /** The same for absent nodes, from stored failures. */
+  absentFailures?(): ReadonlyMap<number, string>;
 }
 
-/** @internal Has nodes fenced that cannot stop a workload, if the others keep quorum. A request that fails is repeated with growing pauses. */
+/**
+ * Has nodes fenced that cannot stop a workload, if the others keep quorum. A request that fails is repeated with growing pauses.
+ * Invariant: only that workload waits for this fencing. So it is never a `demand`, for which all takeovers wait.
+ *
+ * @internal
+ */
 export class StopFailureFencing {
   private readonly timer: Timer;
   private readonly requests = new Map<number, { readonly count: number; readonly nextAt: number }>();
@@ -44,12 +51,19 @@ export class StopFailureFencing {
   }
 
   private check(): void {
-    const { clock, fencing, failures } = this.options;
-    const failed = failures();
+    const { clock, fencing, failures, absentFailures } = this.options;
+    const absent = absentFailures?.() ?? new Map<number, string>();
+    const present = failures();
+    const failed = new Map([...absent, ...present]);
     for (const nodeId of this.requests.keys()) if (!failed.has(nodeId)) this.requests.delete(nodeId);
     for (const [nodeId, workload] of failed) {
       const { count = 0, nextAt = 0 } = this.requests.get(nodeId) ?? {};
-      if (clock.now() < nextAt || fencing()?.request?.(nodeId, `a failed stop of ${workload}`) !== true) continue;
+      if (clock.now() < nextAt) continue;
+      const by = `a failed stop of ${workload}`;
+      const isSent =
+        (present.has(nodeId) && fencing()?.request?.(nodeId, by)) ||
+        (absent.has(nodeId) && fencing()?.requestAbsent?.(nodeId, by));
+      if (isSent !== true) continue;
       this.requests.set(nodeId, { count: count + 1, nextAt: clock.now() + retryPauseMs(count) });
     }
     // Quorum and the fence domain change without a call of `wake`.

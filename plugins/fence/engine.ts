@@ -170,11 +170,26 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   request(nodeId: number, by: string): boolean {
-    const sender = this.local.domain?.executorsAgainst(nodeId)[0];
-    const isDue = this.context.quorum.quorate && this.stateOf(nodeId) === 'member' && this.canFence(nodeId);
-    if (sender !== this.nodeId || !isDue) return false;
+    if (!this.context.quorum.quorate || this.stateOf(nodeId) !== 'member' || !this.canFence(nodeId)) return false;
     if (this.obstacleToRequest(nodeId) !== undefined) return false;
-    this.command(Operations.fence, { node: nodeId, by, basis: basisOf(this.local.domain!) });
+    return this.sendRequest(nodeId, by);
+  }
+
+  /** @internal */
+  requestAbsent(nodeId: number, by: string): boolean {
+    const { domain, configuration } = this.local;
+    // Without this rule, a request that is delivered on a later ring could hit a node that has returned.
+    if (!domain?.isComplete || !domain.rules.has('quorumBudget')) return false;
+    if (domain.members.includes(nodeId) || this.stateOf(nodeId) !== 'outside' || this.hasStopped(nodeId)) return false;
+    // A watchdog cannot fence a node that has left the domain.
+    const hasMethod = configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
+    return hasMethod && this.context.quorum.quorate && this.sendRequest(nodeId, by);
+  }
+
+  private sendRequest(nodeId: number, by: string): boolean {
+    const { domain } = this.local;
+    if (domain?.executorsAgainst(nodeId)[0] !== this.nodeId) return false;
+    this.command(Operations.fence, { node: nodeId, by, basis: basisOf(domain) });
     return true;
   }
 
@@ -186,11 +201,6 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   canFence(nodeId: number): boolean {
     const { status } = this;
     return status.nodes.some((node) => node.nodeId === nodeId && !isUnprotected(node, status));
-  }
-
-  /** @internal */
-  hasMethod(nodeId: number): boolean {
-    return this.local.configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
   }
 
   isPresumed(nodeId: number): boolean {

@@ -30,6 +30,7 @@ import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { ServiceCarriers } from './local/carrier.js';
 import { Configurations } from './local/configurations.js';
+import { absentFailures } from './local/derived-flags.js';
 import { Drain, handoverStepOf } from './local/drain.js';
 import { Executor } from './local/executor.js';
 import { FlagStore } from './local/flag-store.js';
@@ -103,6 +104,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     clock: this.clock,
     fencing: () => this.member.fencing,
     failures: () => this.failedStops,
+    absentFailures: () => this.absentFailedStops,
   });
   private readonly followers = new Set<OwnerId>();
   private readonly callers = new Map<number, (result: RequestResult) => void>();
@@ -402,6 +404,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     yield;
     this.member.update();
     this.retries.update();
+    if (this.absentFailedStops.size > 0) this.stopFailures.wake();
     this.carriers.watch.wake();
   }
 
@@ -423,6 +426,11 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       }
     }
     return failures;
+  }
+
+  private get absentFailedStops(): Map<number, string> {
+    const failures = absentFailures(this.cluster).map(([{ policy }, nodeId]) => [nodeId, policy.name] as const);
+    return new Map(failures.filter(([, name]) => this.configurations.definitionOf(name)?.fencesOnStopFailure));
   }
 
   private serveClients(): void {

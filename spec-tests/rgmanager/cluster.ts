@@ -104,6 +104,8 @@ export class ManagerCluster {
   readonly duplicates: string[] = [];
   behaviour: (call: Call) => Behaviour = () => 'works';
   canFence = true;
+  /** By node: the time that it takes to read its configuration. */
+  readonly loadMs = new Map<number, number>();
   /** The output of `ip -brief address show`. */
   links: (nodeId: number) => string = () => '';
   /** Their fencing has no effect, like the wait for a watchdog that was disarmed. */
@@ -241,7 +243,12 @@ export class ManagerCluster {
         const end = (file: string): void => this.killDetached(nodeId, identityOf(file));
         const agents = this.options.verifiesStops === true ? verifiedAgents(context, plain, end) : plain;
         const environment: Environment = {
-          load: (keys, done) => done(documentOf(keys).root, readConfiguration(documentOf(keys))),
+          load: (keys, done) => {
+            const finish = (): void => done(documentOf(keys).root, readConfiguration(documentOf(keys)));
+            const delayMs = this.loadMs.get(nodeId);
+            if (delayMs === undefined) finish();
+            else clock.timer(finish).start(delayMs);
+          },
           createRunner: (events) => new LocalRunner(agents, clock, log, events, context.turns),
         };
         Object.assign(context.service?.<object>('fence') ?? {}, { isPresumed: (id: number) => this.presumed.has(id) });

@@ -23,7 +23,9 @@ export function absentFailures(cluster: Cluster): [ServiceRecord, number][] {
   return flagged(cluster).flatMap((record): [ServiceRecord, number][] => {
     const nodeId = cluster.flag(record, 'failed');
     const isWaiting = nodeId !== 0 && record.owner === 0 && !cluster.has(record, 'frozen');
-    return isWaiting && !cluster.isPresent(nodeId) ? [[record, nodeId]] : [];
+    // Until all nodes have answered the probe, one of them may bring a newer flag.
+    const isKnown = !cluster.isProbing(record);
+    return isWaiting && isKnown && !cluster.isPresent(nodeId) ? [[record, nodeId]] : [];
   });
 }
 

@@ -8,7 +8,7 @@ import type { Introduction } from '../model/membership.js';
 import { mergeFlags } from '../model/state.js';
 import type { Presence } from '../model/state.js';
 import type { Configurations } from './configurations.js';
-import { DerivedFlags, absentFailures } from './derived-flags.js';
+import { DerivedFlags } from './derived-flags.js';
 import type { Executor } from './executor.js';
 import type { FlagStore } from './flag-store.js';
 import { MAX_TEXT_LENGTH } from './jobs.js';
@@ -295,12 +295,6 @@ export class Member {
     const { fencing, released } = this;
     for (const [record, nodeId] of this.derived.absentOwners(cluster))
       if (!cluster.has(record, 'frozen')) fencing?.demand(nodeId);
-    // The domain forgets a fabric fencing when the node's fence service ends, which can be before the failure is cleared.
-    for (const [{ policy }, nodeId] of absentFailures(cluster)) {
-      const isWanted = this.dependencies.configurations.definitionOf(policy.name)?.fencesOnStopFailure === true;
-      // A victim that nothing can fence would block all takeovers, and not only this service.
-      if (isWanted && fencing?.hasMethod?.(nodeId) && !fencing.hasStopped?.(nodeId)) fencing.demand(nodeId);
-    }
     for (const [nodeId, { isNeeded }] of lostNodes(cluster)) {
       // A node on the ring has only lost its engine, which finds the services again when it restarts.
       const isOnRing = this.dependencies.context.ring.servicesOf?.(nodeId) !== undefined;
