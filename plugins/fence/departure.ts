@@ -16,7 +16,14 @@ export function checkFencing(
     const obstacle = `node ${nameOf(self)} has DLM lockspaces or GFS2 mounts, and would be fenced; release them first`;
     return { obstacle, isPermanent: true };
   }
-  const [pending] = state.cases;
+  // An absent node outside the domain has no vote to lose, and no takeover waits for its request.
+  const pending = state.cases.find(
+    ([nodeId, { reason, before }]) =>
+      reason !== 'requested' ||
+      before !== 'outside' ||
+      local.domain?.members.includes(nodeId) !== false ||
+      isRemoved(nodeId),
+  );
   if (pending === undefined) return {};
   const [victim, { failures }] = pending;
   const name = nameOf(victim);

@@ -85,7 +85,7 @@ export function serveRequests(server: OperationServer): void {
     return LATER;
   });
   server.ordered(Operations.acknowledge, ({ node, by }, domain, cause) => {
-    if (domain.state.stateOf(node) !== 'victim')
+    if (!domain.acceptsAcknowledgement(node))
       throw new SaError('ERR_NOT_EXIST', 'the node is not waiting to be fenced: see "chorale fence status"');
     domain.fenced(node, 'operator', `acknowledged by ${limited(by)}`, cause);
     return {};

@@ -33,6 +33,8 @@ export class Domain {
   private startupWatchdogMs = 0;
   /** The nodes that this ring has fenced. Reports that were sent earlier still list them. */
   readonly fencedHere = new Set<number>();
+  /** By node: the requests that have failed on this ring since its last fencing. Their caller may repeat them. */
+  private readonly failedRequests = new Map<number, number>();
 
   constructor(
     readonly state: DomainState,
@@ -82,7 +84,15 @@ export class Domain {
     // A daemon that has just started would need longer to start an agent.
     const ready = all.filter((nodeId) => this.nodes.get(nodeId)!.ready);
     const executors = ready.length > 0 ? ready : all;
-    return attempt?.executor ?? executors[Math.floor(failures / ATTEMPTS_PER_EXECUTOR) % executors.length];
+    const turn = Math.floor((failures + (this.failedRequests.get(victim) ?? 0)) / ATTEMPTS_PER_EXECUTOR);
+    return attempt?.executor ?? executors[turn % executors.length];
+  }
+
+  /** An absent node whose request has failed is a victim only during each repetition, which an operator cannot wait for. */
+  acceptsAcknowledgement(nodeId: number): boolean {
+    return (
+      this.state.stateOf(nodeId) === 'victim' || (this.failedRequests.has(nodeId) && !this.members.includes(nodeId))
+    );
   }
 
   /** The time within which the node's watchdog resets it; 0 if it has none. */
@@ -189,6 +199,7 @@ export class Domain {
     delete record.case;
     record.state = 'fenced';
     this.fencedHere.add(nodeId);
+    this.failedRequests.delete(nodeId);
     // The agent has hit this run, so only a later one is a restart.
     if (this.hasServed(nodeId)) record.run = this.nodes.get(nodeId)!.run;
     record.lastFence = { ...cause, how };
@@ -327,6 +338,8 @@ export class Domain {
   }
 
   private withdraw(nodeId: number, record: NodeRecord, cause: Cause): void {
+    if (this.rules.has('countsFailedRequests'))
+      this.failedRequests.set(nodeId, (this.failedRequests.get(nodeId) ?? 0) + 1);
     record.state = record.case!.before;
     delete record.case;
     this.publish({ ...cause, nodeId, kind: 'averted', text: 'the request has failed, and is not repeated' });

@@ -386,6 +386,8 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   private publish(happened: FenceEvent): void {
     const json = JSON.stringify(happened);
     if (happened.kind === 'fenced' && happened.nodeId === this.nodeId) this.local.wasFenced();
+    // A demand has no effect during a request, so it must be possible again when that has failed.
+    if (happened.kind === 'averted') this.demanded.delete(happened.nodeId);
     for (const follower of this.followers) this.notify(follower, event, { json });
     const line = logLineOf(happened, this.nameOf(happened.nodeId));
     if (line !== undefined) this.log.log(...line);

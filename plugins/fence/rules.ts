@@ -12,6 +12,8 @@ export const SINCE = {
   memberLists: 3,
   /** A manager's request is void if the ring or its victims have changed since the votes were counted. */
   quorumBudget: 4,
+  /** Failed requests count for the executor's turn, and allow the acknowledgement of an absent node. */
+  countsFailedRequests: 4,
 } as const;
 
 export type FenceRules = Rules<keyof typeof SINCE>;
