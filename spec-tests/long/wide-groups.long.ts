@@ -6,7 +6,14 @@ import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
 import { SimulatedRings } from '../sim/harness/rings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { runRingVote } from '../sim/mutations/ring-vote-run.js';
-import { RingsRun, runBusyRings, runGatewayPairs, runLateGateway, runRings } from '../sim/mutations/rings-run.js';
+import {
+  RingsRun,
+  runBriefSplit,
+  runBusyRings,
+  runGatewayPairs,
+  runLateGateway,
+  runRings,
+} from '../sim/mutations/rings-run.js';
 import { runWideList } from '../sim/mutations/wide-list-run.js';
 import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';
@@ -23,6 +30,7 @@ describe('several rings in the simulator', function () {
     ['them when several gateways fail under load', runBusyRings, 2 * SEEDS],
     ['them when two rings lose a gateway each', runGatewayPairs, SEEDS / 5],
     ['them when a gateway becomes active behind its ring', runLateGateway, SEEDS / 5],
+    ['them when the backbone splits briefly', runBriefSplit, SEEDS / 5],
     ['W8 under every quorum rule', runRingVote, SEEDS / 5],
     ['W9 while the list of wide groups changes', runWideList, SEEDS / 10],
   ] as const) {

@@ -42,6 +42,10 @@ export class Sequencer {
   private continuing: readonly number[] = [];
   /** A message is known to have been lost with the other members. */
   private hasGap = false;
+  /** All members of `backbone` were in its recovery, so this log has all that it has ordered. */
+  private hasWholeRing = false;
+  /** The gateways whose states must show that they have ordered nothing since then. */
+  private unconfirmed: readonly number[] = [];
   private forming: (Backbone & { readonly states: Map<number, GatewayState> }) | undefined;
 
   constructor(
@@ -66,7 +70,13 @@ export class Sequencer {
     this.isStable = false;
     // A gateway that was paused would make the nodes of its old state join, only to leave at their admission.
     const isReturning = this.stayed.length === 1 && this.claims.size > 1 && members.length > 1;
-    if (isReturning || this.mayBeStale(isBacklogShared)) {
+    const lost = [...this.claims.keys()].filter((gateway) => !this.stayed.includes(gateway));
+    this.hasWholeRing ||= lost.length === 0 && !this.hasGap;
+    const mayBeStale = this.unconfirmed.length > 0 || this.mayBeStale(isBacklogShared);
+    // A ring that only some gateways have installed separates them without any loss.
+    const canConfirm = this.hasWholeRing && lost.every((gateway) => members.includes(gateway));
+    this.unconfirmed = mayBeStale && canConfirm ? lost : [];
+    if (isReturning || (mayBeStale && !canConfirm)) {
       this.state.nodes.clear();
       this.log = this.emptyLog();
     }
@@ -132,6 +142,26 @@ export class Sequencer {
     });
   }
 
+  /** Whether another ring has batches of a present node that this log lacks. Call it before the states are merged. */
+  private lacksBatchesOf({ claim, nodes }: GatewayState): boolean {
+    if (claim?.ring === this.ring) return false;
+    return nodes.some(({ nodeId, run, taken }) => {
+      const record = this.state.nodes.get(nodeId);
+      return record?.isPresent === true && record.run === run && record.taken < taken;
+    });
+  }
+
+  /** Whether another side sees a node of the own ring stay through the merge. */
+  private staysFor({ nodes }: GatewayState): boolean {
+    return nodes.some(
+      (one) => one.ring === this.ring && one.isPresent && sameRecord(one, this.state.nodes.get(one.nodeId)),
+    );
+  }
+
+  private sharesLastRing({ lastRepresentative, lastSeq }: GatewayState): boolean {
+    return sameRing({ representative: lastRepresentative, seq: lastSeq }, this.backbone!.ringId);
+  }
+
   private emptyLog(): WideLog {
     return new WideLog(outsidePosition(this.entropy.below(2 ** 32), this.entropy.below(2 ** 32)));
   }
@@ -176,10 +206,16 @@ export class Sequencer {
     const changed = [...mergeRecords(states).values()]
       .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
       .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
+    const ahead = states.filter((other) => this.lacksBatchesOf(other));
     this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
-    if (states.some((other) => this.isBehind(other))) this.log = new WideLog(this.log.head);
+    // The backbone can split and merge before either side has logged the other's leave. An admission then marks the difference.
+    const hasHiddenGap = ahead.some((other) => this.staysFor(other));
+    const isInDoubt = this.unconfirmed.some((gateway) => !this.sharesLastRing(forming.states.get(gateway)!));
+    if (hasHiddenGap || isInDoubt || states.some((other) => this.isBehind(other)))
+      this.log = new WideLog(this.log.head);
     this.stayed = isTransitional ? this.continuing : members;
-    this.hasGap = false;
+    this.hasGap = this.hasWholeRing = false;
+    this.unconfirmed = [];
     this.forming = undefined;
     this.backbone = { ringId, members };
     this.isStable = !isTransitional;

@@ -1,7 +1,13 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { runBusyRings, runGatewayPairs, runLateGateway, runRings } from '../../sim/mutations/rings-run.js';
+import {
+  runBriefSplit,
+  runBusyRings,
+  runGatewayPairs,
+  runLateGateway,
+  runRings,
+} from '../../sim/mutations/rings-run.js';
 import { runWideList } from '../../sim/mutations/wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
@@ -9,7 +15,8 @@ describe('wide groups under random faults', function () {
   this.timeout(120_000);
 
   // With seed 27 a gateway resumes while its partner fails. With seed 1049 one becomes active before it has delivered its own admission.
-  for (const seed of [27, 1049, ...seeds(16).map((seed) => seed + 1)]) {
+  // With seed 1132 a replacement gateway stops when only some of the others have installed its backbone ring.
+  for (const seed of [27, 1049, 1132, ...seeds(16).map((seed) => seed + 1)]) {
     it(`keep W1 to W7 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });
@@ -25,6 +32,12 @@ describe('wide groups under random faults', function () {
   for (const seed of [1, 3, 4, 12]) {
     it(`keep them when two rings lose a gateway each, with seed ${seed}`, async () => {
       expect((await runGatewayPairs(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of [2, 5, 7]) {
+    it(`keep them when the backbone splits briefly, with seed ${seed}`, async () => {
+      expect((await runBriefSplit(seed)).violations).to.deep.equal([]);
     });
   }
 

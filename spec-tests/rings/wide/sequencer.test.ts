@@ -63,6 +63,31 @@ describe('the merge of the states of gateways', () => {
     expect([2, 11].map((gateway) => gateways.get(gateway)!.log.find(head) !== undefined)).to.deep.equal([false, true]);
   });
 
+  for (const wasLeaveLogged of [false, true])
+    it(`${wasLeaveLogged ? 'keeps' : 'ends'} the log of a ring that has missed batches, if the others saw it ${wasLeaveLogged ? 'leave' : 'stay'}`, () => {
+      if (wasLeaveLogged) install({ 1: [1, 2, 3], 2: [1, 2, 3] });
+      for (const gateway of [1, 2]) record(gateway, 3).taken = 7;
+      const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
+      install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
+      expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, wasLeaveLogged]);
+    });
+
+  for (const haveOthersMerged of [false, true])
+    it(`${haveOthersMerged ? 'ends' : 'keeps'} a log after a partly installed ring, if the lost gateways have ${haveOthersMerged ? 'gone on' : 'waited'}`, () => {
+      gateways.set(3, new Sequencer(3, 'a', new Random(3), { merged() {}, admitted() {} }));
+      const claims = { 1: [1, 2, 3], 2: [1, 2, 3], 3: [1, 2, 3], 11: [11] };
+      install(claims);
+      const gateway = gateways.get(1)!;
+      const { head } = gateway.log;
+      const members = [1, 2, 3, 11];
+      gateway.transitional(members);
+      gateway.begin({ ringId: { representative: 1, seq: (seq += 4) }, members }, gateway.claims.get(1)!, [], false);
+      gateway.transitional([1, 3]);
+      if (haveOthersMerged) install({ 2: [1, 2, 3], 11: [11] });
+      install(claims);
+      expect(gateway.log.find(head) === undefined).to.equal(haveOthersMerged);
+    });
+
   it('ignores what a gateway has ordered while it was cut off', () => {
     install({ 2: [1, 2, 3], 11: [11] });
     install({ 1: [1, 2, 3] });

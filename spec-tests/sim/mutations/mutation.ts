@@ -101,6 +101,7 @@ export interface Mutation {
     | 'rings'
     | 'busy-rings'
     | 'gateway-pairs'
+    | 'brief-split'
     | 'late-gateway'
     | 'ring-vote'
     | 'wide-list'

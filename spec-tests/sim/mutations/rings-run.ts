@@ -82,6 +82,14 @@ export function runGatewayPairs(seed: number): Promise<ServiceRunResult> {
   return run.play(() => (seed % 2 === 1 ? run.splitBetweenGateways(isInterleaved) : run.killGatewayOfEachRing()));
 }
 
+/** The backbone splits under load, and merges before its sides have exchanged their states. With odd seeds a whole ring is cut off. */
+export function runBriefSplit(seed: number): Promise<ServiceRunResult> {
+  const run = new RingsRun(seed, [3, 3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102, 201, 202] });
+  run.groups = ['wide-a'];
+  run.intervalMs = 300;
+  return run.play(() => run.splitBriefly(seed % 2 === 1));
+}
+
 /** A gateway becomes active while its ring is ahead of its log. The ring must go on, and nobody may leave. */
 export function runLateGateway(seed: number): Promise<ServiceRunResult> {
   const run = new RingsRun(seed, [3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102] });
@@ -103,6 +111,7 @@ export class RingsRun implements ServiceRunResult {
   groups: readonly string[] = ['wide-a', 'wide-b'];
   safeShare = 0.02;
   private isSending = true;
+  private silent: readonly number[] = [];
   /** Since when no live member may have been seen to leave. */
   private hiddenSince = Infinity;
   /** Rings whose own network or nodes have had a fault. */
@@ -305,6 +314,28 @@ export class RingsRun implements ServiceRunResult {
     await rings.run(REFORM_MS);
   }
 
+  async splitBriefly(isWholeRing: boolean): Promise<void> {
+    const { rings, random, gateways } = this;
+    const { backbone } = rings;
+    const side = isWholeRing
+      ? this.gatewaysOf(random.pick([...rings.rings.values()]))
+      : random.shuffled(gateways).slice(0, random.between(1, 3));
+    // The merge changes no record of a silent node, so nobody sees it leave for that reason.
+    this.silent = this.up.filter(() => random.chance(0.5));
+    await this.loadWithoutDelivery(side);
+    this.heal();
+    this.cut(side, false);
+    const hasSplit = (nodeId: number): boolean => backbone.nodes.get(nodeId)!.node!.members.length < gateways.length;
+    const end = rings.now + REFORM_MS;
+    while (!side.every(hasSplit) && rings.now < end) await rings.run(1);
+    // The smaller side has its ring first, and must not use it before the other has one too.
+    this.begin(backbone, { kind: 'loss', probability: 1, to: backbone.positionsOf(side) });
+    while (!gateways.every(hasSplit) && rings.now < end) await rings.run(1);
+    this.heal();
+    await rings.run(REFORM_MS);
+    this.silent = [];
+  }
+
   async restartWithLoss(gateway: number): Promise<void> {
     const { backbone } = this.rings;
     this.expectNoLeaves();
@@ -489,6 +520,7 @@ export class RingsRun implements ServiceRunResult {
   }
 
   private send(member: Member): void {
+    if (this.silent.includes(member.nodeId)) return;
     const bytes = this.random.chance(0.005) && member.group !== LOCAL ? 70_000 : this.random.between(8, 200);
     member.send(bytes, this.random.chance(this.safeShare));
   }

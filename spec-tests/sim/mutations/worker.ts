@@ -102,6 +102,7 @@ const SCENARIOS: Record<
   'wide-list': async (seed) => (await import('./wide-list-run.js')).runWideList(seed),
   'late-gateway': async (seed) => (await import('./rings-run.js')).runLateGateway(seed),
   'gateway-pairs': async (seed) => (await import('./rings-run.js')).runGatewayPairs(seed),
+  'brief-split': async (seed) => (await import('./rings-run.js')).runBriefSplit(seed),
   'busy-rings': async (seed) => (await import('./rings-run.js')).runBusyRings(seed),
   rings: async (seed) => (await import('./rings-run.js')).runRings(seed),
   groups: async (seed) => (await import('./group-run.js')).runGroups(seed),
