@@ -142,13 +142,19 @@ export class Sequencer {
     });
   }
 
-  /** Whether another ring has batches of a present node that this log lacks. Call it before the states are merged. */
-  private lacksBatchesOf({ claim, nodes }: GatewayState): boolean {
-    if (claim?.ring === this.ring) return false;
-    return nodes.some(({ nodeId, run, taken }) => {
-      const record = this.state.nodes.get(nodeId);
-      return record?.isPresent === true && record.run === run && record.taken < taken;
-    });
+  /** Whether the log has more or fewer batches of a present node than this record. */
+  private differsFrom({ nodeId, run, taken }: NodeRecord): boolean {
+    const record = this.state.nodes.get(nodeId);
+    return record?.isPresent === true && record.run === run && record.taken !== taken;
+  }
+
+  /** The states of other rings that differ from this log where the merge overrules it. Call it before `changed` is applied. */
+  private divergentOf(states: readonly GatewayState[], changed: readonly NodeRecord[]): GatewayState[] {
+    const overruled = new Set(changed.filter((one) => this.differsFrom(one)).map(({ nodeId }) => nodeId));
+    return states.filter(
+      ({ claim, nodes }) =>
+        claim?.ring !== this.ring && nodes.some((one) => overruled.has(one.nodeId) && this.differsFrom(one)),
+    );
   }
 
   /** Whether another side sees a node of the own ring stay through the merge. */
@@ -206,10 +212,10 @@ export class Sequencer {
     const changed = [...mergeRecords(states).values()]
       .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
       .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
-    const ahead = states.filter((other) => this.lacksBatchesOf(other));
+    const divergent = this.divergentOf(states, changed);
     this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
     // The backbone can split and merge before either side has logged the other's leave. An admission then marks the difference.
-    const hasHiddenGap = ahead.some((other) => this.staysFor(other));
+    const hasHiddenGap = divergent.some((other) => this.staysFor(other));
     const isInDoubt = this.unconfirmed.some((gateway) => !this.sharesLastRing(forming.states.get(gateway)!));
     if (hasHiddenGap || isInDoubt || states.some((other) => this.isBehind(other)))
       this.log = new WideLog(this.log.head);

@@ -72,6 +72,16 @@ describe('the merge of the states of gateways', () => {
       expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, wasLeaveLogged]);
     });
 
+  for (const sender of [11, 3])
+    it(`ends the log of a ring that the merge sets back by a batch of node ${sender}`, () => {
+      record(11, sender).taken = 1;
+      const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
+      install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
+      // The other ring is admitted only if it would forward that batch again.
+      const isKept = sender === 11;
+      expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([isKept, isKept, false]);
+    });
+
   for (const haveOthersMerged of [false, true])
     it(`${haveOthersMerged ? 'ends' : 'keeps'} a log after a partly installed ring, if the lost gateways have ${haveOthersMerged ? 'gone on' : 'waited'}`, () => {
       gateways.set(3, new Sequencer(3, 'a', new Random(3), { merged() {}, admitted() {} }));
