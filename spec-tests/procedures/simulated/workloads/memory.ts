@@ -92,18 +92,16 @@ export class MemoryWorkload extends Workload {
     lost: (text: string) => void,
   ): Promise<void> {
     const { name, sections, messages } = objects;
-    const [checkpoint, { usage }] = await Promise.all([
-      checkpoints.checkpointOpen(name, null, ACCESS, HOUR),
-      queues.queueStatusGet(name),
-    ]);
+    const checkpoint = await checkpoints.checkpointOpen(name, null, ACCESS, HOUR);
     const [{ numberOfSections }] = await Promise.all([
       checkpoint.statusGet(),
       checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, DATA).then(() => objects.sections++),
       queues.messageSend(name, { priority: 0, data: DATA }, HOUR).then(() => objects.messages++),
     ]);
-    const { numberOfMessages } = usage[0]!;
+    // The status is local, so it has another node's message for certain only after this node's own.
+    const { numberOfMessages } = (await queues.queueStatusGet(name)).usage[0]!;
     if (numberOfSections < sections) lost(`${numberOfSections} of ${sections} sections`);
-    if (numberOfMessages < messages) lost(`${numberOfMessages} of ${messages} messages`);
+    if (numberOfMessages <= messages) lost(`${numberOfMessages} of ${messages + 1} messages`);
     await checkpoint.close();
   }
 }
