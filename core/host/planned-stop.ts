@@ -11,6 +11,9 @@ const POLL_MS = 25;
 const STEP_MS = 3000;
 /** Nodes that are stopped at once get their signals within this time. */
 const SIGNAL_SKEW_MS = 750;
+/** A quorum disk that has just started needs more than `tko` cycles before it votes. */
+const DEVICE_VOTE_MS = 30_000;
+const QUERY_MS = 250;
 const MAX_STEP_MS = 86_400_000;
 const PROGRESS_MS = 1000;
 const LOG_MS = 5000;
@@ -18,6 +21,8 @@ const LOG_MS = 5000;
 /** The other nodes, as a stopping node sees them. */
 export interface StopPeers {
   announceStop(hasHandedOver: boolean): void;
+  /** Gets one service's answers from the members that stay. */
+  askRemaining(departure: Departure, service: string, done: (answers: readonly ServiceAnswer[]) => void): void;
   /** The other members that stop, and those of them that still have workloads. */
   readonly stopping: readonly number[];
   readonly handingOver: readonly number[];
@@ -96,6 +101,8 @@ export class PlannedStop {
     }
     yield* this.awaitStoppingPeers();
     if (this.extent === 'workloads') return;
+    const asked = this.peers?.running ?? [];
+    yield* this.awaitDeviceVotes();
     // A node may have returned meanwhile.
     yield* this.awaitCopies(0);
     this.logLosses();
@@ -105,7 +112,12 @@ export class PlannedStop {
       (service) => (service.engine.finishStop === undefined ? STEP_MS : stopTimeoutOf(service)),
     );
     // A node that has just returned may owe its quorum to this one until its quorum device votes.
-    if (this.peers?.running.some((node) => !members.includes(node))) yield* this.awaitCopies(STEP_MS);
+    if (this.hasNewMembers(members)) yield* this.awaitCopies(STEP_MS);
+    if (this.hasNewMembers(asked)) yield* this.awaitDeviceVotes();
+  }
+
+  private hasNewMembers(before: readonly number[]): boolean {
+    return this.peers?.running.some((node) => !before.includes(node)) === true;
   }
 
   private get peers(): StopPeers | undefined {
@@ -134,6 +146,29 @@ export class PlannedStop {
       if (catchUp !== '') graceEnd = clock.now() + STEP_MS;
       else if (obstacles === '' || clock.now() >= graceEnd || this.peers?.mayImprove() !== true) return;
       yield catchUp || obstacles;
+    }
+  }
+
+  /** Waits until the remaining members have the votes of their quorum disks, which only they can tell. */
+  private *awaitDeviceVotes(): Steps {
+    const { clock } = this.node;
+    const end = clock.now() + DEVICE_VOTE_MS;
+    let obstacles = 'the other members are asked for their votes';
+    let askAt = 0;
+    const answered = (answers: readonly ServiceAnswer[]): void => {
+      obstacles = describeObstacles(answers.filter(({ isPermanent }) => !isPermanent));
+      askAt = clock.now() + QUERY_MS;
+    };
+    while (obstacles !== '' && clock.now() < end) {
+      const departure: Departure = { nodes: this.departing, kind: 'stop' };
+      const provider = this.node.services().find(({ ready, engine }) => ready && engine.needsDeviceVotes?.(departure));
+      const { peers } = this;
+      if (provider === undefined || peers === undefined) return;
+      if (clock.now() >= askAt) {
+        askAt = Infinity;
+        peers.askRemaining(departure, provider.name, answered);
+      }
+      yield obstacles;
     }
   }
 

@@ -97,6 +97,8 @@ export interface ServiceEngine {
    * quickly and without any effect. What it cannot tell is an obstacle. Default: yes.
    */
   checkDeparture?(departure: Departure): DepartureAnswer;
+  /** @internal The remaining members need a vote that each knows only for itself, so this node's answer says nothing about them. */
+  needsDeviceVotes?(departure: Departure): boolean;
   /**
    * Moves this node's workloads to other nodes, and accepts none until `resumeNode`. Calls `done` when they run there, or with the reason
    * why they cannot. The next engine on this node is not drained.

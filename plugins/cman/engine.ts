@@ -28,7 +28,7 @@ import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration } from './model/configuration.js';
 import type { CmanConfiguration } from './model/configuration.js';
-import { checkVotes } from './model/departure.js';
+import { checkVotes, needsDeviceVotes } from './model/departure.js';
 import { Membership } from './model/membership.js';
 import {
   ADDRESS_BYTES,
@@ -177,6 +177,11 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   checkDeparture(departure: Departure): DepartureAnswer {
     return checkVotes(departure, this.membership, this.configuration.twoNode);
+  }
+
+  /** @internal */
+  needsDeviceVotes(departure: Departure): boolean {
+    return needsDeviceVotes(departure, this.membership);
   }
 
   finishStop(done: () => void): void {

@@ -23,6 +23,8 @@ describe('a slice of the simulated procedures', () => {
     cellOf('stop all in turn, and start all but the last', 4, 'auto_tie_breaker'),
     // A node returns, and its quorum disk registers while it is still catching up.
     cellOf('stop two nodes in turn', 4, 'a quorum disk', { seed: 3559312 }),
+    // The node that has returned owes its quorum to the stopping one, until its own quorum disk votes.
+    cellOf('a node returns while another stops', 3, 'a quorum disk', { seed: 600101, ...FENCING }),
     // The removal comes before the services have noticed the new node's vote.
     cellOf('move to new hosts', 1, 'auto_tie_breaker', { seed: 3559312 }),
     // The successor dies during the handover.

@@ -58,7 +58,7 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     this.queries = new Queries(clock, this.members, (query) => this.outbox.send(Fn.QUERY, Query.encode(query)));
     this.workloads = new Workloads(() => host().services);
     this.timer = clock.timer(() => this.proceed());
-    this[STOP_PEERS] = new Stopping(context, this.members, () => this.announce());
+    this[STOP_PEERS] = new Stopping(context, this.members, this.queries, () => this.announce());
     const onThisRing =
       <M extends { ring: number }>(
         codec: { decode(bytes: Uint8Array): M },

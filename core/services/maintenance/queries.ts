@@ -14,6 +14,8 @@ export const RING_CHANGES = 'the membership is changing';
 interface Pending {
   readonly departure: Departure;
   readonly done: (answers: readonly ServiceAnswer[]) => void;
+  /** The members whose answers do not count. */
+  readonly ignored: readonly number[];
   readonly timer: Timer;
   readonly replies: Map<number, Reply>;
 }
@@ -29,9 +31,15 @@ export class Queries {
     private readonly send: (query: Query) => void,
   ) {}
 
-  ask(departure: Departure, done: Pending['done']): void {
+  ask(departure: Departure, done: Pending['done'], ignored: readonly number[] = []): void {
     const id = (this.lastId = nextNumber(this.lastId, this.pending));
-    const pending: Pending = { departure, done, replies: new Map(), timer: this.clock.timer(() => this.expire(id)) };
+    const pending: Pending = {
+      departure,
+      done,
+      ignored,
+      replies: new Map(),
+      timer: this.clock.timer(() => this.expire(id)),
+    };
     pending.timer.start(ANSWER_MS);
     this.pending.set(id, pending);
     if (this.members.isStable) this.multicast(id, pending);
@@ -46,7 +54,11 @@ export class Queries {
     const pending = this.pending.get(id);
     if (pending === undefined || !this.members.isStable) return;
     pending.replies.set(sender, reply);
-    if (this.silent(pending).length === 0) this.finish(id, answersIn([...pending.replies.values()]));
+    if (this.silent(pending).length > 0) return;
+    this.finish(
+      id,
+      answersIn([...pending.replies].flatMap(([node, one]) => (pending.ignored.includes(node) ? [] : one))),
+    );
   }
 
   failAll(obstacle: string): void {

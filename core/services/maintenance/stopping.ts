@@ -1,7 +1,10 @@
+import type { Departure, ServiceAnswer } from '../../host/departure.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { StopPeers } from '../../host/planned-stop.js';
+import { MAINTENANCE } from './contract.js';
 import type { Members } from './members.js';
 import { StopPhase } from './messages.proto.js';
+import type { Queries } from './queries.js';
 
 /** A daemon that runs answers sooner. A host that is off must not delay the stop for longer. */
 const PROBE_MS = 250;
@@ -16,12 +19,19 @@ export class Stopping implements StopPeers {
   constructor(
     private readonly context: PluginContext,
     private readonly members: Members,
+    private readonly queries: Queries,
     private readonly changed: () => void,
   ) {}
 
   announceStop(hasHandedOver: boolean): void {
     this.phase = hasHandedOver ? StopPhase.HANDED_OVER : StopPhase.HANDING_OVER;
     this.changed();
+  }
+
+  askRemaining(departure: Departure, name: string, done: (answers: readonly ServiceAnswer[]) => void): void {
+    // A missing answer is an obstacle of this service.
+    const counts = ({ service }: ServiceAnswer): boolean => service === name || service === MAINTENANCE;
+    this.queries.ask(departure, (answers) => done(answers.filter(counts)), departure.nodes);
   }
 
   get stopping(): number[] {

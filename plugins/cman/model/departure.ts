@@ -21,8 +21,7 @@ export function checkVotes(departure: Departure, membership: Membership, twoNode
   const { quorum, total } = countOf(remaining, device?.isUp === true ? device.votes : 0);
   if (isQuorate && total >= quorum) return {};
 
-  // A quorum disk registers some time after the daemon has started. Until then only the expected votes show it.
-  const deviceVotes = device?.votes ?? Math.max(0, expectedVotes - votesOf(all));
+  const deviceVotes = deviceVotesOf(membership);
   const best = countOf(staying, deviceVotes);
   const shortage = `the other nodes would have ${total} of the ${quorum} votes that quorum needs`;
   if (best.total < best.quorum) {
@@ -36,4 +35,16 @@ export function checkVotes(departure: Departure, membership: Membership, twoNode
     ...(deviceVotes > 0 && device?.isUp !== true ? [`the quorum disk must vote on ${membership.own.name}`] : []),
   ];
   return { obstacle: causes.join(', and ') };
+}
+
+/** Whether the remaining members are quorate only with the quorum disk. */
+export function needsDeviceVotes(departure: Departure, membership: Membership): boolean {
+  const { isQuorate, quorum, nodes } = membership;
+  const votes = votesOf(nodes.members.filter(({ id }) => stays(departure, id)));
+  return isQuorate && votes > 0 && votes < quorum && votes + deviceVotesOf(membership) >= quorum;
+}
+
+/** A quorum disk registers some time after the daemon has started. Until then only the expected votes show it. */
+function deviceVotesOf({ device, expectedVotes, nodes }: Membership): number {
+  return device?.votes ?? Math.max(0, expectedVotes - votesOf(nodes.all));
 }
