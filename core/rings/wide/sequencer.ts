@@ -151,9 +151,11 @@ export class Sequencer {
   /** The states of other rings that differ from this log where the merge overrules it. Call it before `changed` is applied. */
   private divergentOf(states: readonly GatewayState[], changed: readonly NodeRecord[]): GatewayState[] {
     const overruled = new Set(changed.filter((one) => this.differsFrom(one)).map(({ nodeId }) => nodeId));
+    // The merge prefers a present record, even to that of a side which has logged the node's last batches and its leave.
+    const counts = ({ nodeId, isPresent, taken }: NodeRecord): boolean =>
+      overruled.has(nodeId) || (!isPresent && taken > this.state.nodes.get(nodeId)!.taken);
     return states.filter(
-      ({ claim, nodes }) =>
-        claim?.ring !== this.ring && nodes.some((one) => overruled.has(one.nodeId) && this.differsFrom(one)),
+      ({ claim, nodes }) => claim?.ring !== this.ring && nodes.some((one) => this.differsFrom(one) && counts(one)),
     );
   }
 

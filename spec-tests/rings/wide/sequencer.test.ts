@@ -72,6 +72,13 @@ describe('the merge of the states of gateways', () => {
       expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, wasLeaveLogged]);
     });
 
+  it('ends the log of a ring that has missed the last batch of a node that has left', () => {
+    for (const gateway of [1, 2]) Object.assign(record(gateway, 3), { taken: 1, isPresent: false });
+    const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
+    install({ 1: [1, 2], 2: [1, 2], 11: [11] });
+    expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, false]);
+  });
+
   for (const sender of [11, 3])
     it(`ends the log of a ring that the merge sets back by a batch of node ${sender}`, () => {
       record(11, sender).taken = 1;
