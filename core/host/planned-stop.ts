@@ -26,6 +26,8 @@ export interface StopPeers {
   /** The other members that stop, and those of them that still have workloads. */
   readonly stopping: readonly number[];
   readonly handingOver: readonly number[];
+  /** The members that stop or are drained. */
+  readonly gone: readonly number[];
   /** The members whose stop has not been delivered, at first including this node. */
   readonly running: readonly number[];
   /** False while a ring forms or synchronizes. */
@@ -160,7 +162,11 @@ export class PlannedStop {
       askAt = clock.now() + QUERY_MS;
     };
     while (obstacles !== '' && clock.now() < end) {
-      const departure: Departure = { nodes: this.departing, kind: 'stop' };
+      // The members' answers count the drained nodes as gone too.
+      const departure: Departure = {
+        nodes: [...new Set([this.node.nodeId, ...(this.peers?.gone ?? [])])],
+        kind: 'stop',
+      };
       const provider = this.node.services().find(({ ready, engine }) => ready && engine.needsDeviceVotes?.(departure));
       const { peers } = this;
       if (provider === undefined || peers === undefined) return;

@@ -181,7 +181,9 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
 
   /** @internal */
   needsDeviceVotes(departure: Departure): boolean {
-    return needsDeviceVotes(departure, this.membership);
+    const { membership, configuration, shutdown } = this;
+    const hasDisk = membership.hasHadDevice || configuration.diskVotes !== undefined;
+    return hasDisk && !shutdown.lowersQuorum && !shutdown.hasLeft && needsDeviceVotes(departure, membership);
   }
 
   finishStop(done: () => void): void {

@@ -9,6 +9,7 @@ import { packet, PacketReader } from '../../plugins/cman/libcman/packet.js';
 import type { Packet } from '../../plugins/cman/libcman/packet.js';
 
 type Keys = Record<string, string | number>;
+type Plugins = readonly Plugin[] | ((nodeId: number) => readonly Plugin[]);
 
 /** A machine of the cluster, as cman sees it. */
 export class CmanMachine {
@@ -99,7 +100,7 @@ export class CmanCluster {
     nodes: readonly number[],
     keys: Keys = {},
     options: Pick<SimulatedClusterOptions, 'seed' | 'parameters'> = {},
-    plugins: readonly Plugin[] = [],
+    plugins: Plugins = [],
   ) {
     const configured = Object.fromEntries(
       nodes.flatMap((id, i) => [
@@ -114,7 +115,12 @@ export class CmanCluster {
     this.simulated = new SimulatedCluster({
       ...options,
       nodes,
-      plugins: (id) => [this.machines.get(id)!.control, quorumPlugin(true), cman, ...plugins],
+      plugins: (id) => [
+        this.machines.get(id)!.control,
+        quorumPlugin(true),
+        cman,
+        ...(typeof plugins === 'function' ? plugins(id) : plugins),
+      ],
       capabilities: (id) => {
         const { sockets, configuration } = this.machines.get(id)!;
         return {
@@ -126,7 +132,7 @@ export class CmanCluster {
     });
   }
 
-  static async formed(nodes: readonly number[], keys?: Keys, plugins?: readonly Plugin[]): Promise<CmanCluster> {
+  static async formed(nodes: readonly number[], keys?: Keys, plugins?: Plugins): Promise<CmanCluster> {
     const cluster = new CmanCluster(nodes, keys, {}, plugins);
     cluster.simulated.start();
     await cluster.simulated.formed(...nodes);

@@ -38,6 +38,10 @@ export class Stopping implements StopPeers {
     return this.members.stopping.filter((node) => node !== this.context.nodeId);
   }
 
+  get gone(): number[] {
+    return this.members.gone;
+  }
+
   get running(): number[] {
     const { all, stopping } = this.members;
     return all.filter((node) => !stopping.includes(node));

@@ -41,6 +41,8 @@ export class Membership {
   readonly nodes = new NodeTable();
   readonly own: CmanNode;
   device: QuorumDevice | undefined;
+  /** A device has registered since this daemon started. */
+  hasHadDevice = false;
   quorum = 0;
   totalVotes = 0;
   ringId = NOWHERE;

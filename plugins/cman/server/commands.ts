@@ -280,6 +280,7 @@ export class Commands {
       if (membership.nodes.named(name) !== undefined) throw new Refusal('EALREADY');
       const changed = (cause: string): void => membership.deviceChanged(cause, false);
       membership.device ??= new QuorumDevice(name, votes, nowUs(), clock, changed);
+      membership.hasHadDevice = true;
     }
     const { device } = this;
     const changesTotal = device.isUp && votes !== device.votes;

@@ -42,6 +42,10 @@ export class Shutdown {
     return this.question !== undefined;
   }
 
+  get lowersQuorum(): boolean {
+    return this.reason === LeaveReason.REMOVED;
+  }
+
   ask(asker: Program, flags: number): void {
     if (this.question !== undefined || this.reason !== undefined) throw new Refusal('EALREADY');
     this.question = { asker, flags, answers: new Map() };

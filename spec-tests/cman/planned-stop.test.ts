@@ -1,0 +1,60 @@
+// @simulation
+import { expect } from 'chai';
+import { maintenanceOf } from '../../core/services/maintenance/contract.js';
+import { maintenancePlugin } from '../../core/services/maintenance/index.js';
+import { CmanCluster } from './cluster.js';
+
+describe('cman: the planned stop of node 1, when node 2 needs a third vote', () => {
+  let cluster: CmanCluster;
+  const hostOf = (nodeId: number) => cluster.simulated.node(nodeId).host;
+  const vote = async (nodeId: number): Promise<void> => {
+    const client = cluster.client(nodeId);
+    await cluster.settled(client.registerQuorumDevice('disk', 1).then(() => client.pollQuorumDevice(true)));
+  };
+  const durationOf = async (work: Promise<unknown>): Promise<number> => {
+    const { now } = cluster.simulated;
+    await cluster.settled(work);
+    return cluster.simulated.now - now;
+  };
+
+  beforeEach(async () => {
+    const keys = { 'quorum.expected_votes': 3, 'runtime.config.totem.token': 100_000 };
+    cluster = await CmanCluster.formed([1, 2], keys, (nodeId) => [maintenancePlugin(() => hostOf(nodeId))]);
+  });
+  afterEach(() => cluster.simulated.close());
+
+  it("waits for that node's disk, even if its own has unregistered", async () => {
+    await vote(1);
+    await cluster.settled(cluster.client(1).pollQuorumDevice(false));
+    await cluster.settled(cluster.client(1).unregisterQuorumDevice());
+    let hasStopped = false;
+    const stop = hostOf(1)
+      .prepareStop()
+      .then(() => (hasStopped = true));
+    await cluster.simulated.run(15_000);
+    expect(hasStopped).to.equal(false);
+    await vote(2);
+    expect(await durationOf(stop)).to.be.below(1000);
+  });
+
+  it('gives up after 30 s', async () => {
+    await vote(1);
+    expect(await durationOf(hostOf(1).prepareStop())).to.be.within(30_000, 31_000);
+  });
+
+  it('expects no disk where there has been none', async () => {
+    expect(await durationOf(hostOf(1).prepareStop())).to.be.below(4000);
+  });
+
+  it('does not wait for a drained node', async () => {
+    for (const nodeId of [1, 2]) await vote(nodeId);
+    const drained = new Promise((done) => maintenanceOf(hostOf(2))!.drain(2, 'stop', { waiting() {}, done }));
+    expect(await cluster.settled(drained)).to.equal(undefined);
+    expect(await durationOf(hostOf(1).prepareStop())).to.be.below(1000);
+  });
+
+  it('does not wait if its leave lowers the quorum', async () => {
+    await vote(1);
+    expect(await durationOf(cluster.client(1).leave({ isRemoved: true }))).to.be.below(1000);
+  });
+});
