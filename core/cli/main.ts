@@ -2,6 +2,7 @@ import { CommanderError } from 'commander';
 import type { CommandIo } from '../command/command-io.js';
 import { CommandError } from '../command/context.js';
 import { CommandExit } from '../command/exit-codes.js';
+import { flushAndExit } from '../platform/process-end.js';
 import { refusalOf } from '../protocol/refusals.js';
 import { checkPlatform, loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
@@ -29,12 +30,16 @@ export async function main(args: readonly string[]): Promise<void> {
     throw error;
   });
 
+  let command: string | undefined;
   try {
     const program = choraleProgram(io, (exitCode) => (process.exitCode = exitCode), await loadFamilies(args));
+    program.hook('preAction', (_program, action) => void (command = action.name()));
     await program.hook('preAction', () => checkPlatform(args)).parseAsync(args, { from: 'user' });
   } catch (error) {
     process.exitCode = endWith(error, args);
   }
+  // A replayed plugin may keep the event loop alive. On Node.js 20, the thread of its module hooks sometimes does too.
+  if (command === 'replay') await flushAndExit();
 }
 
 /** The first signal asks the command to stop; the second exits at once. */

@@ -112,7 +112,8 @@ describe('the flight recorder of choraled', function () {
   });
 
   it('records plugins that are loaded; a replay runs them only if it is told to', async () => {
-    writeFileSync(join(cluster.directory, 'plain.mjs'), PLAIN);
+    // The timer must not keep the replay from exiting.
+    writeFileSync(join(cluster.directory, 'plain.mjs'), `${PLAIN}\nsetInterval(() => {}, 60_000);`);
     const daemon = cluster.start(1);
     await daemon.isWith(cluster, [1]);
     const mark = daemon.log.all.length;
