@@ -13,6 +13,7 @@ import { watched } from './call-watch.js';
 import type { CallWatch } from './call-watch.js';
 import { RequestFailure } from './client-service.js';
 import type { ClientService, RequestTurns } from './client-service.js';
+import type { Departure } from './departure.js';
 import { durabilityOf } from './durability.js';
 import type { Durability } from './durability.js';
 import { PLUGIN_BUG } from './errors.js';
@@ -207,6 +208,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** @internal */
   get handoverStep(): string | undefined {
     return this.guarded('handoverStep', () => this.engine.handoverStep);
+  }
+
+  /** @internal */
+  needsDeviceVotes(departure: Departure): boolean {
+    return this.ready && this.guarded('needsDeviceVotes', () => this.engine.needsDeviceVotes?.(departure)) === true;
   }
 
   /** Lets a durable engine store what the next one needs to check its replay. */

@@ -153,7 +153,7 @@ export class PlannedStop {
 
   /** Waits until the remaining members have the votes of their quorum disks, which only they can tell. */
   private *awaitDeviceVotes(): Steps {
-    const { clock } = this.node;
+    const { clock, log, nodeId } = this.node;
     const end = clock.now() + DEVICE_VOTE_MS;
     let obstacles = 'the other members are asked for their votes';
     let askAt = 0;
@@ -161,15 +161,16 @@ export class PlannedStop {
       obstacles = describeObstacles(answers.filter(({ isPermanent }) => !isPermanent));
       askAt = clock.now() + QUERY_MS;
     };
-    while (obstacles !== '' && clock.now() < end) {
+    while (obstacles !== '') {
       // The members' answers count the drained nodes as gone too.
-      const departure: Departure = {
-        nodes: [...new Set([this.node.nodeId, ...(this.peers?.gone ?? [])])],
-        kind: 'stop',
-      };
-      const provider = this.node.services().find(({ ready, engine }) => ready && engine.needsDeviceVotes?.(departure));
+      const departure: Departure = { nodes: [...new Set([nodeId, ...(this.peers?.gone ?? [])])], kind: 'stop' };
+      const provider = this.node.services().find((service) => service.needsDeviceVotes(departure));
       const { peers } = this;
       if (provider === undefined || peers === undefined) return;
+      if (clock.now() >= end) {
+        const waited = `after waiting ${DEVICE_VOTE_MS / 1000} s for the quorum disk`;
+        return log.log('warning', `Node ${nodeId} stops ${waited}: ${obstacles}. Check qdisk on the other members`);
+      }
       if (clock.now() >= askAt) {
         askAt = Infinity;
         peers.askRemaining(departure, provider.name, answered);

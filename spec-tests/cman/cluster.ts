@@ -94,6 +94,7 @@ export class OldProgram {
 export class CmanCluster {
   readonly machines = new Map<number, CmanMachine>();
   readonly simulated: SimulatedCluster;
+  readonly warnings: string[] = [];
 
   /** `keys`: of cmap; missing ones name the cluster `alpha`, with one vote for each node. */
   constructor(
@@ -115,6 +116,7 @@ export class CmanCluster {
     this.simulated = new SimulatedCluster({
       ...options,
       nodes,
+      log: (line) => void (line.includes('warning') && this.warnings.push(line)),
       plugins: (id) => [
         this.machines.get(id)!.control,
         quorumPlugin(true),

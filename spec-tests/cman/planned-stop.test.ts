@@ -37,9 +37,20 @@ describe('cman: the planned stop of node 1, when node 2 needs a third vote', () 
     expect(await durationOf(stop)).to.be.below(1000);
   });
 
-  it('gives up after 30 s', async () => {
+  it('gives up after 30 s, with a warning', async () => {
     await vote(1);
     expect(await durationOf(hostOf(1).prepareStop())).to.be.within(30_000, 31_000);
+    expect(cluster.warnings.join()).to.include('Node 1 stops after waiting 30 s for the quorum disk');
+  });
+
+  it('treats an exception of the quorum provider as a bug of that plugin', async () => {
+    const { engine } = hostOf(1).services.find(({ name }) => name === 'cman')!;
+    engine.needsDeviceVotes = () => {
+      throw new Error('a bug');
+    };
+    // The simulator ends a run at a plugin's bug.
+    const failure = await cluster.settled(hostOf(1).prepareStop()).catch(String);
+    expect(failure).to.include('service cman is isolated on this node (1) for a bug in needsDeviceVotes');
   });
 
   it('expects no disk where there has been none', async () => {
