@@ -11,6 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { Logger } from '../../core/base/logger.js';
+import { FlightData } from '../../core/monitoring/overview/flight-data.js';
 import { FileDisk } from '../../core/platform/file-disk.js';
 import { WriteBehindStore } from '../../core/host/write-behind-store.js';
 import { SimDisk } from '../../core/sim/sim-disk.js';
@@ -70,6 +72,15 @@ describe('file disk', () => {
       expect(contents).to.deep.include(disk.read('rgmanager.flags'));
     }
     expect(readdirSync(directory)).to.deep.equal(['rgmanager.flags']);
+  });
+
+  it('lets such nodes write their data for corosync-blackbox at the same time', async () => {
+    const warnings: string[] = [];
+    const log = { log: (_severity, text) => void warnings.push(text) } as Logger;
+    const writers = [1, 2, 3].map((nodeId) => new FlightData(directory, nodeId, () => [], log));
+    await Promise.all(writers.map((writer) => writer.keep()));
+    expect(warnings).to.deep.equal([]);
+    expect(readdirSync(directory)).to.deep.equal(['fdata']);
   });
 
   it('waits for no pipe, and puts a file in its place', async () => {

@@ -17,7 +17,7 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
   const { out } = daemon.get(recorderPart);
   const reloader = daemon.get(reloadPart);
   const lines = () => (daemon.config.logging.blackbox ? (recent?.after(0) ?? []) : []);
-  const flightData = new FlightData(daemon.config.system.stateDir, lines, log);
+  const flightData = new FlightData(daemon.config.system.stateDir, daemon.config.localNode.nodeId, lines, log);
   return {
     effects: {
       shutdown: (exitCode, reason) => out(() => daemon.get(dependencies.shutdown)(exitCode, reason)),
@@ -31,12 +31,12 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
       dumpState: () => {
         for (const line of stateLines(daemon.node.dump())) log.log('notice', line);
         // corosync-blackbox triggers this first, and reads the file immediately after triggering the flight data dump.
-        flightData.keep();
+        void flightData.keep();
       },
       dumpFlightData: () => {
         const where = daemon.config.system.flightRecorder?.file ?? 'off: name a file in system.flight_recorder';
         log.log('notice', `flight data was requested; the flight recorder is ${where}`);
-        flightData.keep();
+        void flightData.keep();
       },
       reform: () => out(() => daemon.node.reform()),
       retune: (config) => {

@@ -23,17 +23,20 @@ export class FlightData {
 
   constructor(
     private readonly directory: string,
+    private readonly nodeId: number,
     private readonly lines: () => readonly RecentLine[],
     private readonly log: Logger,
   ) {}
 
   /** Replaces the file atomically, so that a concurrent reader gets the previous version. */
-  keep(): void {
+  async keep(): Promise<void> {
     if (this.writing) return;
     this.writing = true;
     const path = join(this.directory, FLIGHT_DATA_FILE);
-    writeFile(`${path}.new`, flightData(this.lines()), { mode: 0o600 })
-      .then(() => rename(`${path}.new`, path))
+    // Several nodes may share the directory.
+    const temporary = `${path}.${this.nodeId}.new`;
+    await writeFile(temporary, flightData(this.lines()), { mode: 0o600 })
+      .then(() => rename(temporary, path))
       .catch((error: unknown) => {
         this.log.log('warning', `Cannot write ${path} for corosync-blackbox: ${messageOf(error)}`);
       })
