@@ -6,14 +6,14 @@ import { LOG_BYTES, SLOW_BYTES } from '../../core/rings/wide/limits.js';
 import { SimulatedRings } from '../sim/harness/rings.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { runRingVote } from '../sim/mutations/ring-vote-run.js';
+import { RingsRun } from '../sim/mutations/rings-run.js';
 import {
-  RingsRun,
   runBriefSplit,
   runBusyRings,
   runGatewayPairs,
   runLateGateway,
   runRings,
-} from '../sim/mutations/rings-run.js';
+} from '../sim/mutations/rings-scenarios.js';
 import { runWideList } from '../sim/mutations/wide-list-run.js';
 import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';

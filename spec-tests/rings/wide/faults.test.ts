@@ -7,7 +7,7 @@ import {
   runGatewayPairs,
   runLateGateway,
   runRings,
-} from '../../sim/mutations/rings-run.js';
+} from '../../sim/mutations/rings-scenarios.js';
 import { runWideList } from '../../sim/mutations/wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
