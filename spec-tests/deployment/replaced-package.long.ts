@@ -7,7 +7,7 @@ import { releasesFrom } from '../released/releases.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
-/** Today's daemon would move this code to a process. */
+/** From 0.6.0 on, a daemon moves this code to a process. */
 const SIGNAL = "process.kill(process.pid, 'SIGCONT');";
 
 function install(from: string, to: string): void {
@@ -26,7 +26,7 @@ for (const { commit } of releasesFrom('0.5.0'))
     before(async () => (rig = await ManagedDaemons.make(1)));
     after(() => rig.close());
 
-    it("runs its services in today's threads", async () => {
+    it("runs its services in today's threads and processes", async () => {
       const { cluster } = rig;
       const folder = join(cluster.directory, 'package');
       install(resolve(releasedDaemon(commit), '../../../..'), folder);
@@ -38,5 +38,7 @@ for (const { commit } of releasesFrom('0.5.0'))
       const migration = "version: 2, migrate({ state }) { state.set('count', 10 * state.get('count')); },";
       await rig.deploy(1, counterSource('a', 'after', migration, SIGNAL));
       expect(await rig.add(1, 'a')).to.deep.equal([11, 'after']);
+      await rig.deploy(1, counterSource('b', 'thread'));
+      expect(await rig.add(1, 'b')).to.deep.equal([1, 'thread']);
     });
   });

@@ -8,10 +8,10 @@ import type { TestCluster } from '../cli/processes.js';
 import type { ApiCluster } from '../http/api-cluster.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { DEADLINE_MS, deploymentNode, sendKeyedChanges } from './deployed-state.js';
+import { DEADLINE_MS, deploymentNode, effectIdsIn, sendKeyedChanges } from './deployed-state.js';
 import { RELEASES } from './releases.js';
 
-for (const { commit, hasKeptResults } of RELEASES.filter(({ hasDeployments }) => hasDeployments)) {
+for (const { commit, hasKeptResults, hasEffects } of RELEASES.filter(({ hasDeployments }) => hasDeployments)) {
   describe(`the deployed service and the applications that release ${commit} stored`, () => {
     let api: ApiCluster;
     let cluster: TestCluster;
@@ -50,6 +50,20 @@ for (const { commit, hasKeptResults } of RELEASES.filter(({ hasDeployments }) =>
       expect(await client.call('deployed', 'stop', ['far']), 'the far timer is pending').to.equal(true);
     }
 
+    async function expectEffects(client: Cluster): Promise<void> {
+      unpack('effects.json');
+      const text = readFileSync(join(cluster.directory, 'effects.json'), 'utf8');
+      const { ids, timeMs } = JSON.parse(text) as { ids: string[]; timeMs: number };
+      expect(ids).to.have.length(2);
+      expect(effectIdsIn(await chorale('service', 'timers', 'deployed', '--json'))).to.have.members(ids);
+      await client.call('deployed', 'accept');
+      await chorale('service', 'retry', 'deployed', '--all');
+      await client.call('deployed', 'work', ['fresh', 0]);
+      const stampOf = (key: string): Promise<unknown> => client.call('deployed', 'stampOf', [key]);
+      for (const key of ['kept', 'fresh']) await eventually(key, async () => typeof (await stampOf(key)) === 'number');
+      expect(await stampOf('kept'), 'the time of the run whose result was kept').to.be.within(timeMs - 60_000, timeMs);
+    }
+
     async function expectStoredState(): Promise<void> {
       await cluster.start(1).synchronized();
       await using client = await connect({ path: join(cluster.runDirectory, 'choraled-n1.sock'), timeoutMs: 120_000 });
@@ -58,18 +72,21 @@ for (const { commit, hasKeptResults } of RELEASES.filter(({ hasDeployments }) =>
         await expectKeptResults(client);
         await expectDeadlines(client);
       }
+      if (hasEffects) await expectEffects(client);
       await chorale('service', 'rollback', 'deployed');
       expect(await client.call('deployed', 'get')).to.equal('previous grün');
       await eventually('the first application', async () =>
         (await cluster.command(1, 'amf')).stdout.includes('active first'),
       );
       expect(await chorale('amf')).to.match(/^second locked$/m);
+      if (hasEffects) expect(await chorale('amf')).to.include('third is running nowhere: it is frozen');
       expect((await cluster.command(1, 'fence', 'status')).stdout).to.match(/^n1 +member/m);
     }
 
     it('return from the state directory of a killed daemon', async () => {
       unpack('state-1');
       await expectStoredState();
+      if (hasEffects) expect(await chorale('amf', 'history', 'third')).to.include('has frozen it');
     });
 
     it('return from a backup', async () => {

@@ -24,3 +24,8 @@ export async function sendKeyedChanges(api: ApiCluster): Promise<{ status: numbe
   ];
   return answers.map(({ status, body }) => ({ status, body }));
 }
+
+/** The ids in the output of `chorale service timers --json`. */
+export function effectIdsIn(output: string): string[] {
+  return output.match(/(?<="effectId": ?")[^"]+/g) ?? [];
+}

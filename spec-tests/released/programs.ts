@@ -5,6 +5,8 @@ import { execFileSync } from '../support/commands.js';
 import { RELEASES } from './releases.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
+const SEED_SUPPORT = 'spec-tests/support/effort.ts';
+const OUTSIDE_IMPORT = /from '\.\.\/\.\.\/(?!spec-tests\/support\/effort\.js)|'\.\.\/\.\.'/;
 const COMPILER_OPTIONS = {
   ...{ target: 'es2022', lib: ['es2023', 'esnext.disposable'], module: 'nodenext', types: ['node', 'mocha'] },
   ...{ strict: true, exactOptionalPropertyTypes: true, noImplicitOverride: true, experimentalDecorators: true },
@@ -19,9 +21,10 @@ export class ReleasedPrograms extends Project {
       const options = { cwd: CHECKOUT, maxBuffer: Infinity };
       const input = execFileSync('git', ['archive', `--prefix=${commit}/`, commit, 'examples'], options);
       execFileSync('tar', ['-xC', this.folder], { input });
-      // These use the release's test support or its daemon's sources, which are not part of its package.
+      cpSync(join(CHECKOUT, SEED_SUPPORT), join(this.folder, commit, SEED_SUPPORT));
+      // These use the release's other test support or its daemon's sources, which are not part of its package.
       for (const test of this.filesOf(commit, '.test.ts'))
-        if (/from '\.\.\/\.\.\/|'\.\.\/\.\.'/.test(readFileSync(test, 'utf8'))) rmSync(test);
+        if (OUTSIDE_IMPORT.test(readFileSync(test, 'utf8'))) rmSync(test);
     }
     cpSync(join(import.meta.dirname, 'programs'), this.folder, { recursive: true });
     const protos = RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));

@@ -15,6 +15,8 @@ export interface Release {
   readonly hasDeployments?: boolean;
   /** Whether that record also has idempotency results, running deadlines and the files of the fence service. */
   readonly hasKeptResults?: boolean;
+  /** Whether that record also has pending effects, a frozen application and AMF's history. */
+  readonly hasEffects?: boolean;
 }
 
 /** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
@@ -61,9 +63,9 @@ export function commitOf(version: string): string {
   return release.commit;
 }
 
-/** The releases that an upgrade test begins with: the oldest that has its subject, and the previous one. */
+/** The releases that an upgrade test begins with: the oldest that has its subject, and the last two. */
 export function upgradeSources(oldest: string): Release[] {
-  return RELEASES.filter((each) => each.commit === commitOf(oldest) || each === PREVIOUS_RELEASE);
+  return RELEASES.filter(({ commit }, at) => commit === commitOf(oldest) || at >= RELEASES.length - 2);
 }
 
 /** The first release with this version, and all later ones. */

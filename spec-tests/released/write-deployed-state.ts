@@ -1,4 +1,4 @@
-// Records a release's deployed service, applications, idempotency results and deadlines:
+// Records a release's deployed service, applications, idempotency results, deadlines and effects:
 // npx tsx spec-tests/released/write-deployed-state.ts COMMIT
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,8 @@ import { connect } from 'chorale';
 import { run } from '../cli/processes.js';
 import { releasedDaemon } from '../long/releases.js';
 import { execFileSync } from '../support/commands.js';
-import { DEADLINE_MS, deploymentNode, sendKeyedChanges } from './deployed-state.js';
+import { eventually } from '../support/wait.js';
+import { DEADLINE_MS, deploymentNode, effectIdsIn, sendKeyedChanges } from './deployed-state.js';
 import { SHORT_MS, TEN_YEARS_MS } from './sample-state.js';
 
 const commit = process.argv[2]!;
@@ -17,9 +18,10 @@ const api = await deploymentNode();
 const { cluster } = api;
 const file = (name: string): string => join(cluster.directory, name);
 
-async function chorale(...words: string[]): Promise<void> {
-  const { code, stderr } = await run(join(program, '../chorale.js'), ['-i', 'n1', ...words], cluster.env);
+async function chorale(...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(join(program, '../chorale.js'), ['-i', 'n1', ...words], cluster.env);
   expect(code, stderr).to.equal(0);
+  return stdout;
 }
 
 async function deploy(label: string): Promise<void> {
@@ -37,11 +39,24 @@ export default defineService({
     },
     start: ({ timers }, key, delayMs) => timers.start(key, delayMs, 'expire', key),
     stop: ({ timers }, key) => timers.stop(key),
+    work: ({ timers }, key, delayMs) => timers.start(key, delayMs, 'stamp', key),
+    accept: ({ state }) => void state.set('accepts', true),
+  },
+  effects: {
+    stamp: {
+      attempts: 1,
+      run: async () => Date.now(),
+      done({ state }, timeMs, key) {
+        if (!state.get('accepts')) throw new Error('not accepted');
+        state.set(key, timeMs);
+      },
+    },
   },
   timers: { expire: ({ state }, key) => state.set(key, true) },
   reads: {
     get: ({ state }) => '${label} ' + state.get('color'),
     hasExpired: ({ state }, key) => state.get(key) === true,
+    stampOf: ({ state }, key) => state.get(key),
   },
 });
 `;
@@ -63,6 +78,13 @@ try {
   expect(answers.map(({ status }) => status)).to.deep.equal([200, 422, 200]);
   writeFileSync(file('answers.json'), JSON.stringify(answers));
   await using client = await connect({ path: join(cluster.runDirectory, 'choraled-n1.sock') });
+  await chorale('amf', 'add', 'third', 'ocf:heartbeat:Dummy', `state=${file('third')}`);
+  await chorale('amf', 'freeze', 'third');
+  await client.call('deployed', 'work', ['pending', TEN_YEARS_MS]);
+  await client.call('deployed', 'work', ['kept', 0]);
+  const timers = (): Promise<string> => chorale('service', 'timers', 'deployed', '--json');
+  await eventually('the kept result', async () => (await timers()).includes('not accepted'));
+  writeFileSync(file('effects.json'), JSON.stringify({ ids: effectIdsIn(await timers()), timeMs: Date.now() }));
   for (const [key, ttlMs] of Object.entries({ near: DEADLINE_MS, far: TEN_YEARS_MS })) {
     await client.call('deployed', 'start', [key, ttlMs]);
     await client.map.set(key, 1, { ttlMs });
@@ -81,6 +103,7 @@ try {
     'state-1',
     'backup',
     'answers.json',
+    'effects.json',
   ]);
 } finally {
   await cluster.close();
