@@ -169,7 +169,7 @@ export class PlannedStop {
       if (provider === undefined || peers === undefined) return;
       if (clock.now() >= end) {
         const waited = `after waiting ${DEVICE_VOTE_MS / 1000} s for the quorum disk`;
-        return log.log('warning', `Node ${nodeId} stops ${waited}: ${obstacles}. Check qdisk on the other members`);
+        return log.log('warning', `Node ${nodeId} stops ${waited}: ${obstacles}. Check that disk on the other members`);
       }
       if (clock.now() >= askAt) {
         askAt = Infinity;
