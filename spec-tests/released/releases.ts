@@ -51,6 +51,17 @@ export const RELEASES: readonly Release[] = [
     hasDeployments: true,
     hasKeptResults: true,
   },
+  {
+    version: '0.6.0',
+    commit: 'f1d3a497',
+    report: 'f1d3a497.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+    hasDeployments: true,
+    hasKeptResults: true,
+    hasEffects: true,
+  },
 ];
 
 /** The release from which most clusters upgrade. */
