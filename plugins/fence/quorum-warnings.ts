@@ -1,12 +1,11 @@
-import type { Condition, LiveVoting, PluginContext, Voting } from 'chorale/sdk/engine';
+import { overlapOf, runtimeOverlapOf, voterCountOf } from 'chorale/sdk/engine';
+import type { Condition, LiveVoting, Overlap, PluginContext, Voting } from 'chorale/sdk/engine';
 import { fencingUsesOf } from './agents/arguments.js';
 import { isFabric } from './agents/fabric.js';
 import type { Inventory } from './agents/inventory.js';
 import type { AgentMetadata } from './agents/metadata.js';
 import { FENCE } from './conditions.js';
 import type { ConfiguredNode, Device, FenceConfiguration } from './configuration/types.js';
-import { overlapOf, runtimeOverlapOf, voterCountOf } from './quorum-overlap.js';
-import type { Overlap } from './quorum-overlap.js';
 
 export const overlapText = ({ cause, remedy }: Overlap): string => `${cause}; ${remedy}`;
 

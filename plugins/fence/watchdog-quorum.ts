@@ -1,7 +1,6 @@
-import type { LiveVoting, PluginContext, VotingDevice } from 'chorale/sdk/engine';
+import { basisOf, hasNodeMajority, overlapOf } from 'chorale/sdk/engine';
+import type { LiveVoting, PluginContext, QuorumBasis, VotingDevice } from 'chorale/sdk/engine';
 import type { Domain } from './domain.js';
-import { basisOf, hasNodeMajority, overlapOf } from './quorum-overlap.js';
-import type { QuorumBasis } from './quorum-overlap.js';
 import { overlapText } from './quorum-warnings.js';
 
 const NO_DEVICE = { staleMs: 0, delayMs: 0 };

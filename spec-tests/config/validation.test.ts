@@ -38,6 +38,26 @@ describe('the validator', () => {
     });
   }
 
+  for (const [nodes, quorum, key] of [
+    [2, 'two_node: 1'],
+    [2, 'auto_tie_breaker: 1'],
+    [3, 'last_man_standing: 1'],
+    [2, 'two_node: 1\nwait_for_all: 0', 'two_node'],
+    [2, device('2nodelms'), 'device'],
+    [3, device('lms').replace('votes: 1\n', ''), 'device'],
+    [3, 'auto_tie_breaker: 1\nwait_for_all: 1\nexpected_votes: 3', 'auto_tie_breaker'],
+    [4, 'auto_tie_breaker: 1', 'auto_tie_breaker'],
+    [4, 'allow_downscale: 1\nexpected_votes: 4', 'allow_downscale'],
+    [4, 'last_man_standing: 1\nwait_for_all: 1', 'last_man_standing'],
+  ] as const) {
+    it(`${key ? 'only warns of' : 'accepts'} ${nodes} nodes with ${quorum.replaceAll('\n', ' ')}`, async () => {
+      const faults = quorumFaults(await configOf(Array<number>(nodes).fill(1), quorum));
+      expect(faults.map(({ severity, source }) => [severity, source])).to.deep.equal(
+        key ? [['warning', `quorum.${key}`]] : [],
+      );
+    });
+  }
+
   it('finds fence methods that hit another node', async () => {
     const found = async (...lines: string[]): Promise<string> => {
       const nodes = lines.map((line, i) => `node {\nnodeid: ${i + 1}\nmethod {\ndevice {\nname: d\n${line}\n}\n}\n}\n`);

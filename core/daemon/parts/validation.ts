@@ -1,9 +1,11 @@
 import type { Condition } from '../../base/conditions.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
+import { overlapOf } from '../../base/quorum-overlap.js';
+import type { Overlap } from '../../base/quorum-overlap.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
-import { quorumFaults } from '../../config/validation/quorum-faults.js';
+import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
 import type { Candidate, Restart } from '../../config/validation/validator-process.js';
 import { runsDrbd } from '../../platform/drbd.js';
@@ -24,6 +26,7 @@ export const validationPart = definePart('validation', (daemon) => new Validatio
 /** A ring node's access to the validator. It also reports the hazards of the running configuration. */
 export class Validation implements Part {
   private hazards: readonly string[] = [];
+  private overlap: Overlap | undefined;
   private runs = 0;
 
   constructor(private readonly daemon: Composition) {}
@@ -33,13 +36,20 @@ export class Validation implements Part {
   }
 
   configChanged(config: ClusterConfig): void {
+    const voting = votingIn(config);
+    this.overlap = voting && overlapOf(voting);
     const known = this.hazards;
     this.hazards = textsOf(quorumFaults(config).filter((fault) => !isWarning(fault)));
     for (const text of this.hazards) if (!known.includes(text)) this.daemon.log.log('warning', text);
   }
 
   extendOverview(overview: Overview): Overview {
-    return this.hazards.length === 0 ? overview : { ...overview, configHazards: this.hazards.join('\n') };
+    const { overlap, hazards } = this;
+    return {
+      ...overview,
+      ...(overlap !== undefined && { quorum: { ...overview.quorum, overlap: overlap.setting } }),
+      ...(hazards.length > 0 && { configHazards: hazards.join('\n') }),
+    };
   }
 
   conditions(): Condition[] {

@@ -1,3 +1,4 @@
+import { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../base/cluster-document.js';
 import type { ConfigurationView } from '../../base/configuration.js';
 import type { Voting, VotingDevice } from '../../base/voting.js';
 import type { KeyIn } from '../../config/directives/index.js';
@@ -50,7 +51,7 @@ export function votingOf(options: VotequorumOptions, settings: readonly DeviceSe
   };
 }
 
-/** @internal The rule that votequorum would take from the keys of a configuration file. */
+/** @internal The rule that the quorum provider would take from the keys of a configuration file. */
 export function configuredVoting(keys: Pick<ConfigurationView, 'get' | 'keys'>): Voting {
   const number = (key: string): number | undefined => {
     // The rule is the same for each node of the list.
@@ -64,8 +65,22 @@ export function configuredVoting(keys: Pick<ConfigurationView, 'get' | 'keys'>):
     keys: (prefix) => keys.keys(prefix),
   };
   const { options } = readOptions(map);
+  if (keys.get('quorum.provider') !== 'corosync_votequorum')
+    return votingWithDisk(options, keys.get(CLUSTER_DOCUMENT_KEY));
   const settings = readDeviceSettings(map, options);
   return votingOf(options, settings ? [settings] : [], options.device.votes ?? 0);
+}
+
+/** The provider of a cluster.conf has none of votequorum's other options. The disk's times matter only to a running node. */
+function votingWithDisk({ votesById: votes, expectedVotes, twoNode }: VotequorumOptions, document: unknown): Voting {
+  const [disk] = typeof document === 'string' ? childrenOf([parseClusterDocument(document)], 'quorumd') : [];
+  const device = disk && {
+    votes: Number(disk[1]['votes'] ?? votes.size - 1) || 0,
+    needsHalf: false,
+    staleMs: 0,
+    delayMs: 0,
+  };
+  return { votes, expectedVotes, twoNode, device };
 }
 
 function deviceOf(options: VotequorumOptions, settings: readonly DeviceSettings[], votes: number): VotingDevice {

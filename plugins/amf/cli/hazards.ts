@@ -4,6 +4,7 @@ import { usesAgents } from '../configuration/agents.js';
 import { applicationsWithPasswords } from '../configuration/masks.js';
 import type { ClusterConfiguration } from '../configuration/types.js';
 import { Operations } from '../operations.js';
+import { runsOnBothSides } from './both-sides.js';
 import type { OpenAmf } from './open.js';
 
 export const NO_FENCING =
@@ -21,8 +22,7 @@ export async function takeoverHazard(
   const { status, nodes, failover, quorum } = await withControl(daemon(), (control) => control.overview());
   if (nodes.length < 2 || configuration.applications.length === 0) return undefined;
   if (status.services.some(({ service }) => service === 'fence')) return undefined;
-  const runsOnBothSides = quorum.provider === 'none' || quorum.flags.includes('2Node');
-  if (runsOnBothSides || usesAgents(configuration)) return NO_FENCING;
+  if (runsOnBothSides(quorum.provider !== 'none', quorum.overlap) || usesAgents(configuration)) return NO_FENCING;
   // With a quorum device, holder leases take the place of ring leases.
   if (quorum.qdevice !== undefined || quorum.qdeviceMissing) return undefined;
   if (failover?.leaseMs !== 0 || configuration.takeoverDelay > failover.timeoutsMs) return undefined;

@@ -1,9 +1,9 @@
 import type { HostCheck } from 'chorale/sdk/cli';
-import { listsService } from 'chorale/sdk/engine';
+import { configuredVoting, listsService, overlapOf } from 'chorale/sdk/engine';
 import type { DirectivePath } from 'chorale/sdk/engine';
+import { runsOnBothSides } from './both-sides.js';
 
 const HOST_TIMEOUT: DirectivePath = 'totem.host_timeout';
-const TWO_NODE: DirectivePath = 'quorum.two_node';
 const PROVIDER: DirectivePath = 'quorum.provider';
 const DEVICE = 'quorum.device.model';
 const BOTH_SIDES =
@@ -17,7 +17,9 @@ const UNPROTECTED =
 const hostCheck: HostCheck = async (keys) => {
   const isAlone = keys.keys('nodelist.node.1.').length === 0;
   if (isAlone || listsService(keys, 'chorale/fence')) return { errors: [], warnings: [] };
-  if (keys.get(PROVIDER) === undefined || Number(keys.get(TWO_NODE)) > 0) return { errors: [], warnings: [BOTH_SIDES] };
+  const overlap = overlapOf(configuredVoting(keys));
+  if (runsOnBothSides(keys.get(PROVIDER) !== undefined, overlap?.setting))
+    return { errors: [], warnings: [BOTH_SIDES] };
   // With a quorum device, holder leases take the place of ring leases.
   const hasLeases = Number(keys.get(HOST_TIMEOUT)) > 0 || keys.get(DEVICE) !== undefined;
   return { errors: [], warnings: hasLeases ? [] : [UNPROTECTED] };

@@ -1,7 +1,6 @@
-import { CLUSTER_DOCUMENT_KEY, childrenOf, configuredVoting, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ConfigurationView, Voting } from 'chorale/sdk/engine';
+import { configuredVoting, indispensableNodesOf, overlapOf } from 'chorale/sdk/engine';
+import type { ConfigurationView } from 'chorale/sdk/engine';
 import type { FenceConfiguration } from '../configuration/types.js';
-import { indispensableNodesOf, overlapOf } from '../quorum-overlap.js';
 import { overlapText, quorumWarningsOf } from '../quorum-warnings.js';
 import type { MetadataLookup } from '../quorum-warnings.js';
 import { unusedWatchdog } from '../warnings.js';
@@ -14,7 +13,7 @@ export function checkQuorum(
   { nodes, watchdogSeconds }: Pick<FenceConfiguration, 'nodes' | 'watchdogSeconds'>,
   metadataOf: MetadataLookup,
 ): { hazards: string[]; warnings: string[] } {
-  const voting = votingOf(keys);
+  const voting = configuredVoting(keys);
   const hazards: string[] = [];
   const warnings = quorumWarningsOf(voting, nodes, metadataOf).map(({ text }) => text);
   if (watchdogSeconds === 0) return { hazards, warnings };
@@ -29,20 +28,4 @@ export function checkQuorum(
       `if ${names.join(' or ')} fails, quorum is lost and the watchdog resets every survivor too: add a node or a quorum device`,
     );
   return { hazards, warnings };
-}
-
-function votingOf(keys: Keys): Voting {
-  const voting = configuredVoting(keys);
-  if (keys.get('quorum.provider') === 'corosync_votequorum') return voting;
-  // cman has none of votequorum's other options. The disk's times matter only to a running node.
-  const { votes, expectedVotes, twoNode } = voting;
-  const document = keys.get(CLUSTER_DOCUMENT_KEY);
-  const [disk] = typeof document === 'string' ? childrenOf([parseClusterDocument(document)], 'quorumd') : [];
-  const device = disk && {
-    votes: Number(disk[1]['votes'] ?? votes.size - 1) || 0,
-    needsHalf: false,
-    staleMs: 0,
-    delayMs: 0,
-  };
-  return { votes, expectedVotes, twoNode, device };
 }

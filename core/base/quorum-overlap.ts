@@ -1,13 +1,21 @@
-/** Which rings a quorum rule makes quorate, and whether two of them can stay so at once. watchdog.md has the argument. */
-import type { LiveVoting, Voting } from 'chorale/sdk/engine';
+/** Which rings a quorum rule makes quorate, and whether two of them can stay so at once. Every check of a rule asks this module. */
+import type { LiveVoting, Voting } from './voting.js';
 
-/** A setting with which two rings can stay quorate indefinitely. */
+/** @internal A setting with which two rings can stay quorate indefinitely. */
 export interface Overlap {
+  /** The directive or subsection of `quorum` that is at fault. */
+  readonly setting:
+    | 'two_node'
+    | 'expected_votes'
+    | 'votes'
+    | 'device'
+    | 'auto_tie_breaker'
+    | NonNullable<Voting['downscaling']>;
   readonly cause: string;
   readonly remedy: string;
 }
 
-/** The source of a ring's quorum. `forced`: the configured rule would not give it one. */
+/** @internal The source of a ring's quorum. `forced`: the configured rule would not give it one. */
 export type QuorumBasis = 'nodes' | 'device' | 'forced';
 
 /** Bounds the search for a partition. Beyond it, the votes are taken to divide in any way. */
@@ -17,50 +25,61 @@ const MIN_DOWNSCALED_VOTES = 3;
 
 const sum = (votes: Iterable<number>): number => [...votes].reduce((total, one) => total + one, 0);
 
-/** Undefined if at most one ring stays quorate under the configured rule. */
+/** @internal Undefined if at most one ring stays quorate under the configured rule. */
 export function overlapOf(voting: Voting): Overlap | undefined {
   const { twoNode, expectedVotes, device, downscaling } = voting;
   const votes = votesOf(voting);
   const total = sum(votes.values()) + (device?.votes ?? 0);
   if (twoNode && voterCountOf(voting) > 1) {
     const remedy = voterCountOf(voting) > 2 ? 'remove it' : 'replace it with a quorum device';
-    return { cause: 'two_node makes a single node quorate', remedy };
+    return { setting: 'two_node', cause: 'two_node makes a single node quorate', remedy };
   }
   if (!canSplit(voting)) {
     const lowest = Math.min(expectedVotes, MIN_DOWNSCALED_VOTES);
     if (downscaling === undefined || !canSplit({ ...voting, votes, expectedVotes: lowest })) return undefined;
     const cause = `${downscaling} lowers the quorum of the remaining nodes, and the others can form their own`;
-    return { cause, remedy: 'remove it, and restart the nodes' };
+    return { setting: downscaling, cause, remedy: 'remove it, and restart the nodes' };
   }
   if (!canSplit({ ...voting, votes, expectedVotes: total }))
-    return { cause: `only ${expectedVotes} of ${total} votes are expected`, remedy: `set expected_votes to ${total}` };
-  if (device?.flaw !== undefined) return device.flaw;
+    return {
+      setting: 'expected_votes',
+      cause: `only ${expectedVotes} of ${total} votes are expected`,
+      remedy: `set expected_votes to ${total}`,
+    };
+  if (device?.flaw !== undefined) return { setting: 'device', ...device.flaw };
   if (total % 2 === 1)
     return {
+      setting: 'auto_tie_breaker',
       cause: 'auto_tie_breaker makes a minority of an odd number of votes quorate',
       remedy: 'remove it, and restart the nodes',
     };
   return {
+    setting: 'auto_tie_breaker',
     cause: 'each node chooses the winner of auto_tie_breaker from the members that it saw last',
     remedy: 'set auto_tie_breaker_node to one node id, and restart the nodes',
   };
 }
 
-/** The same for the changes that were made at run time. */
+/** @internal The same for the changes that were made at run time. */
 export function runtimeOverlapOf(voting: LiveVoting): Overlap | undefined {
   const { current } = voting;
   const configured = votesOf(voting);
   const votes = new Map([...configured].map(([nodeId, one]) => [nodeId, current.votes.get(nodeId) ?? one]));
   if (voting.votes.size > 0 && canSplit({ ...voting, votes }))
-    return { cause: "a node's votes were raised at run time", remedy: 'set them back to the configured ones' };
+    return {
+      setting: 'votes',
+      cause: "a node's votes were raised at run time",
+      remedy: 'set them back to the configured ones',
+    };
   if (!canSplit({ ...voting, votes: configured, expectedVotes: current.expectedVotes })) return undefined;
   return {
+    setting: 'expected_votes',
     cause: `the expected votes were lowered to ${current.expectedVotes} at run time`,
     remedy: 'keep the absent nodes off until they can reach this ring, or remove them from the cluster',
   };
 }
 
-/** For a quorate ring, under a rule without an overlap. */
+/** @internal For a quorate ring, under a rule without an overlap. */
 export function basisOf(voting: LiveVoting, members: readonly number[]): QuorumBasis {
   const { current, device, deviceVote } = voting;
   const own = ringVotesOf(voting, members);
@@ -71,11 +90,12 @@ export function basisOf(voting: LiveVoting, members: readonly number[]): QuorumB
   return needsDevice || deviceVote?.isReliable === true ? 'device' : 'forced';
 }
 
+/** @internal Whether these members have more than half of the nodes' votes. */
 export function hasNodeMajority(voting: LiveVoting, members: readonly number[]): boolean {
   return 2 * ringVotesOf(voting, members) > sum(votesOf(voting).values());
 }
 
-/** The nodes without which the others have no quorum. */
+/** @internal The nodes without which the others have no quorum. */
 export function indispensableNodesOf(voting: Voting): number[] {
   const total = sum(voting.votes.values());
   const neededWithout = (nodeId: number): number =>
@@ -83,6 +103,7 @@ export function indispensableNodesOf(voting: Voting): number[] {
   return [...voting.votes].filter(([nodeId, one]) => total - one < neededWithout(nodeId)).map(([nodeId]) => nodeId);
 }
 
+/** @internal The number of nodes that have a vote. */
 export function voterCountOf(voting: Voting): number {
   return [...votesOf(voting).values()].filter((one) => one > 0).length;
 }
