@@ -11,6 +11,9 @@ import { catalogs, mutations } from './mutations/table.js';
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MAX_SEEDS = 60;
 
+/** `npm run verify` asks for all mutations of a changed file. */
+const CHANGED = process.env['CHORALE_MUTATED_FILE'];
+
 describe('the checker', function () {
   this.timeout(1_500_000);
   const control = new Control();
@@ -27,8 +30,10 @@ describe('the checker', function () {
   });
 
   for (const [subsystem, catalog] of catalogs) {
-    it(`finds ${LONG ? 'every' : 'the first'} mutation of ${subsystem}`, async () => {
-      const verdicts = await searchAll(LONG ? catalog : [catalog[0]!], {
+    const wanted = catalog.filter(({ file }, at) => (CHANGED === undefined ? LONG || at === 0 : file === CHANGED));
+    if (wanted.length === 0) continue;
+    it(`finds ${wanted.length} of the ${catalog.length} mutations of ${subsystem}`, async () => {
+      const verdicts = await searchAll(wanted, {
         from: 1,
         most: MAX_SEEDS,
         known: true,

@@ -23,15 +23,14 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
   const isSimulation = unit.kind === 'simulation';
   const [program, ...words] = [
     ...(isSimulation ? ['nice', '-n', '19', 'prlimit', `--cpu=${60 * MAX_MINUTES}`] : []),
-    ...[SUPERVISE, process.execPath, 'node_modules/mocha/bin/mocha.js', '--no-parallel', '--no-color', '--fail-zero'],
-    ...[...unit.filter, unit.file],
+    ...[SUPERVISE, process.execPath, 'node_modules/mocha/bin/mocha.js', '--no-color', '--fail-zero'],
+    ...(unit.file === undefined ? [] : ['--no-parallel', ...unit.filter, unit.file]),
   ];
   const env = {
     ...process.env,
-    CHORALE_LONG_TESTS: 'true',
     CHORALE_KEEP_BUILD: 'true',
     CHORALE_GROUPS: isSimulation ? 'simulation' : undefined,
-    CHORALE_SEED: `${seed}`,
+    ...(unit.short ?? { CHORALE_LONG_TESTS: 'true', CHORALE_SEED: `${seed}` }),
     CHORALE_PART: unit.part,
     NETLAB: `lt${randomBytes(3).toString('hex')}`,
   };
@@ -54,7 +53,7 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
   clearTimeout(limit);
 
   const output = readFileSync(logOf(unit), 'utf8');
-  notes.push(...(output.match(/^(FAILED|SKIPPED): .*/gm) ?? []));
+  notes.push(...(output.match(unit.short ? /^(FAILED:|Skipped tests in) .*/gm : /^(FAILED|SKIPPED): .*/gm) ?? []));
   const times = {
     seconds: Math.round(performance.now() - began) / 1000,
     cpuSeconds: Number(/^CPU time: (\S+) s$/m.exec(output)?.[1] ?? 0),
@@ -63,6 +62,11 @@ export async function execute(unit: Unit, seed: number, interruption: AbortSigna
   if (code === 0 && /^ +\d+ passing/m.test(output))
     return { result: notes.length === 0 ? 'passed' : 'INCOMPLETE', notes, times };
   if (interruption.aborted) return { result: 'UNFINISHED', notes, times };
-  notes.push(`Its output is in ${logOf(unit)}`, `To repeat: npm run test:long -- --seed ${seed} ${unit.name}`);
+  notes.push(`Its output is in ${logOf(unit)}`, `To repeat: ${commandOf(unit, seed)}`);
   return { result: 'FAILED', notes, times };
+}
+
+function commandOf({ name, file, short }: Unit, seed: number): string {
+  if (short === undefined) return `npm run test:long -- --seed ${seed} ${name}`;
+  return [...Object.entries(short).map((pair) => pair.join('=')), 'npx mocha', file ?? ''].join(' ').trim();
 }

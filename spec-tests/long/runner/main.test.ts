@@ -81,6 +81,19 @@ describe('npm run test:long', function () {
       .and.match(/^no record +spec-tests\/unselected/m);
   });
 
+  it('begins a limited run with the oldest pass, and leaves out what does not fit', async () => {
+    for (const name of ['a', 'b', 'c']) addUnit(name, '// @minutes 0.1', `it('@alone', () => note('${name}'));`);
+    addUnit('huge', '// @minutes 30', "it('is long', () => note('huge'));");
+    for (const name of ['b', 'a']) await run(0, `${name}.long`);
+    expect(await run(0, '--minutes', '9')).to.include('need more than --minutes 9: spec-tests/huge.long.ts');
+    expect(notes()).to.deep.equal(['b', 'a', 'c', 'b', 'a']);
+  });
+
+  it('stops a unit at the end of a limited run, which is no failure', async () => {
+    addUnit('endless', '// @minutes 0.001', "it('waits', () => new Promise(() => {})).timeout(200_000);");
+    expect(await run(0, '--minutes', '0.25')).to.include('UNFINISHED spec-tests/endless.long.ts');
+  });
+
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     it(`leaves no process, namespace or pass after ${signal}`, async () => {
       addUnit(

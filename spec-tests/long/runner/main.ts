@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
-import { constants } from 'node:os';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, Option } from 'commander';
+import { parseMinutes, parseSeed, parseShard } from './options.js';
 import { readRecords } from './records.js';
 import type { Entry } from './records.js';
 import { passesOf, printReport, withNotes } from './report.js';
-import { runAll } from './run.js';
+import { runAll, watchSignals } from './run.js';
+import { oldestFirst, plan } from './schedule.js';
 import { findUnits, shardsOf } from './units.js';
 import type { Unit } from './units.js';
 
@@ -16,6 +16,7 @@ interface Options {
   readonly shard?: readonly [index: number, count: number];
   readonly except?: readonly string[];
   readonly seed?: number;
+  readonly minutes?: number;
 }
 
 const command = new Command('npm run test:long --')
@@ -25,6 +26,11 @@ const command = new Command('npm run test:long --')
   .option('--list', 'print the units, and run nothing')
   .option('--shard <K/N>', 'only shard K of N', parseShard)
   .option('--seed <number>', 'repeat the fresh seeds of an earlier run', parseSeed)
+  .addOption(
+    new Option('--minutes <N>', 'run for so long, the units with the oldest pass first')
+      .argParser(parseMinutes)
+      .conflicts(['list', 'report']),
+  )
   .option('--resume', 'continue the last run, or that of --seed, with the units that have not passed')
   .addOption(new Option('--report', "print each unit's latest result, and run nothing").conflicts(['list', 'resume']))
   .parse();
@@ -36,7 +42,7 @@ const units = options.resume ? selected.filter(isLeftOf(resultsOfRun())) : selec
 if (options.report) printReport(selected, readRecords());
 else if (options.list) for (const { name } of units) console.log(name);
 else {
-  if (units.length > 0) await runAll(units, seed, watchSignals());
+  if (units.length > 0) await run();
   summarize([...resultsOfRun().values()]);
 }
 
@@ -74,16 +80,17 @@ function isLeftOf(results: ReadonlyMap<string, Entry>): (unit: Unit) => boolean 
   return ({ name }) => (results.has(name) ? results.get(name)!.result !== 'passed' : isNamed);
 }
 
-function watchSignals(): AbortSignal {
-  const interruption = new AbortController();
-  setMaxListeners(0, interruption.signal);
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.on(signal, () => {
-      process.exitCode = 128 + constants.signals[signal];
-      interruption.abort();
-    });
-  }
-  return interruption.signal;
+async function run(): Promise<void> {
+  const { minutes = Infinity } = options;
+  const records = readRecords();
+  const planned = plan(units, records);
+  const jobs = minutes === Infinity ? planned : oldestFirst(planned, records);
+  console.log(`Fresh seeds count up from --seed ${seed}.`);
+  await runAll(jobs, seed, watchSignals(), 60_000 * minutes);
+  const tooLong = jobs.filter((job) => job.minutes >= minutes).map(({ name }) => name);
+  if (tooLong.length > 0)
+    console.log(`
+These units need more than --minutes ${minutes}: ${tooLong.join(' ')}`);
 }
 
 function summarize(results: readonly Entry[]): void {
@@ -93,15 +100,4 @@ function summarize(results: readonly Entry[]): void {
     if (entry.result !== 'queued') console.log(withNotes(`${entry.result} ${entry.unit}`, entry));
   if (left.length > 0) console.log(`To continue: npm run test:long -- --resume --seed ${seed}`);
   if (left.some(({ result }) => result === 'FAILED')) process.exitCode ??= 1;
-}
-
-function parseShard(text: string): [number, number] {
-  const [, index = 0, count = 0] = /^(\d+)\/(\d{1,4})$/.exec(text)?.map(Number) ?? [];
-  if (index < 1 || index > count) throw new InvalidArgumentError('Give K/N with K from 1 to N, such as 3/40.');
-  return [index, count];
-}
-
-function parseSeed(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Give a whole number of at most nine digits.');
-  return Number(text);
 }

@@ -25,6 +25,25 @@ export function plan(units: readonly Unit[], records: readonly Entry[]): Job[] {
   return jobs.sort((a, b) => Number(a.kind === 'alone') - Number(b.kind === 'alone') || b.minutes - a.minutes);
 }
 
+/**
+ * The order for a limited time: first the units that have never passed, and then those whose last pass is oldest.
+ *
+ * A unit that outlasts its estimate is stopped at the limit, and so stays first. Its estimate grows, or it would take every later run.
+ */
+export function oldestFirst(jobs: readonly Job[], records: readonly Entry[]): Job[] {
+  return jobs
+    .map((job) => {
+      const passedAt = records.findLastIndex(({ unit, result }) => unit === job.name && result === 'passed');
+      const attempts = records
+        .slice(passedAt + 1)
+        .filter(({ unit, result }) => unit === job.name && result === 'UNFINISHED');
+      const minutes = Math.max(job.minutes, ...attempts.map(({ times }) => (1.25 * (times?.seconds ?? 0)) / 60));
+      return { passedAt, job: { ...job, minutes } };
+    })
+    .sort((a, b) => a.passedAt - b.passedAt)
+    .map(({ job }) => job);
+}
+
 /** Simulations yield to all other units, so each of these two groups can reserve all CPUs. */
 function fits(job: Job, running: readonly Job[], cpus: number): boolean {
   if ([job, ...running].some(({ kind }) => kind === 'alone')) return running.length === 0;

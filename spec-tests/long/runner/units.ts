@@ -8,7 +8,8 @@ export type Kind = 'simulation' | 'waiting' | 'busy' | 'alone';
 export interface Unit {
   /** The file, followed by `:alone` or `:shared` if only some of its tests run alone, and by `:K/N` for a part. */
   readonly name: string;
-  readonly file: string;
+  /** Undefined for the quick tests, which run together. */
+  readonly file: string | undefined;
   readonly part: string;
   readonly kind: Kind;
   /** The CPUs to reserve for it, if that is more than its kind gets. */
@@ -19,6 +20,8 @@ export interface Unit {
   readonly minutes: number;
   /** `root`, programs, absolute paths and `$VARIABLES`. */
   readonly needs: readonly string[];
+  /** For `npm run verify`: it runs with the sizes and seeds of CI, and with these variables. */
+  readonly short?: Readonly<Record<string, string>>;
 }
 
 /** A file that does more in the long tests, or that depends on the seed. */
@@ -27,13 +30,17 @@ const SEEDED =
 
 /** Finds the long suites and the seeded files. CONTRIBUTING.md describes the marks. */
 export function findUnits(checkout: string): Unit[] {
+  return testFilesOf(checkout).flatMap((file) => unitsOf(file, readFileSync(join(checkout, file), 'utf8')));
+}
+
+/** Tests write temporary programs under names that begin with a dot. */
+export function testFilesOf(checkout: string): string[] {
   return ['spec-tests', 'examples']
     .flatMap((top) =>
       readdirSync(join(checkout, top), { recursive: true, encoding: 'utf8' }).map((name) => join(top, name)),
     )
-    .filter((file) => /\.(long|test)\.ts$/.test(file) && !file.includes('/node_modules/'))
-    .sort()
-    .flatMap((file) => unitsOf(file, readFileSync(join(checkout, file), 'utf8')));
+    .filter((file) => /\.(long|test)\.ts$/.test(file) && !/\/(\.|node_modules\/)/.test(file))
+    .sort();
 }
 
 export function unitsOf(file: string, text: string): Unit[] {
