@@ -7,7 +7,7 @@ import { openCpg } from '../../core/client/cpg/index.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
 import { connect } from '../../core/coordination/client/index.js';
 import { DefinedOperations } from '../../core/coordination/protocol/defined.js';
-import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
+import { CHOOSE_SPELLING, KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { MapOperations } from '../../core/coordination/protocol/map.js';
 import { NEXT_MEMBERS } from '../../core/coordination/protocol/members.js';
@@ -37,9 +37,13 @@ import type { Right } from './rights.js';
 type Operations = Readonly<Record<string, SessionOperation<unknown, unknown>>>;
 
 const CALLS = {
-  ...{ map: MapOperations, keyed: { transact: KeyedOperations.transact }, locks: LockOperations },
+  ...{
+    map: MapOperations,
+    keyed: { transact: KeyedOperations.transact, spelling: CHOOSE_SPELLING },
+    locks: LockOperations,
+  },
   ...{ queues: QueueOperations, topics: Topics, members: { next: NEXT_MEMBERS } },
-  defined: { ...DefinedOperations, keyed: KeyedOperations.change },
+  defined: { ...DefinedOperations, keyed: KeyedOperations.change, spelling: CHOOSE_SPELLING },
 } as unknown as Record<string, Operations>;
 const BUNDLED = readdirSync(new URL('../../plugins/', import.meta.url));
 const NAME = 'app/name';

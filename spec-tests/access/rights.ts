@@ -11,12 +11,17 @@ type Rows = Partial<Record<Right, string>>;
 /** The calls of services with sessions. */
 export const CALL_RIGHTS: Readonly<Record<string, Rows>> = {
   map: { write: 'transact', read: 'read readStale poll pollCurrent', operator: 'cmapChange import' },
-  keyed: { token: 'transact' },
+  keyed: { token: 'transact spelling' },
   locks: { write: 'acquire', read: 'holder nextHolder list', service: 'release setLease renew', operator: 'expire' },
   queues: { write: 'add take done data retry drop clear', read: 'list failed', service: 'giveBack', operator: 'due' },
   topics: { write: 'publish', read: 'subscribe', service: 'unsubscribe' },
   members: { service: 'next' },
-  defined: { service: 'change read wait', token: 'keyed', operator: 'failedTimers inspect', admin: 'repairTimer' },
+  defined: {
+    service: 'change read wait',
+    token: 'keyed spelling',
+    operator: 'failedTimers inspect',
+    admin: 'repairTimer',
+  },
 };
 
 /** The requests of all other services, by name, or by number where they have none. */

@@ -2,6 +2,8 @@
 import { expect } from 'chai';
 import type { SessionClient } from '../../core/client/session/session-client.js';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
+import { execute } from '../../core/coordination/daemon/http/thread/execute.js';
+import { parseRequest } from '../../core/coordination/daemon/http/thread/parse.js';
 import { FIXED_LIMITS } from '../../core/coordination/budget/budget.js';
 import { KeyedMapPart } from '../../core/coordination/idempotency/map-part.js';
 import { once } from '../../core/coordination/idempotency/results.js';
@@ -51,6 +53,26 @@ describe('changes with an idempotency key', () => {
       expect(later[0]).not.to.equal(first[0]);
       expect(later[1]).to.equal('count 2');
     });
+
+    for (const [method, url] of [
+      ['PUT', '/v1/map/a'],
+      ['POST', '/v1/services/tally/add'],
+    ] as const) {
+      it(`find the result that 0.5.0 or 0.6.0 has kept for a key in quotes: ${method}`, async () => {
+        const command = parseRequest({ method, url, contentType: 'application/json', body: Buffer.from('[]') });
+        const send = (written: { key: string; quoted?: string }): Promise<object> =>
+          cluster.settled(
+            execute(command, {
+              key: { ...written, file: '/etc/shop', token: 'shop', retentionMs: 60_000 },
+              call: (service, operation, request) => (service === 'tally' ? tally : map).call(operation, request),
+            }),
+          );
+        const first = [await send({ key: '"a"' }), await send({ key: 'b' }), await send({ key: 'c', quoted: '"c"' })];
+        expect(new Set(first.map((result) => JSON.stringify(result))).size).to.equal(3);
+        const again = [{ key: 'a', quoted: '"a"' }, { key: 'b', quoted: '"b"' }, { key: 'c' }];
+        for (const [at, written] of again.entries()) expect(await send(written)).to.deep.equal(first[at]);
+      });
+    }
 
     it("keep the map's results in a snapshot, and the text of an error out of its digest", async () => {
       const idempotency = idempotencyOf({ key: 'a' });

@@ -5,12 +5,20 @@ import { connect } from 'chorale';
 import { expect } from 'chai';
 import { socketIn } from '../coordination/satellite-daemon.js';
 import { releasedDaemon } from '../long/releases.js';
-import { commitOf } from '../released/releases.js';
+import { commitOf, releasesFrom } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { ApiCluster, TICKETS } from './api-cluster.js';
 
 const TAKE = 'POST /v1/services/tickets/take';
 const RETENTION_MS = 60_000;
+
+/** Outside of the checkout, each daemon gives the service its own SDK. */
+function copyService({ cluster }: ApiCluster): void {
+  const service = join(cluster.directory, 'tickets.mjs');
+  copyFileSync(TICKETS, service);
+  for (const file of [1, 2, 3].map((node) => cluster.configFile(node)))
+    writeFileSync(file, readFileSync(file, 'utf8').replace(TICKETS, service));
+}
 
 describe('idempotency keys beside release 0.4.0', function () {
   this.timeout(600_000);
@@ -20,13 +28,9 @@ describe('idempotency keys beside release 0.4.0', function () {
   it('are refused or kept by the old node, and work once it is upgraded', async () => {
     api = await ApiCluster.make(3);
     const { cluster, send } = api;
-    // Outside of the checkout, each daemon gives the service its own SDK.
-    const service = join(cluster.directory, 'tickets.mjs');
-    copyFileSync(TICKETS, service);
-    for (const file of [1, 2, 3].map((node) => cluster.configFile(node))) {
-      writeFileSync(file, readFileSync(file, 'utf8').replace(TICKETS, service));
-      appendFileSync(file, `system {\nhttp_idempotency_timeout: ${RETENTION_MS}\n}\n`);
-    }
+    copyService(api);
+    for (const node of [1, 2, 3])
+      appendFileSync(cluster.configFile(node), `system {\nhttp_idempotency_timeout: ${RETENTION_MS}\n}\n`);
     const old = cluster.start(1, [], {}, releasedDaemon(commitOf('0.4.0')));
     await Promise.all([cluster.start(2), cluster.start(3)].map((daemon) => daemon.isWith(cluster, [1, 2, 3])));
     const keyedSet = () => api.persist('PUT /v1/map/shop/a', 1, { key: 'set' }, [2]);
@@ -65,5 +69,32 @@ describe('idempotency keys beside release 0.4.0', function () {
     expect((await take('first', 1)).body).to.deep.equal({ result: 2 });
     expect((await keyedSet()).status).to.equal(200);
     expect(cluster.daemons.flatMap(({ log }) => log.all).join('\n')).not.to.match(/diverge/);
+  });
+});
+
+describe('an idempotency key in quotes, from release 0.5.0', function () {
+  this.timeout(600_000);
+  let api: ApiCluster;
+  after(() => api.cluster.close());
+
+  it('takes effect once on old and new nodes, and after the upgrade', async () => {
+    const released = releasedDaemon(releasesFrom('0.5.0')[1]!.commit);
+    api = await ApiCluster.make(3);
+    const { cluster } = api;
+    copyService(api);
+    const old = cluster.start(1, [], {}, released);
+    await Promise.all([cluster.start(2), cluster.start(3)].map((daemon) => daemon.isWith(cluster, [1, 2, 3])));
+    const send = async (key: string, node: number): Promise<unknown[]> => [
+      (await api.persist('PUT /v1/map/shop/a', 1, { key }, [node])).body,
+      (await api.persist(TAKE, ['Ada'], { key }, [node])).body,
+    ];
+    const first = [await send('"old"', 1), await send('"new"', 2)];
+    expect(first.map(([, ticket]) => ticket)).to.deep.equal([{ result: 1 }, { result: 2 }]);
+    expect([await send('"old"', 2), await send('"new"', 1)]).to.deep.equal(first);
+
+    old.child.kill('SIGTERM');
+    await old.ended();
+    await cluster.start(1).isWith(cluster, [1, 2, 3]);
+    expect([await send('"old"', 1), await send('"new"', 3)]).to.deep.equal(first);
   });
 });

@@ -16,6 +16,7 @@ import { SESSIONS, SessionEngine } from '../../replication/sessions/session-engi
 import type { SessionEntry } from '../../replication/sessions/table.js';
 import { AgreedBudget } from '../budget/agreed-budget.js';
 import type { Usage } from '../budget/budget.js';
+import { serveSpellingChoice } from '../idempotency/spelling.js';
 import { DefinedOperations, NO_BYTES } from '../protocol/defined.js';
 import { Piece, Submission } from '../protocol/defined.proto.js';
 import { Applier } from './applier.js';
@@ -101,6 +102,7 @@ export class DefinedEngine extends SessionEngine {
     );
     this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
     this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range));
+    serveSpellingChoice(this.host, () => this.current.keys);
     this.budget = new AgreedBudget(context, {
       subject: `service ${this.name}`,
       setting: serviceBudget(this.name),

@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import { CallRights, grantable } from '../../replication/sessions/call-rights.js';
 import { DefinedOperations } from '../protocol/defined.js';
-import { KeyedOperations } from '../protocol/idempotency.js';
+import { CHOOSE_SPELLING, KeyedOperations } from '../protocol/idempotency.js';
 
 const { change, read, wait, repairTimer } = DefinedOperations;
 
@@ -9,5 +9,6 @@ const { change, read, wait, repairTimer } = DefinedOperations;
 export function definedRights(service: string, log: Logger): CallRights {
   const own = [change, read, wait].map((operation) => grantable(operation));
   const keyed = { ...grantable(KeyedOperations.change), isForTokens: true } as const;
-  return new CallRights(service, log, [...own, keyed], [[repairTimer.id, 'retry or drop failed timers']]);
+  const spelling = { ...grantable(CHOOSE_SPELLING), isForTokens: true } as const;
+  return new CallRights(service, log, [...own, keyed, spelling], [[repairTimer.id, 'retry or drop failed timers']]);
 }

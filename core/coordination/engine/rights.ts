@@ -1,7 +1,7 @@
 import { grantable } from '../../replication/sessions/call-rights.js';
 import type { Grantable, Need } from '../../replication/sessions/call-rights.js';
 import type { PartHost } from '../../replication/sessions/part.js';
-import { KeyedOperations } from '../protocol/idempotency.js';
+import { CHOOSE_SPELLING, KeyedOperations } from '../protocol/idempotency.js';
 import { LockOperations } from '../protocol/locks.js';
 import { MapOperations } from '../protocol/map.js';
 import { Action } from '../protocol/map.proto.js';
@@ -33,6 +33,7 @@ export function coordinationRights(queues: PartHost<JobTable>): Grantable[] {
   return [
     grantable(MapOperations.transact, needsOf),
     { ...grantable(KeyedOperations.transact, needsOf), isForTokens: true },
+    { ...grantable(CHOOSE_SPELLING), isForTokens: true },
     ...[readKeys, readStale, poll, pollCurrent].map((one) => grantable<{ key: string }>(one, ({ key }) => read(key))),
 
     grantable(LockOperations.acquire, ({ name }) => write(name)),

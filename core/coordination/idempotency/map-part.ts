@@ -17,6 +17,7 @@ import type { Transaction } from '../protocol/map.proto.js';
 import { BaseLayer } from '../store/layer.js';
 import { itemsOf } from '../store/table.js';
 import { failedChange, findResult, once, withoutErrorText } from './results.js';
+import { serveSpellingChoice } from './spelling.js';
 
 /** The size of a usual result or error in a snapshot. */
 const RESULT_BYTES = 320;
@@ -45,6 +46,7 @@ export class KeyedMapPart implements Part<Results> {
   ) {
     map.results = host;
     host.serveChange(KeyedOperations.transact, (request, { session }) => this.transact(request, session));
+    serveSpellingChoice(host, () => host.state);
   }
 
   /** Whether a result was kept with its owner since the last call. Release 0.5.0 loads the owner, but a replay there omits it. */

@@ -1,9 +1,9 @@
 import { concat } from '../../base/bytes.js';
 import { viewed } from '../../protocol/operations.js';
-import { change } from '../../protocol/sessions.js';
+import { change, read } from '../../protocol/sessions.js';
 import type { SessionOperation } from '../../protocol/sessions.js';
 import { DefinedOperations } from './defined.js';
-import { Idempotency } from './idempotency.proto.js';
+import { Idempotency, KeySpellings, SpellingChoice } from './idempotency.proto.js';
 import { MapOperations } from './map.js';
 
 /** The lengths of the fields of `Idempotency`. */
@@ -22,6 +22,9 @@ export const KeyedOperations = {
   transact: keyed(23, MapOperations.transact),
   change: keyed(20, DefinedOperations.change),
 } as const;
+
+/** Asks the map or a defined service under which spelling a key in quotes has its result. */
+export const CHOOSE_SPELLING = read(24, KeySpellings, SpellingChoice);
 
 /** The operation has an id of its own, because release 0.4.0 would ignore the additional fields. */
 function keyed<Q, R>(id: number, plain: SessionOperation<Q, R, 'change'>): SessionOperation<Keyed<Q>, R, 'change'> {

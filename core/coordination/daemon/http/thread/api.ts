@@ -15,6 +15,7 @@ import { HttpError, errorReply, jsonReply } from './errors.js';
 import { execute } from './execute.js';
 import type { Caller } from './execute.js';
 import { GatewayPort } from './gateway-port.js';
+import type { IdempotencyKey } from './idempotency.js';
 import { parseRequest } from './parse.js';
 import { Quota } from './quota.js';
 import type { OpenRequest } from './quota.js';
@@ -97,22 +98,24 @@ class Api implements MountedRoutes {
     return jsonReply(200, await execute(command, caller));
   }
 
-  private callerOf({ file, token }: Holder, key: string | undefined): Caller {
+  private callerOf({ file, token }: Holder, key: WrittenKey | undefined): Caller {
     const { idempotencyTimeoutMs: retentionMs = HTTP_DEFAULTS.idempotencyTimeoutMs } = this.config;
     return {
-      key: key === undefined ? undefined : { key, file, token, retentionMs },
+      key: key === undefined ? undefined : { ...key, file, token, retentionMs },
       call: async (service, { id: operation, kind, request, reply }, given) =>
         reply.decode(await this.gateway.call({ file, service, operation, kind, body: request.encode(given) })),
     };
   }
 }
 
+type WrittenKey = Pick<IdempotencyKey, 'key' | 'quoted'>;
+
 /** The IETF's draft writes the key as a string of RFC 8941, in quotes, and most clients write it without them. */
-function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | undefined {
+function idempotencyKeyOf({ headersDistinct }: IncomingMessage): WrittenKey | undefined {
   const [written, second] = headersDistinct['idempotency-key'] ?? [];
   if (written === undefined) return undefined;
   const key = /^"((?:[^"\\]|\\["\\])*)"$/.exec(written)?.[1]!.replace(/\\(.)/g, '$1') ?? written;
-  if (second === undefined && IDEMPOTENCY_KEY.test(key)) return key;
+  if (second === undefined && IDEMPOTENCY_KEY.test(key)) return key === written ? { key } : { key, quoted: written };
   throw invalid('give one Idempotency-Key of 1 to 255 printable ASCII characters, such as a UUID');
 }
 

@@ -3,7 +3,8 @@ import { ClusterError, MAX_REQUEST_BYTES } from '../../../../protocol/sessions.j
 import type { SessionOperation } from '../../../../protocol/sessions.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, decodeOptional } from '../../../protocol/defined.js';
 import { Invocation } from '../../../protocol/defined.proto.js';
-import { KeyedOperations } from '../../../protocol/idempotency.js';
+import { CHOOSE_SPELLING, KeyedOperations } from '../../../protocol/idempotency.js';
+import type { Idempotency } from '../../../protocol/idempotency.proto.js';
 import { MapOperations, quoted } from '../../../protocol/map.js';
 import { Transaction } from '../../../protocol/map.proto.js';
 import type { Item, Outcome, Page, Range, Step } from '../../../protocol/map.proto.js';
@@ -46,9 +47,27 @@ function read({ range, stale }: { range: Range; stale: boolean }, caller: Caller
   return caller.call(MAP, stale ? MapOperations.readStale : MapOperations.read, range);
 }
 
-function transact(steps: Step[], caller: Caller): Promise<Outcome> {
+async function hashesOf(
+  service: string,
+  key: IdempotencyKey,
+  request: Uint8Array,
+  caller: Caller,
+): Promise<Idempotency> {
+  const plain = idempotencyOf(key, request);
+  if (key.quoted === undefined) return plain;
+  const quoted = idempotencyOf({ ...key, key: key.quoted }, request);
+  try {
+    return (await caller.call(service, CHOOSE_SPELLING, { quoted, plain })).isQuoted ? quoted : plain;
+  } catch (error) {
+    // A satellite's parent may run a release that neither knows nor grants this read. Any other cause also refuses the change.
+    if (['NOT_SUPPORTED', 'ACCESS_DENIED'].includes((error as ClusterError).code)) return plain;
+    throw error;
+  }
+}
+
+async function transact(steps: Step[], caller: Caller): Promise<Outcome> {
   if (caller.key === undefined) return caller.call(MAP, MapOperations.transact, { steps });
-  const idempotency = idempotencyOf(caller.key, Transaction.encode({ steps }));
+  const idempotency = await hashesOf(MAP, caller.key, Transaction.encode({ steps }), caller);
   return caller.call(MAP, KeyedOperations.transact, { steps, idempotency }).catch(explainRelease);
 }
 
@@ -56,9 +75,9 @@ function transact(steps: Step[], caller: Caller): Promise<Outcome> {
 async function invoke(service: string, invocation: Invocation, caller: Caller): Promise<Uint8Array> {
   const encoded = Invocation.encode(invocation);
   const { key } = caller;
-  const change = (): Promise<Uint8Array> => {
+  const change = async (): Promise<Uint8Array> => {
     if (key === undefined) return caller.call(service, DefinedOperations.change, invocation);
-    const idempotency = idempotencyOf(key, encoded);
+    const idempotency = await hashesOf(service, key, encoded, caller);
     const send = (more: { failure?: string }): Promise<Uint8Array> =>
       caller.call(service, KeyedOperations.change, { ...invocation, idempotency: { ...idempotency, ...more } });
     // The thread that would have kept the result is dead. Without a result, every repetition would cost another.

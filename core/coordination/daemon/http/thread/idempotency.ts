@@ -3,8 +3,10 @@ import { HASH_LENGTHS } from '../../../protocol/idempotency.js';
 import type { Idempotency } from '../../../protocol/idempotency.proto.js';
 
 export interface IdempotencyKey {
-  /** The value of the header. */
+  /** The value of the header, without its quotes. */
   readonly key: string;
+  /** The value as it was written, if it has quotes. */
+  readonly quoted?: string;
   /** The path of the grant's token file. */
   readonly file: string;
   readonly token: string;
