@@ -15,6 +15,8 @@ const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*['"](\.\.?\/[^'"]+)['
 /** The development node, as its services use it. */
 export interface DevelopmentNode {
   deploy(bundle: Bundle): Promise<void>;
+  /** Whether the state directory has a deployment of this service from an earlier run. */
+  hasDeployment(service: string): Promise<boolean>;
   restart(service: string): Promise<void>;
   warn(text: string): void;
   temporaryDirectory(): string;
@@ -68,7 +70,15 @@ async function fromFiles(
     const plugin = await importContained(place, { directory: process.cwd() });
     const { name } = plugin.service;
     if (DEFINITION in plugin) node.warn(`service ${name} is loaded from files, and not deployed: ${reason}`);
-    const update = async (): Promise<void> => ((await refresh()) ? node.restart(name) : undefined);
+    const bundler = new Bundler(file);
+    let isDeployed: boolean | undefined;
+    const update = async (): Promise<void> => {
+      isDeployed ??= DEFINITION in plugin && (await node.hasDeployment(name));
+      if (!isDeployed) return (await refresh()) ? node.restart(name) : undefined;
+      // A deployment takes the place of a file, and its removal would delete the state. So only another one can bring the new code.
+      const bundle = await bundler.next();
+      if (bundle !== undefined) await node.deploy({ ...bundle, code: Buffer.from(codeAt(file, bundle)) });
+    };
     return { name, place, requires: plugin.requires, update };
   };
   if (!/\.[cm]?ts$/.test(file)) return load(modules(file));
@@ -104,16 +114,20 @@ function modules(place: string): Files {
 /** TypeScript, as a bundle that still finds the files beside its source. */
 function compiled(entry: string, directory: string): Files {
   const place = join(directory, basename(entry).replace(/[cm]?ts$/, 'mjs'));
-  const meta = JSON.stringify({ url: pathToFileURL(entry).href, filename: entry, dirname: dirname(entry) });
   const bundler = new Bundler(entry);
   const refresh = async (): Promise<boolean> => {
     const bundle = await bundler.next();
     if (bundle === undefined) return false;
-    const code = Buffer.from(bundle.code).toString().replace(/^#!/, '//');
-    writeFileSync(place, `Object.assign(import.meta, ${meta}); ${code}`);
+    writeFileSync(place, codeAt(entry, bundle));
     return true;
   };
   return { place, refresh };
+}
+
+/** The code of a bundle, with the `import.meta` of its entry file. */
+function codeAt(entry: string, { code }: Bundle): string {
+  const meta = JSON.stringify({ url: pathToFileURL(entry).href, filename: entry, dirname: dirname(entry) });
+  return `Object.assign(import.meta, ${meta}); ${Buffer.from(code).toString().replace(/^#!/, '//')}`;
 }
 
 class Bundler {

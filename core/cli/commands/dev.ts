@@ -6,10 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import { FROM_FILE } from '../../base/passwords.js';
 import type { CommandFamily, CommandIo } from '../../command/command-io.js';
-import { failed, usage } from '../../command/context.js';
+import { failed, usage, withControl } from '../../command/context.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { between } from '../../command/options.js';
 import { runsOwnDaemon } from '../../client/default-daemon.js';
+import { askDeployments } from '../../client/deployments.js';
 import { EmbeddedNode } from '../../client/embedded/embedded-node.js';
 import { answers } from '../../client/libqb/connect.js';
 import { reachStream } from '../../client/stream/connect.js';
@@ -63,6 +64,10 @@ async function develop(
   const own = { ...choice, socket: path };
   const services = await openServices(places, {
     deploy: (bundle) => deploy({ io, daemon: () => own }, bundle),
+    hasDeployment: async (name) => {
+      const { deployments = [] } = await withControl(own, (control) => askDeployments(control, { kind: 'list' }));
+      return deployments.some(({ service }) => service === name);
+    },
     restart: async (name) => io.out(await restartService(own, name, true)),
     warn: (text) => io.err(text),
     temporaryDirectory,
