@@ -13,6 +13,7 @@ import { inMemoryReplicaOf } from './in-memory-replica.js';
 import type { PluginStatus } from '../protocol/node-status.js';
 import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
+import { LocalService } from './local-service.js';
 import { LocalWorkTable } from './local-work.js';
 import { PlannedStop } from './planned-stop.js';
 import type { StoppingNode } from './planned-stop.js';
@@ -39,6 +40,7 @@ export class PluginHost {
   /** A service was isolated, or removed during a state transfer, since the ring formed. The other nodes do not know yet. */
   private hasUnannouncedChange = false;
   private readonly sync: SharedPhase;
+  private readonly reserved = new Set<string>();
   private defersReform = false;
   private readonly changeListeners: (() => void)[] = [];
 
@@ -67,6 +69,27 @@ export class PluginHost {
     return this.loaded.get(name)?.request.isDeployed === true;
   }
 
+  /**
+   * The revision of a deployed service's deployment, and undefined for any other service.
+   *
+   * @deprecated Use `chorale service list --json`. A new deployment no longer replaces the hosted service.
+   */
+  deploymentOf(name: string): number | undefined {
+    return this.loaded.get(name)?.request.deployment;
+  }
+
+  /**
+   * Refuses the clients of a service that is not loaded with `reason`, until it is loaded or the reason is undefined.
+   *
+   * @deprecated The node itself tells the clients of a deployed service to wait for it.
+   */
+  reserve(name: string, reason: CsError | undefined): void {
+    this.reserved[reason === undefined ? 'delete' : 'add'](name);
+    if (reason === undefined) this.hub.unregister(new LocalService(name), new CsError('ERR_LIBRARY', 'it is removed'));
+    else this.hub.fail(new LocalService(name), reason);
+    for (const listener of this.changeListeners) listener();
+  }
+
   /** @internal Missing on a node without a state directory. */
   get storedStates(): StoredStates | undefined {
     const { capabilities, store } = this.node;
@@ -91,9 +114,9 @@ export class PluginHost {
     if (hasOtherNames) for (const listener of this.changeListeners) listener();
   }
 
-  /** @internal See `ExpectedServices.names`. */
+  /** @internal See `ExpectedServices.names` and `reserve`. */
   isReserved(name: string): boolean {
-    return this.hub.expected.names.includes(name);
+    return this.hub.expected.names.includes(name) || this.reserved.has(name);
   }
 
   /** @internal For services that are loaded over several turns: the ring is re-formed once, after the last batch. */
@@ -381,6 +404,7 @@ export class PluginHost {
   private add(instance: PluginInstance): void {
     const { service } = instance;
     this.loaded.set(service.name, instance);
+    this.reserved.delete(service.name);
     if (this.started) service.state = 'waiting';
     this.node.router.attach(service);
     if (service.hasClients) this.hub.register(service);

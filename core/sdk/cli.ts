@@ -42,5 +42,5 @@ export { processControl, rebootMachine } from '../platform/process-control.js';
 export type { ProcessControl } from '../platform/process-control.js';
 export { SectorDevice } from '../platform/sector-device.js';
 export { printedConditions } from '../base/conditions.js';
-export { outageCondition } from '../host/workload.js';
+export { outageCondition, outageWarning } from '../host/workload.js';
 export { releasedCondition } from '../protocol/released-texts.js';

@@ -85,7 +85,16 @@ export class DeployedService {
     const host = deployments.node.host();
     if (replacesFile) this.replacedFile = this.deployment.revision;
     const plugin = deployedPlugin(this.readCode(), this.charter);
-    host.exchange(replacesFile ? [name] : [], [{ plugin, isDeployed: true }], 'is being upgraded');
+    const request = {
+      plugin,
+      isDeployed: true,
+      // The replica outlasts new deployments, and restarts of the deployment service.
+      get deployment(): number | undefined {
+        const engine = host.service(deployments.name)?.engine as typeof deployments | undefined;
+        return engine?.current.services.get(name)?.revision;
+      },
+    } as const;
+    host.exchange(replacesFile ? [name] : [], [request], 'is being upgraded');
     if (replacesFile) {
       const remedy = 'remove its "service" section, if it has one';
       log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: ${remedy}`);
