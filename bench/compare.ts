@@ -55,7 +55,7 @@ const command = new Command('bench')
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
-  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 75)
+  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 85)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
   .addOption(
     new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts([

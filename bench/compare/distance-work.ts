@@ -56,7 +56,7 @@ export class DistanceWorker implements Worker {
   }
 
   async measure(work: Work): Promise<Values> {
-    if (work.kind === 'paced map') return this.map(work.rate, work.seconds);
+    if (work.kind === 'paced map') return this.map(work.rate, work.seconds, work.cpgRate);
     if (work.kind !== 'paced requests') throw new Error(`a ${work.kind} is not a workload with distances`);
     const { replies, rate, seconds } = work;
     for (const end = performance.now() + 1000 * seconds; performance.now() < end;)
@@ -92,11 +92,12 @@ export class DistanceWorker implements Worker {
   }
 
   /** All nodes call, and the figures are those of the closest ones. */
-  private async map(rate: number, seconds: number): Promise<Values> {
+  private async map(rate: number, seconds: number, cpgRate = 0): Promise<Values> {
     const { delaysMs = [] } = this.options.layout;
     const clients = this.nodes.map((node) => this.mapClient(node));
     const run = async (line: string): Promise<number> => {
-      const times = await Promise.all(clients.map((client) => client(line, TIMEOUT_SECONDS + 2 * seconds)));
+      const command = `${line} ${cpgRate / clients.length}`;
+      const times = await Promise.all(clients.map((client) => client(command, TIMEOUT_SECONDS + 2 * seconds)));
       return median(times.filter((_, at) => delaysMs.every((ms) => ms >= delaysMs[at]!)).flat());
     };
     await run(`both Infinity ${2 * seconds}`);

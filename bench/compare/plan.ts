@@ -72,8 +72,8 @@ export type Work =
   | { readonly kind: 'coordination'; readonly seconds: number }
   /** A Node.js client calls a service with a million keys, through a deployment and the failure of a node. */
   | { readonly kind: 'large state'; readonly seconds: number }
-  /** A Node.js client on every node writes, and then reads, `rate` times a second. */
-  | { readonly kind: 'paced map'; readonly rate: number; readonly seconds: number }
+  /** A Node.js client on every node writes, and then reads, `rate` times a second. Together they send `cpgRate` CPG messages a second. */
+  | { readonly kind: 'paced map'; readonly rate: number; readonly cpgRate?: number; readonly seconds: number }
   /** A libcpg client sends `rate` requests a second, and waits for the replies of so many other nodes. */
   | { readonly kind: 'paced requests'; readonly replies: number; readonly rate: number; readonly seconds: number }
   | ({ readonly kind: 'pace' } & Pace)
@@ -243,7 +243,8 @@ export function planOf(options: PlanOptions): Job[] {
   for (const layout of LAYOUTS) {
     const paced = { seconds: seconds * PACED_LONGER };
     const requests = (replies: number, rate: number): Work => ({ kind: 'paced requests', replies, rate, ...paced });
-    if (layout.rival === 'etcd') add('distance', layout, mainRuns, { kind: 'paced map', rate: 10, ...paced });
+    const map = { kind: 'paced map', rate: 10, ...paced } as const;
+    if (layout.rival === 'etcd') add('distance', layout, mainRuns, map, { ...map, cpgRate: 10 });
     else add('distance', layout, mainRuns, layout.delaysMs ? requests(layout.nodes - 1, 20) : requests(1, 50));
   }
   add('rates', RATES_RING, otherRuns, ...pacesOf(shorter).map((pace): Work => ({ kind: 'pace', ...pace })));
@@ -387,7 +388,7 @@ export function nameOf(work: Work): string {
     case 'call':
       return work.call;
     case 'paced map':
-      return `${work.rate} calls/s on each node`;
+      return `${work.rate} calls/s on each node${work.cpgRate ? `, beside ${work.cpgRate} CPG messages/s` : ''}`;
     case 'paced requests':
       return `${work.rate} requests/s with ${work.replies === 1 ? 'one reply' : `${work.replies} replies`}`;
     case 'pace':

@@ -1,11 +1,12 @@
 /**
- * A client of this host's Chorale or etcd: `map-client chorale|etcd KEY FILE_OF_BUILD`. For each line `write|read|both RATE SECONDS` it makes
- * such calls at random times, and prints their durations in microseconds.
+ * A client of this host's Chorale or etcd: `map-client chorale|etcd KEY FILE_OF_BUILD`. For each line `write|read|both RATE SECONDS CPG_RATE`
+ * it makes such calls at random times, and prints their durations in microseconds. Only Chorale has the CPG messages beside them.
  */
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { connect } from 'chorale';
+import type * as cpgLibrary from 'chorale/cpg';
 
 interface Etcd {
   put(key: string): { value(value: string): { exec(): Promise<unknown> } };
@@ -27,9 +28,31 @@ async function open(): Promise<Record<'write' | 'read', () => Promise<unknown>>>
   return { write: () => map.set(key, VALUE), read: async () => (await map.get(key))?.value };
 }
 
+/** Multicasts at random times until the result is called. */
+async function startMessages(rate: number): Promise<() => void> {
+  const { openCpg } = (await import(load.resolve('chorale/cpg'))) as typeof cpgLibrary;
+  const cpg = await openCpg();
+  cpg.listen(() => undefined);
+  await cpg.join('beside the map');
+  const later = (): NodeJS.Timeout =>
+    setTimeout(
+      () => {
+        void cpg.multicast(VALUE);
+        timer = later();
+      },
+      (2000 * Math.random()) / rate,
+    );
+  let timer = later();
+  return () => {
+    clearTimeout(timer);
+    cpg.close();
+  };
+}
+
 const { write, read } = await open();
 for await (const line of createInterface({ input: process.stdin })) {
-  const [call, rate, seconds] = line.split(' ');
+  const [call, rate, seconds, cpgRate] = line.split(' ');
+  const stopMessages = system !== 'etcd' && Number(cpgRate) > 0 ? await startMessages(Number(cpgRate)) : undefined;
   const times = [];
   const end = performance.now() + 1000 * Number(seconds);
   do {
@@ -39,5 +62,6 @@ for await (const line of createInterface({ input: process.stdin })) {
     if (call !== 'write' && (await read()) !== VALUE) throw new Error(`a read of ${key} has missed its write`);
     times.push(1000 * (performance.now() - began));
   } while (performance.now() < end);
+  stopMessages?.();
   console.log(JSON.stringify(times));
 }

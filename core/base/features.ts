@@ -41,6 +41,7 @@ export const FEATURES = {
   fenceMemberLists: { release: '0.6', text: "fencing by the members' lists", service: 'fence' },
   effects: { release: '0.6' },
   directPath: { release: '0.6' },
+  causalOrder: { release: '0.7' },
 } satisfies Record<string, FeatureRow>;
 
 export type Feature = keyof typeof FEATURES;

@@ -54,6 +54,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     conflicts: [],
     unchecked: [],
   };
+  /** @internal */
+  logFunctions: ReadonlySet<number> | undefined;
   readonly counters: FunctionCounters;
   readonly id: number;
   readonly name: string;

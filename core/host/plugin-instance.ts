@@ -95,7 +95,7 @@ export function createInstance(
   // A defined service runs none of its author's code in steps.
   const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
   const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
-  const ends = [() => clock.close(), () => turns.close(), () => inbox.clear()];
+  const ends = [() => clock.close(), () => turns.close(), () => inbox.clear(), () => gate.log?.close()];
   const release = (): void => ends.splice(0).forEach((end) => end());
   const container = new Container({ parent: node.container });
   const machine = new StoredPluginMachine(identity, store, clock);
@@ -150,6 +150,7 @@ export function createInstance(
     );
     checkEngine(plugin, engine, request.serviceVersion);
     const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed, inbox);
+    service.logFunctions = gate.log?.owner.functions;
     gate.service = service;
     gate.tx = service.counters.tx;
     return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
@@ -172,6 +173,7 @@ export function createInstance(
 class ServiceGate implements RingGate {
   service: HostedService | undefined;
   inbox: Inbox | undefined;
+  log: RingGate['log'];
   tx: Float64Array = new Float64Array(0);
 
   get view(): Inbox['view'] {

@@ -6,10 +6,13 @@ import { RateLimit } from '../base/log-limits.js';
 import { levelOf } from '../base/features.js';
 import type { AnnouncedFeature } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
-import type { MessageView } from '../base/message-view.js';
+import { MessageView } from '../base/message-view.js';
 import { Guarantee } from '../base/ring.js';
 import type { GroupAppender, GroupProxy, Position, ReadBarrier, Ring, RingGroup } from '../base/ring.js';
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
+import { CausalLog } from './causal/causal-log.js';
+import type { LogOwner } from './causal/causal-log.js';
+import { CausalOrder } from './causal/causal-order.js';
 import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
 import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
 import type { ServiceList } from '../sync/messages.js';
@@ -23,6 +26,8 @@ const TAG_AT = 4;
 /** The ring's group that carries the services' messages. */
 export const SERVICE_GROUP = 'a';
 
+const CAUSAL_LEVEL = levelOf('causalOrder');
+
 /** A service as the router sees it. */
 export interface MessageTarget {
   readonly id: number;
@@ -30,6 +35,8 @@ export interface MessageTarget {
   /** The number of message handlers. */
   readonly functions: number;
   readonly counters: FunctionCounters;
+  /** @internal See `LogOwner.functions`. */
+  readonly logFunctions?: ReadonlySet<number> | undefined;
   /** Hands one message to handler `fn` (below `functions`). Throws MalformedMessage only. */
   deliver(fn: number, message: MessageView, sender: number): void;
 }
@@ -62,6 +69,8 @@ export interface RingGate {
   readonly view?: RingView | undefined;
   /** @internal */
   readonly inbox?: Pick<Inbox, 'isBehind' | 'append'> | undefined;
+  /** @internal Set by a durable engine's `orderLog`. */
+  log?: CausalLog | undefined;
   /** Runs a callback of the service unless it has ended. */
   run(callback: () => void, what?: string): void;
 }
@@ -87,6 +96,8 @@ export class Router {
   serviceLists: () => ReadonlyMap<number, ServiceList> = () => new Map();
   /** @internal The feature level that all members have; the host sets it. */
   featureLevel: () => number = () => 0;
+  /** @internal */
+  readonly causal: CausalOrder;
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
   private keepsListening = false;
@@ -100,6 +111,7 @@ export class Router {
     private readonly littleEndian = true,
   ) {
     this.group = ring.join(SERVICE_GROUP, (message, sender) => this.receive(message, sender));
+    this.causal = new CausalOrder(ring, clock, () => !this.synchronizing && this.featureLevel() >= CAUSAL_LEVEL);
   }
 
   /** @internal */
@@ -132,7 +144,11 @@ export class Router {
 
   /** Whether a service message of `length` bytes, excluding its header, would be accepted now. */
   canMulticast(length: number): boolean {
-    return this.ring.canMulticast(REQUEST_HEADER + length);
+    const { ring, causal } = this;
+    const { stampBytes } = causal;
+    if (ring.canMulticast(REQUEST_HEADER + length + stampBytes)) return true;
+    // The sum may exceed the limit for one message.
+    return stampBytes > 0 && causal.announce() && ring.canMulticast(REQUEST_HEADER + length);
   }
 
   /** Calls `listener` once, after the next token has passed. */
@@ -162,13 +178,25 @@ export class Router {
       return;
     }
     const target = this.targetOf(id >>> 16, message);
+    const fn = id & 0xffff;
+    const isMessage = target?.logFunctions?.has(fn) !== true;
+    this.causal.onDelivery(sender, isMessage);
     if (target === undefined) {
       this.counters.unknownService++;
       return;
     }
-    const fn = id & 0xffff;
     if (fn >= target.functions) return this.unknownFunction(target, fn, sender);
     target.counters.rx[fn]!++;
+    if (isMessage && this.causal.held.isHolding) this.hold(target, fn, message, sender);
+    else this.deliver(target, fn, message, sender);
+  }
+
+  private hold(target: MessageTarget, fn: number, view: MessageView, sender: number): void {
+    const message = MessageView.over(new Uint8Array(view.subarray(0, view.length)), view.littleEndian);
+    this.causal.hold(message.length, () => this.deliver(target, fn, message, sender));
+  }
+
+  private deliver(target: MessageTarget, fn: number, message: MessageView, sender: number): void {
     try {
       target.deliver(fn, message, sender);
     } catch (error) {
@@ -220,11 +248,12 @@ export function tagOf(id: number, name: string | undefined): number {
   return hash || 1;
 }
 
-/** Extends the ring's barrier to the messages that wait in a service's inbox. */
+/** Extends the ring's barrier to the messages that are held, or wait in a service's inbox. */
 class ServiceBarrier implements ReadBarrier {
   constructor(
     private readonly barrier: ReadBarrier,
     private readonly gate: RingGate,
+    private readonly causal: CausalOrder,
   ) {}
 
   get isMembershipConfirmed(): boolean {
@@ -232,13 +261,14 @@ class ServiceBarrier implements ReadBarrier {
   }
 
   get isBehind(): boolean {
-    return this.barrier.isBehind || this.gate.inbox?.isBehind === true;
+    return this.barrier.isBehind || this.causal.held.isHolding || this.gate.inbox?.isBehind === true;
   }
 
   afterReceived(listener: () => void): void {
-    const { gate } = this;
+    const { gate, causal } = this;
     const run = (): void => gate.run(listener, 'afterReceived');
-    this.barrier.afterReceived(() => (gate.inbox?.isBehind === true ? gate.inbox.append(run) : run()));
+    const afterInbox = (): void => (gate.inbox?.isBehind === true ? gate.inbox.append(run) : run());
+    this.barrier.afterReceived(() => (causal.held.isHolding ? causal.hold(0, afterInbox) : afterInbox()));
   }
 }
 
@@ -260,7 +290,7 @@ class RoutedRing implements ServiceRing {
     private readonly service: number,
     private readonly gate: RingGate,
     private readonly littleEndian: boolean,
-    tag: number,
+    private readonly tag: number,
   ) {
     this.view.setInt32(TAG_AT, tag, littleEndian);
     const { safeDelivery, membershipHints, proxySend, orderPosition, appendInPlace, contact, readBarrier } =
@@ -274,7 +304,7 @@ class RoutedRing implements ServiceRing {
       ...(orderPosition && { orderPosition: this }),
       ...(appendInPlace && { appendInPlace: this }),
       ...(contact && { contact }),
-      ...(readBarrier && { readBarrier: new ServiceBarrier(readBarrier, gate) }),
+      ...(readBarrier && { readBarrier: new ServiceBarrier(readBarrier, gate, router.causal) }),
     };
   }
 
@@ -299,7 +329,14 @@ class RoutedRing implements ServiceRing {
   }
 
   get position(): Position {
-    return (this.router.ring.extensions.orderPosition ?? ringExtension(this, 'orderPosition')).position;
+    ringExtension(this, 'orderPosition');
+    return this.router.causal.position;
+  }
+
+  orderLog(owner: LogOwner): CausalLog {
+    const { gate, router } = this;
+    const run = (callback: () => void): void => gate.run(callback, 'an entry that has waited');
+    return (gate.log = new CausalLog(router.causal, this.tag || this.service, owner, run));
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {
@@ -323,6 +360,8 @@ class RoutedRing implements ServiceRing {
   }
 
   lengthen(message: number, parts: readonly Uint8Array[]): boolean {
+    // The earlier message does not follow what this node has seen since.
+    if (this.router.causal.stampBytes > 0) return false;
     return this.gate.open && this.appender?.lengthen(message, toByteParts(parts, 'a message'), SIZE_AT) === true;
   }
 
@@ -339,13 +378,17 @@ class RoutedRing implements ServiceRing {
   /** `name` is the id of the originating node when this node sends as its proxy. */
   multicast(fn: number, parts: readonly Uint8Array[], guarantee: Guarantee = Guarantee.AGREED, name?: number): boolean {
     if (!this.gate.open) return false;
-    const { tx } = this.gate;
+    const { tx, log } = this.gate;
     if (!(fn >= 0 && fn < tx.length)) {
       throw new RangeError(`service ${this.service} has no message function ${fn}: it has ${tx.length} handlers`);
     }
     if (guarantee === Guarantee.SAFE) ringExtension(this, 'safeDelivery');
     if (name !== undefined) ringExtension(this, 'proxySend');
     parts = toByteParts(parts, 'a message');
+    const { causal } = this.router;
+    const isMessage = log?.owner.functions.has(fn) !== true;
+    if (isMessage && !causal.announce()) return false;
+    if (fn === log?.owner.entryFunction && !causal.announce(log.key)) return false;
     const list = (this.lists[parts.length] ??= new Array<Uint8Array>(parts.length + 1).fill(nothing));
     let size = REQUEST_HEADER;
     for (let i = 0; i < parts.length; i++) {
@@ -360,7 +403,10 @@ class RoutedRing implements ServiceRing {
         ? this.group.multicast(list, guarantee)
         : this.proxy?.multicastAs(name, list, guarantee) === true;
     for (let i = 1; i < list.length; i++) list[i] = nothing;
-    if (taken) tx[fn]!++;
-    return taken;
+    if (!taken) return false;
+    tx[fn]!++;
+    causal.own.onSent(isMessage);
+    if (name !== undefined) causal.own.loseCount();
+    return true;
   }
 }

@@ -6,6 +6,7 @@ import type { MessageView } from '../base/message-view.js';
 import type { MessageReceiver, Configuration, Position, ReadBarrier, RingContact } from '../base/ring.js';
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
+import type { CausalLog, LogOwner } from './causal/causal-log.js';
 import type { Departure, DepartureAnswer } from './departure.js';
 import type { QuorumRules } from './durability.js';
 import type { AnnouncedFeature } from '../base/features.js';
@@ -250,6 +251,8 @@ export interface ServiceRing {
    * configuration until the service lists have arrived, which is before any service sends its state. Plugins use `rulesOf`.
    */
   supports?(feature: AnnouncedFeature): boolean;
+  /** @internal Puts the service's write-ahead log into the node's causal order. */
+  orderLog?(owner: LogOwner): CausalLog;
 }
 
 /** The ring's extensions as one service uses them: see `RingExtensions`. */

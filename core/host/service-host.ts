@@ -60,6 +60,7 @@ export class ServiceHost {
 
     // Before the synchronization engine, which begins its work at the same event.
     ring.onConfiguration((configuration) => {
+      this.router.causal.configurationChanged(configuration);
       this.router.synchronizing = true;
       this.plugins.configurationChanged(configuration);
       for (const listener of this.configurationListeners) listener(configuration);
@@ -103,6 +104,7 @@ export class ServiceHost {
   /** Stops the services gracefully: they may still multicast. */
   stop(): void {
     this.running = false;
+    this.router.causal.held.deliverAll();
     this.plugins.stop();
   }
 
@@ -110,6 +112,7 @@ export class ServiceHost {
   release(): void {
     this.running = false;
     this.plugins.release();
+    this.router.causal.waits.clear();
   }
 
   /** Both events of every membership change, after the services have seen them. */

@@ -81,7 +81,7 @@ describe('the plan of a comparison', () => {
   it('takes about an hour as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(58, 66);
+    expect(minutes).to.be.within(62, 73);
   });
 
   it('measures an idle node for ten seconds or more', () => {

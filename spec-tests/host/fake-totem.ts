@@ -17,7 +17,7 @@ export class FakeTotem implements Ring {
   private listeners: (() => boolean)[] = [];
 
   join(_name: string, receive: MessageReceiver): RingGroup {
-    this.receiver = receive;
+    this.receiver ??= receive;
     return {
       multicast: (parts) => {
         const message = new Uint8Array(Buffer.concat(parts));

@@ -24,6 +24,7 @@ import type { Channel } from './channel.js';
 import { ClusterPin } from './cluster-pin.js';
 import { Connector } from './connector.js';
 import { causeOf, closedError, connectError, serviceError } from './errors.js';
+import { OrderedOutput } from './ordered-output.js';
 import { PendingCalls } from './pending-calls.js';
 
 export type { SessionBindings, SessionOptions } from './bindings.js';
@@ -68,6 +69,9 @@ export class SessionClient {
   isAvailable = false;
   /** The reason why calls cannot complete at present. */
   trouble = '';
+  /** @internal The id of the notice that carries other clients' messages. See `OrderedOutput`. */
+  messageNotice: number | undefined;
+  readonly #output: OrderedOutput;
   /** Until the cluster has served this client once, a lack of the service on other members fails calls at once. */
   private support: 'unknown' | 'lacking' | 'seen' = 'unknown';
   private readonly connector: Connector;
@@ -104,14 +108,20 @@ export class SessionClient {
     // Only the bindings of real nodes keep a process alive.
     this.#pin = new ClusterPin(bindings.keepAlive !== undefined);
     this.pending = new PendingCalls(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
+    this.#output = new OrderedOutput(bindings, {
+      isMessage: (entry) => this.#isMessage(entry),
+      take: (entry) => this.#take(entry),
+      taken: () => this.flushSoon(),
+    });
     this.connector = new Connector(service, bindings, {
-      entries: (entries) => this.onEntries(entries),
+      entries: (entries) => this.#output.add(entries),
       refused: (reason) => {
         this.trouble = reason;
         this.retryLater();
       },
       writable: () => this.flushSoon(),
       lost: (reason) => {
+        this.#output.finish();
         this.lost((this.#parent && !this.isConnected && this.#parent.#expectsServices) || causeOf(reason));
         this.#followDenial(connectError(reason));
       },
@@ -207,6 +217,7 @@ export class SessionClient {
   /** @internal Handles the node's output and sends the waiting calls now, before other code of the program can block the event loop. */
   exchange(): void {
     this.connector.channel?.poll();
+    this.#output.finish();
     this.flush();
   }
 
@@ -384,16 +395,18 @@ export class SessionClient {
       for (const call of this.pending.calls) call.giveUp(code, message);
   }
 
-  private onEntries(entries: readonly OutputEntry[]): void {
+  #isMessage({ kind, id }: OutputEntry): boolean | undefined {
+    if (kind === EntryKind.CALL_RESULT && this.calls.broadcast.find(id) !== undefined) return undefined;
+    return kind === EntryKind.NOTICE && id === this.messageNotice;
+  }
+
+  #take(entry: OutputEntry): void {
     const { read, query, broadcast } = this.calls;
-    for (const entry of entries) {
-      if (entry.kind === EntryKind.NOTICE) this.notices.get(entry.id)?.(entry.body);
-      else if (entry.kind === EntryKind.CALL_RESULT)
-        (read.find(entry.id) ?? query.find(entry.id) ?? broadcast.find(entry.id))?.answer(entry);
-      else if (this.changes.answer(entry) === 'gap') this.retryLater();
-      else if (this.isAvailable) this.trouble = '';
-    }
-    this.flushSoon();
+    if (entry.kind === EntryKind.NOTICE) this.notices.get(entry.id)?.(entry.body);
+    else if (entry.kind === EntryKind.CALL_RESULT)
+      (read.find(entry.id) ?? query.find(entry.id) ?? broadcast.find(entry.id))?.answer(entry);
+    else if (this.changes.answer(entry) === 'gap') this.retryLater();
+    else if (this.isAvailable) this.trouble = '';
   }
 
   /** No call is sent on a connection before this has passed. While a connection lasts, its node is the same. */

@@ -106,7 +106,6 @@ export class Bridge implements DurableListener {
     if (order.key !== MARKER && result !== CsErrorCode.ERR_NO_SPACE) this.early.note(order.key, order.count ?? 0);
     if (order.key === MARKER) this.publishDiffering();
     this.exporter.delivered(order, sender, result);
-    this.writes.release(this.copy.map().marker);
     this.schedule();
   }
 

@@ -28,10 +28,6 @@ export class DurableWrites {
   private waiting: Write[] = [];
   /** By number, ascending. */
   private readonly sent = new Map<number, Write>();
-  /** The answers to committed writes, each with the marker that it waits for. */
-  private readonly held: { readonly marker: number; readonly answer: () => void }[] = [];
-  /** The durable map's count at the last periodic check. */
-  private checkedCount = 0;
   private last = 0;
   /** A membership change may have dropped sent writes. The result of any later change tells which. */
   private needsBarrier = false;
@@ -49,7 +45,7 @@ export class DurableWrites {
   }
 
   get count(): number {
-    return this.waiting.length + this.sent.size + this.held.length;
+    return this.waiting.length + this.sent.size;
   }
 
   add(update: MapUpdate, done: (error: CsErrorNumber) => void): void {
@@ -71,25 +67,18 @@ export class DurableWrites {
     for (const [own, write] of this.sent) {
       if (own > number) break;
       this.sent.delete(own);
-      if (own === number && result !== undefined) this.hold(() => write.done(result));
+      if (own === number && result !== undefined) write.done(result);
       else this.waiting.push(write);
     }
   }
 
-  /** Answers the committed writes up to this marker. */
-  release(marker: number): void {
-    while (this.held.length > 0 && this.held[0]!.marker <= marker) this.held.shift()!.answer();
-  }
-
   statusChanged(): void {
-    this.release(Infinity);
     this.needsBarrier = true;
     if (!this.copy.mayChange() || this.durable.availability.state === 'unavailable') this.interrupt();
   }
 
   /** The results of the sent writes will not be known. */
   interrupt(): void {
-    this.release(Infinity);
     const writes = [...this.sent.values()];
     this.sent.clear();
     for (const { done } of writes) done(ERR_INTERRUPT);
@@ -99,12 +88,6 @@ export class DurableWrites {
     this.timer.stop();
     this.interrupt();
     for (const { done } of this.waiting.splice(0)) done(ERR_FAILED_OPERATION);
-  }
-
-  /** cmap has only local reads, and the client's next message could overtake a direct commit. It cannot overtake the export. */
-  private hold(answer: () => void): void {
-    this.held.push({ marker: this.durable.keys.count, answer });
-    this.release(this.dependencies.ring.supports?.('directPath') === true ? this.copy.map().marker : Infinity);
   }
 
   private dispatch(write: Write): void {
@@ -131,9 +114,6 @@ export class DurableWrites {
 
   private expire(): void {
     const now = this.dependencies.clock.now();
-    // An export fails while the copy is full.
-    this.release(this.checkedCount);
-    this.checkedCount = this.durable.keys.count;
     for (const write of this.waiting.splice(0)) {
       if (write.deadline > now) this.waiting.push(write);
       else this.refuse(write);

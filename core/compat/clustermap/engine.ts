@@ -155,6 +155,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.bridge?.close();
   }
 
+  get readRoom(): SharedKeys['readRoom'] {
+    return this.dependencies.durable?.readRoom;
+  }
+
   owns(key: string): boolean {
     return key.startsWith('cluster.') && !this.dependencies.isConfigured(key);
   }

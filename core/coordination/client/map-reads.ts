@@ -4,6 +4,7 @@ import type { Item, Page, Poll, Range } from '../protocol/map.proto.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import type { WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
+import { WatchPages } from './watch-pages.js';
 
 /** The keys of a range at one revision, in order. They are read in pages, and the changes made meanwhile are applied to them. */
 export async function readRange(
@@ -68,9 +69,14 @@ async function* pages(
   } else {
     page = await pollCurrent(link, { ...range, after: afterRevision, wait: false }, { signal });
   }
-  for (;;) {
-    yield page.items;
-    page = await poll(link, { ...range, after: page.revision, wait: true }, { signal, timeoutMs: Infinity });
+  yield page.items;
+  const changes = new WatchPages(link, page.revision, (after, watch) =>
+    poll(link, { ...range, after, wait: true, watch }, { signal, timeoutMs: Infinity }),
+  );
+  try {
+    for (;;) yield await changes.next();
+  } finally {
+    changes.close();
   }
 }
 

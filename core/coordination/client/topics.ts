@@ -57,6 +57,7 @@ export class Subscriptions {
   private readonly topics = new Map<string, Set<Inbox>>();
 
   constructor(private readonly link: SessionClient) {
+    link.messageNotice = TopicNotices.message.id;
     link.onNotice(TopicNotices.message, (message) => {
       // A view would retain the whole event.
       const kept = { ...message, value: message.value.slice() };

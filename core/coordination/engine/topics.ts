@@ -12,7 +12,11 @@ export class TopicsPart implements LocalPart {
   private readonly topics = new Map<Connection, Set<string>>();
   private wide: WidePublisher | undefined;
 
-  constructor(private readonly host: PartHost<unknown>) {
+  /** @param beforeMessage sends a subscriber what it has to see first */
+  constructor(
+    private readonly host: PartHost<unknown>,
+    private readonly beforeMessage?: (connection: Connection) => void,
+  ) {
     // A publication goes to the ring at once, and must not pass its client's subscription.
     const serve: typeof host.serveQuery = (query, handle) =>
       host.serveUrgentQuery!(query, handle, { usesState: false });
@@ -66,6 +70,7 @@ export class TopicsPart implements LocalPart {
 
   private deliverTo(connection: Connection, message: TopicMessage): void {
     const { topic } = message;
+    this.beforeMessage?.(connection);
     if (connection.backlog < MAX_UNREAD_BYTES) this.host.notify(connection, TopicNotices.message, message);
     else {
       this.unsubscribe(topic, connection);

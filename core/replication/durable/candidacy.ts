@@ -83,7 +83,8 @@ export class Candidacy<S> {
         this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
       tieVote: this.reportedVote,
       electionVersion: ELECTION_VERSION,
-      ...(context.ring.supports?.('directPath') && { direct: true }),
+      // The direct path of release 0.6.0 has no stamps, so beside it only the ring keeps the causal order.
+      ...(context.ring.orderLog !== undefined && context.ring.supports?.('causalOrder') && { direct: true }),
       quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
       generation: service.generation,
       nonce: 1 + context.entropy.below(2 ** 24) * 2 ** 24 + context.entropy.below(2 ** 24),

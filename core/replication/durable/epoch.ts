@@ -3,6 +3,7 @@ import { invariant } from '../../base/invariant.js';
 import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
+import type { Stamp } from '../../host/causal/stamp.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import type { DurableLog } from '../storage/durable-log.js';
@@ -158,7 +159,9 @@ export class Epoch<S> {
     else this.direct.onEntry(message.subarray(EPOCH_BYTES), sender);
   }
 
-  appendEntry(entry: Uint8Array, proposer: number): void {
+  /** An entry without a stamp follows all that the ring has delivered. */
+  appendEntry(entry: Uint8Array, proposer: number, stamp?: Stamp): void {
+    this.context.machine.causal?.follow(this.lastIndex + 1, stamp);
     this.collector.onEntry(proposer);
     this.append(entry);
     // The news of a commit can overtake its entry.

@@ -1,8 +1,10 @@
 import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Turns } from '../../base/turns.js';
+import type { ReadRoom } from '../../host/causal/causal-log.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
+import { RequestPostponed } from '../../host/service-engine.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { SaError } from '../../protocol/ais/error.js';
@@ -57,6 +59,8 @@ export class DurableMode<S> implements ReplicationMode {
   hooks: DurableHooks<S> | undefined;
   /** Set by a SessionEngine: the records that are equal on all nodes. That engine also tells its clients itself when it does not serve. */
   sessions: { digestRecords(): Iterable<Uint8Array> } | undefined;
+  /** The volatile commands so far that take the ring. */
+  multicasts = 0;
   private readonly timekeeper: Timekeeper;
   private readonly log: Logger;
   private lastDropped = '';
@@ -94,6 +98,11 @@ export class DurableMode<S> implements ReplicationMode {
     return this.replica.requests.takesChanges;
   }
 
+  /** @internal */
+  get readRoom(): ReadRoom | undefined {
+    return this.replica.causal?.readRoom;
+  }
+
   submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId, call: number): boolean {
     if (this.volatile.has(operationOf(parts[0]!))) return this.ring.multicast(Fn.OPERATION, parts, guarantee);
     const refusal = this.unsupported(parts[0]!);
@@ -107,7 +116,15 @@ export class DurableMode<S> implements ReplicationMode {
     const { direct } = this.replica;
     if (kind !== 'OPERATION' || !this.volatile.has(operationOf(body))) this.propose(EntryKind[kind], body);
     else if (this.addressee !== undefined && direct?.hasLeader) direct.sendOperation(this.addressee, body);
-    else this.outbox.send(Fn.OPERATION, body);
+    else {
+      this.multicasts++;
+      this.outbox.send(Fn.OPERATION, body);
+    }
+  }
+
+  /** Whether the ring has accepted so many of `multicasts`. */
+  hasMulticast(count: number): boolean {
+    return this.multicasts - this.outbox.length >= count;
   }
 
   /**
@@ -174,11 +191,13 @@ export class DurableMode<S> implements ReplicationMode {
     this.operations.own.operations.push(operation);
   }
 
-  /** A state that has diverged is not readable. */
+  /** A state that has diverged is not readable, and one that a message has overtaken is not readable yet. */
   checkReadable(): void {
     const refusal = this.replica.divergenceText;
     if (refusal !== undefined && this.sessions === undefined)
       throw new SaError('ERR_TRY_AGAIN', `service ${this.engine.name} is unavailable: ${refusal}`);
+    const room = this.sessions === undefined ? this.readRoom : undefined;
+    if (room !== undefined) throw new RequestPostponed(room);
   }
 
   /** A replay has to reproduce the reply. */

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
+import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
   AuthorityLease,
@@ -33,6 +34,7 @@ import { EpochLease } from './epoch-lease.js';
 import { ObservedEpoch } from './epoch-view.js';
 import { Handover } from './handover.js';
 import { LocalCopy } from './local-copy.js';
+import { logOwnerOf } from './log-owner.js';
 import { Comparison, Promised, Round } from './messages.proto.js';
 import { ReadRunner } from './read-runner.js';
 import { DISKS_FAIL, Requests } from './requests.js';
@@ -107,6 +109,7 @@ export class Replica<S> implements Durability {
       progressed: () => this.progressed(),
       diskChanged: () => this.epoch?.acknowledge(),
     });
+    this.copy.machine.causal = ring.orderLog?.(logOwnerOf(this.copy, this.requests, () => this.epoch));
     this.divergence = new Divergence(context, service, this.copy, this.outbox, {
       changed: () => {
         this.checkStanding();
@@ -172,6 +175,11 @@ export class Replica<S> implements Durability {
   /** @internal */
   get direct(): Epoch<S>['direct'] {
     return this.epoch?.direct;
+  }
+
+  /** @internal */
+  get causal(): CausalLog | undefined {
+    return this.copy.machine.causal;
   }
 
   get lease(): AuthorityLease {
@@ -520,6 +528,7 @@ export class Replica<S> implements Durability {
       logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
     }
     this.divergence.beginEpoch(plan);
+    this.causal?.adopted(plan.last);
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
     this.epoch = new Epoch(
       {

@@ -2,6 +2,7 @@ import { u32At } from '../../base/bytes.js';
 import type { Timer } from '../../base/clock.js';
 import { invariant, rethrowViolation } from '../../base/invariant.js';
 import type { TurnTask, Turns } from '../../base/turns.js';
+import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { StepSequence } from '../../host/turns/step-sequence.js';
@@ -76,6 +77,8 @@ export class StateMachine<S> implements CurrentEntry {
   stopped: string | undefined;
   /** The records that the log has taken for its snapshots. */
   savedRecords = 0;
+  /** Missing on a ring that no host provides. */
+  causal: CausalLog | undefined;
   /** See `at`. */
   breakpoint: { readonly index: number; reached(): void } | undefined;
   private header: SnapshotHeader = SnapshotHeader.decode(new Uint8Array(0));
@@ -175,6 +178,10 @@ export class StateMachine<S> implements CurrentEntry {
     if (index <= this.committed) return;
     invariant(index <= this.log.lastIndex, 'the log has every committed entry', index, this.log.lastIndex);
     this.committed = index;
+    this.resume();
+  }
+
+  resume(): void {
     if (!this.pause.running) this.task.run();
   }
 
@@ -218,6 +225,7 @@ export class StateMachine<S> implements CurrentEntry {
     this.replaced = true;
     if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.generation);
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
+    this.reportPosition();
     this.service.replace(state, this.start);
     for (const done of waiting) this.capture(done);
     for (const run of this.afterEntry.splice(0)) run();
@@ -286,9 +294,12 @@ export class StateMachine<S> implements CurrentEntry {
     if (this.holds > 0 && !this.isMidEntry) return false;
     const { breakpoint } = this;
     const { failures } = this.service;
+    let isBlocked = false;
     this.isApplying = true;
     while (this.completed < this.committed) {
       const isResumed = this.isMidEntry;
+      isBlocked = !isResumed && this.causal?.mayApply(this.applied + 1) === false;
+      if (isBlocked) break;
       const entry = isResumed ? this.entry : (this.entry = this.log.entry(++this.applied));
       try {
         if (isResumed) this.unfinished.proceed();
@@ -302,6 +313,7 @@ export class StateMachine<S> implements CurrentEntry {
     this.isApplying = false;
     if (this.isMidEntry) return this.continues();
     this.log.commit(this.applied);
+    this.reportPosition();
     if (this.applied >= (failures.failed?.skip.index ?? Infinity)) failures.failed = undefined;
     if (this.applied === breakpoint?.index) {
       this.breakpoint = undefined;
@@ -310,7 +322,11 @@ export class StateMachine<S> implements CurrentEntry {
     if (this.afterEntry.length > 0) for (const run of this.afterEntry.splice(0)) run();
     this.listener.progressed();
     this.saveIfDue();
-    return this.applied < this.committed && this.continues();
+    return !isBlocked && this.applied < this.committed && this.continues();
+  }
+
+  private reportPosition(): void {
+    if (this.start !== undefined) this.causal?.applied(this.start.history.id, this.position, this.isUsed);
   }
 
   private continues(): boolean {
@@ -338,6 +354,7 @@ export class StateMachine<S> implements CurrentEntry {
   private apply(entry: Uint8Array): void {
     const kind = u32At(entry, EntryField.KIND) as EntryKind;
     if (kind === EntryKind.START) return this.begin(startOf(entry));
+    this.causal?.applying(this.position);
     const node = u32At(entry, EntryField.NODE);
     if (node === this.nodeId && u32At(entry, EntryField.RUN) === this.service.run)
       this.listener.ownEntry(u32At(entry, EntryField.NUMBER));

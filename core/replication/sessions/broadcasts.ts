@@ -43,7 +43,7 @@ export class BroadcastPieces {
   }
 }
 
-/** Hands delivered broadcasts to the parts, in order and in steps. The service's changes and reads do not wait for them. */
+/** Hands delivered broadcasts to the parts, in order and in steps. Later changes wait for them only briefly. */
 export class BroadcastDelivery {
   private readonly queue: TurnQueue;
   private bytes = 0;
@@ -52,6 +52,8 @@ export class BroadcastDelivery {
     private readonly parts: Parts,
     private readonly ends: ClientEnds,
     turns: Turns,
+    /** See `CausalLog.beginMessage`. */
+    private readonly begin?: () => (() => void) | undefined,
   ) {
     this.queue = turns.queue();
   }
@@ -64,7 +66,7 @@ export class BroadcastDelivery {
     const { calls } = CallBatch.view(new Uint8Array(batch));
     const bytes = batch.length + CALL_BYTES * calls.length;
     this.bytes += bytes;
-    queue.add(ends.batchedSteps(this.deliver(calls, bytes, end)));
+    queue.add(ends.batchedSteps(this.deliver(calls, bytes, end, this.begin?.())));
     while (this.bytes > MAX_INBOX_BYTES && queue.length > 1) queue.finish(queue.length - 1);
   }
 
@@ -79,7 +81,7 @@ export class BroadcastDelivery {
   }
 
   /** `end` is the sender's, on its own node. */
-  private *deliver(calls: readonly Call[], bytes: number, end: ClientEnd | undefined): Steps {
+  private *deliver(calls: readonly Call[], bytes: number, end: ClientEnd | undefined, finished?: () => void): Steps {
     for (const call of calls) {
       const result = this.parts.broadcast(call);
       const rest = this.parts.rest();
@@ -88,5 +90,6 @@ export class BroadcastDelivery {
       yield;
     }
     this.bytes -= bytes;
+    finished?.();
   }
 }

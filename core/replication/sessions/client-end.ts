@@ -54,6 +54,8 @@ export class ClientEnd implements Connection {
   unfinished: Steps | undefined;
   /** The bytes of its requests that wait in this node. */
   queuedBytes = 0;
+  /** `DurableMode.multicasts` after its last broadcast. */
+  lastBroadcast = 0;
   isOpen = true;
   /** The client has asked to attach a session. */
   hasAttached = false;

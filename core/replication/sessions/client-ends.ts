@@ -1,6 +1,7 @@
 import { CsError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Steps, TurnTask, Turns } from '../../base/turns.js';
+import type { ReadRoom } from '../../host/causal/causal-log.js';
 import type { Client } from '../../host/service-engine.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
@@ -25,12 +26,14 @@ export class ClientEnds {
   /** The ends with waiting calls, which take turns. */
   private readonly ready = new Set<ClientEnd>();
   private readonly answering: TurnTask;
+  private awaitsRoom = false;
 
   constructor(
     private readonly parts: Parts,
     private readonly log: Logger,
     readonly sessionOf: (owner: OwnerId) => Session | undefined,
     private readonly turns: Turns,
+    private readonly readRoom?: () => ReadRoom | undefined,
   ) {
     this.answering = turns.task(() => {
       this.batched(() => this.answerInRotation());
@@ -100,9 +103,24 @@ export class ClientEnds {
   }
 
   private canAnswer(end: ClientEnd): boolean {
-    const { query, read } = end.waiting;
-    const hasCalls = end.unfinished !== undefined || query.length + read.length > 0;
+    const hasCalls = end.unfinished !== undefined || end.waiting.read.length > 0 || this.hasQuery(end);
     return hasCalls && !this.isPaused && end.isOpen && end.backlog < FRAGMENT_BYTES;
+  }
+
+  /** A query reads this node's copy without a barrier, so it waits while a message has overtaken that copy. */
+  private hasQuery(end: ClientEnd): boolean {
+    if (end.waiting.query.length === 0) return false;
+    const room = this.readRoom?.();
+    if (room === undefined) return true;
+    if (!this.awaitsRoom) room.whenRoom(() => this.resumeQueries());
+    this.awaitsRoom = true;
+    return false;
+  }
+
+  private resumeQueries(): void {
+    this.awaitsRoom = false;
+    for (const end of this.byOwner.values()) if (end.waiting.query.length > 0) this.ready.add(end);
+    this.answering.schedule();
   }
 
   private answerInRotation(): void {
@@ -126,7 +144,7 @@ export class ClientEnds {
       if (end.unfinished.next().done === true) end.unfinished = undefined;
       return;
     }
-    const kind = end.waiting.query.length > 0 ? 'query' : 'read';
+    const kind = this.hasQuery(end) ? 'query' : 'read';
     const call = end.waiting[kind].shift()!;
     this.charge(end, -CALL_BYTES - call.body.length);
     this.parts.answer(kind, end, call);

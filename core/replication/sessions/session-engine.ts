@@ -61,6 +61,8 @@ interface Forwarded {
   readonly operation: Operation<unknown, unknown>;
   readonly request: unknown;
   readonly bytes: number;
+  /** It follows the client's earlier broadcasts, which may be waiting for room on the ring. */
+  readonly after: number;
   /** The decoded request, if it has changes. */
   readonly batch: ChangeBatch | undefined;
 }
@@ -77,6 +79,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this.log,
     (owner) => this.state.sessions.byOwner.get(owner),
     this.#turns,
+    () => this[DURABLE]!.readRoom,
   );
   private readonly table = new SessionTable(this.effects());
   private readonly pieces = new BroadcastPieces();
@@ -87,7 +90,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
   readonly #admission: Admission<SessionState>;
   /** For the connections with a grant. */
   readonly #granted = new WeakMap<ClientEnd, GrantedSession>();
-  readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns);
+  readonly #broadcasts = new BroadcastDelivery(this.parts, this.ends, this.#turns, () =>
+    this[DURABLE]!.replica.causal?.beginMessage(),
+  );
   #expectsServices: string | undefined;
   /** @internal */
   readonly [SESSIONS] = {
@@ -265,6 +270,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       const batch = calls.length === all.length ? whole : CallBatch.encode({ calls });
       ends.charge(end, batch.length);
       for (const piece of this.pieces.split(end.owner, batch)) this.command(Ordered.broadcast, piece);
+      end.lastBroadcast = this[DURABLE]!.multicasts;
     });
     serve(Requests.read, (last, end) => {
       const { calls } = CallBatch.view(end.whole(last));
@@ -323,7 +329,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   private forward<Q>(end: ClientEnd, operation: Operation<Q, unknown>, request: Q, batch?: ChangeBatch): void {
     const bytes = REQUEST_BYTES + (batch === undefined ? 0 : (request as Uint8Array).length);
-    this.forwarded.push({ end, operation, request, bytes, batch });
+    this.forwarded.push({ end, operation, request, bytes, batch, after: end.lastBroadcast });
     this.ends.charge(end, bytes);
     this.sendForwarded();
   }
@@ -340,12 +346,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   /** Returns false if the request has to wait. A client whose node is unavailable knows that, and sends it again later. */
-  private submit({ end, operation, request, bytes, batch }: Forwarded): boolean {
+  private submit({ end, operation, request, bytes, batch, after }: Forwarded): boolean {
     const { owner } = end;
     if (end.isOpen && this.mayServe) {
       if (!this.canCommit) this.refuse({ owner, call: FORWARDED }, 'ERR_NO_SPACE', DISKS_FAIL);
       else {
         if (this.ring.synchronizing || this.#admission.mustWait) return false;
+        if (!this[DURABLE]!.hasMulticast(after)) return false;
         const { delegate } = this[SESSIONS];
         if (batch !== undefined && delegate !== undefined) {
           if (!delegate.takeChanges(end, request as Uint8Array, batch.attachment)) return false;
@@ -426,6 +433,9 @@ export class SessionEngine extends DurableEngine<SessionState> {
       },
       get hasQueuedCommands() {
         return engine[DURABLE]!.replica.requests.proposals.commands > 0;
+      },
+      get readRoom() {
+        return engine[DURABLE]!.readRoom;
       },
       get available() {
         return engine.mayServe;

@@ -183,7 +183,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     });
     this.tunnels = new TunnelEnds(
       options.clients,
-      (link, entry) => this.order({ kind: 'tunnel', link, entry }),
+      (link, entry) => this.groups.tunnelOrder.send(link.nodeId, () => this.order({ kind: 'tunnel', link, entry })),
       (work) => context.clock.timer(work).start(0),
       context.service,
     );
@@ -234,6 +234,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   ringLeft(): void {
+    this.groups.tunnelOrder.stalled();
     this.news.interrupted();
   }
 

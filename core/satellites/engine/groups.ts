@@ -32,6 +32,7 @@ import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';
 import type { ProxyRecords } from './proxy-records.js';
 import { ProxyQueue, validationErrorOf } from './proxy-queue.js';
+import { TunnelOrder } from './tunnel-order.js';
 
 /** An answer must fit in one frame of the link. */
 const MAX_ANSWER_BYTES = 1 << 20;
@@ -51,6 +52,7 @@ export interface SatelliteGroupsOptions {
 /** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
 export class SatelliteGroups implements OutsideNodes {
   readonly tap: OrderTap;
+  readonly tunnelOrder: TunnelOrder;
   private readonly outside: ProxyAccess;
   private readonly queue: ProxyQueue;
   private readonly limit: GroupLimit;
@@ -77,11 +79,16 @@ export class SatelliteGroups implements OutsideNodes {
     this.limit = new GroupLimit(this.outside.table, () =>
       [...this.ringMembers].filter((member) => !options.isChorale(member)),
     );
+    this.tunnelOrder = new TunnelOrder(options.clock, () => ring.extensions?.contact?.roundTripMs?.() ?? 0);
     this.tap = new OrderTap({
       clock: options.clock,
       position: () => ringExtension(ring, 'orderPosition').position,
       afterToken: (listener) => ring.whenRoom(listener),
-      tell: (chunk) => options.order({ kind: 'ordered', chunk }),
+      border: () => this.tunnelOrder.nextFrame,
+      tell: (chunk) => {
+        options.order({ kind: 'ordered', chunk });
+        this.tunnelOrder.passed(chunk.through);
+      },
     });
   }
 
@@ -96,6 +103,7 @@ export class SatelliteGroups implements OutsideNodes {
 
   begin(ringId: RingId, members: readonly number[]): void {
     this.ringMembers = new Set(members);
+    this.tunnelOrder.stalled();
     this.tap.begin(ringId);
   }
 
@@ -105,6 +113,7 @@ export class SatelliteGroups implements OutsideNodes {
 
   stop(): void {
     this.options.cpg.serveOutside(undefined);
+    this.tunnelOrder.stalled();
     this.queue.stop();
   }
 
@@ -273,6 +282,8 @@ export class SatelliteGroups implements OutsideNodes {
     const message = { nodeId, pid, ...mark, ...(part && { part }) };
     const write = (body: Parameters<typeof writeMessage>[0]): void => writeMessage(body, group.name, message, data);
     this.tap.add(EntryType.MESSAGE, write, functionOf(message));
+    const satellites = this.followed.get(group);
+    if (satellites !== undefined) this.tunnelOrder.recorded(satellites, this.tap.lastFrame!);
   }
 
   held(group: Group, hold: Hold): void {

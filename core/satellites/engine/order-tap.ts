@@ -18,6 +18,8 @@ export interface OrderTapOptions {
   readonly position: () => Position;
   /** Calls the listener once, after the next token. */
   readonly afterToken: (listener: () => void) => void;
+  /** A frame with which a chunk has to end. `tell` then moves it. */
+  readonly border?: () => number | undefined;
   readonly tell: (chunk: OrderChunk) => void;
 }
 
@@ -89,6 +91,11 @@ export class OrderTap {
     return this.told;
   }
 
+  /** The frame of the last entry, until that is passed on. */
+  get lastFrame(): number | undefined {
+    return this.frames.at(-1);
+  }
+
   private get settled(): number {
     const { safeThrough, highDelivered } = this.options.position();
     return isAfter(safeThrough, highDelivered) ? highDelivered : safeThrough;
@@ -107,11 +114,19 @@ export class OrderTap {
 
   private flush(): void {
     const through = this.isStep ? this.stepEnd : this.settled;
-    if (this.frames.length === 0 || through === undefined) return;
+    if (through === undefined) return;
+    let border;
+    while ((border = this.options.border?.()) !== undefined && isAfter(through, border) && this.flushThrough(border));
+    this.flushThrough(through);
+  }
+
+  /** Returns false if there was no entry to pass on. */
+  private flushThrough(through: number): boolean {
     const first = this.isStep ? this.sections.at(-1)!.first : 0;
     let count = this.frames.length;
     while (count > first && this.frames[count - 1] !== AT_BEGIN && isAfter(this.frames[count - 1]!, through)) count--;
     if (count > 0) this.give(count, through);
+    return count > 0;
   }
 
   /** The last frame of the step, which is the same on all nodes. Undefined while the step cannot be relayed. */

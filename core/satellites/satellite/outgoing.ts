@@ -121,7 +121,8 @@ export class Outgoing {
     for (let left = this.waiting.length; left > 0 && this.hasRoom; left--) this.waiting.shift()?.();
   }
 
-  private give(): void {
+  /** Writes the queued messages to the parent now. */
+  give(): void {
     const { messages, write } = this;
     this.turn.stop();
     while (write !== undefined && this.given < messages.length) {

@@ -152,6 +152,8 @@ export class Satellite implements LinkOwner {
   /** Sends an entry to a service of the parent. Returns false if there is no parent. */
   tunnel(entry: TunnelEntry): boolean {
     if (this.link === undefined) return false;
+    // Group messages wait for the end of the turn, and a later request must not pass them.
+    this.options.cpg?.outgoing.give();
     this.link.send(new EntryWriter().add(EntryType.TUNNEL_UP, (body) => writeTunnel(body, entry)));
     return true;
   }

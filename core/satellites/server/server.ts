@@ -358,6 +358,11 @@ export class SatelliteServer {
   private sendToProgram(id: LinkName, entry: TunnelEntry): void {
     const link = this.find(id);
     if (link === undefined) return;
+    // Earlier group messages may be waiting for the next round.
+    if (link.order?.isAtEnd === false) {
+      this.sendUpdates();
+      this.groups.send(link);
+    }
     this.send(link, EntryType.TUNNEL_DOWN, (body) => writeTunnel(body, entry));
     link.tunnelWeight += weightOf(entry);
     this.reportSent(link);

@@ -5,6 +5,7 @@ import type { MessageView } from '../../base/message-view.js';
 import { isMaskedKey, shownText } from '../../base/passwords.js';
 import { printable } from '../../base/printable.js';
 import { describeClient, logAdministrative } from '../../host/request-rights.js';
+import { RequestPostponed } from '../../host/service-engine.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
@@ -60,7 +61,7 @@ export class CmapRequests {
     this.handlers = requestHandlers(refusals, [
       [296, ResponseId.SET, change(ResponseId.SET, setUpdateOf)],
       [280, ResponseId.DELETE, change(ResponseId.DELETE, (request) => ({ kind: 'delete', key: keyAt(request) }))],
-      [288, ResponseId.GET, answer((connection, request, client) => get(connection.map, request, client))],
+      [288, ResponseId.GET, answer((connection, request, client) => this.get(connection.map, request, client))],
       [288, ResponseId.ADJUST, change(ResponseId.ADJUST, adjustUpdateOf)],
       [
         280,
@@ -104,6 +105,16 @@ export class CmapRequests {
     return update.kind === 'delete' ? map.delete(key) : map.adjust(key, update.step);
   }
 
+  private get(map: KeyMap, request: MessageView, client: Client): Uint8Array {
+    this.awaitShared(keyAt(request));
+    return get(map, request, client);
+  }
+
+  private awaitShared(key: string): void {
+    const room = this.shared?.readRoom;
+    if (room !== undefined && this.shared!.owns(key)) throw new RequestPostponed(room);
+  }
+
   private hasRightType({ key, type }: KeyUpdate & { kind: 'set' }, client: Client): boolean {
     const required = this.icmap.requiredType(key);
     if (required === undefined || type === required) return true;
@@ -116,6 +127,7 @@ export class CmapRequests {
   private iterate(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const prefix = request.u16(16) === 0 ? '' : keyAt(request);
     if (!mayRead(client, prefix)) return response(ResponseId.ITERATOR_INIT, ERR_ACCESS, 32).bytes;
+    this.awaitShared(prefix);
     const handle = ++this.handle;
     connection.iterators.set(handle, { prefix, last: undefined, ended: false });
     return response(ResponseId.ITERATOR_INIT, OK, 32).u64(24, handle).bytes;

@@ -1,4 +1,5 @@
 import type { CsErrorNumber } from '../../base/errors.js';
+import type { ReadRoom } from '../../host/causal/causal-log.js';
 import type { ValueType } from '../../protocol/cmap.js';
 
 export type KeyUpdate =
@@ -8,6 +9,8 @@ export type KeyUpdate =
 
 /** The owner of replicated keys, which applies their changes on all nodes. */
 export interface SharedKeys {
+  /** @internal Set while reads of the keys have to wait. */
+  readonly readRoom?: ReadRoom | undefined;
   owns(key: string): boolean;
   /** Applies the change, possibly later, and calls `done` once with the result for the client. */
   change(update: KeyUpdate, done: (error: CsErrorNumber) => void): void;

@@ -62,6 +62,8 @@ export interface Mutation {
     | 'durable'
     | 'direct'
     | 'durable-hops'
+    | 'causal'
+    | 'causal-episodes'
     | 'sole-writer'
     | 'executor'
     | 'mistakes'

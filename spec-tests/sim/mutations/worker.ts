@@ -67,6 +67,8 @@ const SCENARIOS: Record<
   direct: async (seed) => (await import('./direct-run.js')).runDirect(seed),
   executor: async (seed) => (await import('./executor-run.js')).runExecutor(seed),
   'sole-writer': async (seed) => (await import('./sole-writer-run.js')).runSoleWriter(seed),
+  causal: async (seed) => (await import('./causal-run.js')).runCausal(seed),
+  'causal-episodes': async (seed) => (await import('./causal-episodes.js')).runCausalEpisode(seed),
   'durable-hops': async (seed) => (await import('./durable-hops-run.js')).runHops(seed),
   'ais-quorum': async (seed) => (await import('./ais-quorum-run.js')).runAisQuorum(seed),
   joins: async (seed) => (await import('./join-run.js')).runJoin(seed),

@@ -1,5 +1,6 @@
 import { CsErrorCode } from '../../../base/errors.js';
 import type { CsErrorNumber } from '../../../base/errors.js';
+import type { ReadRoom } from '../../../host/causal/causal-log.js';
 import { hasDisjointQuorums } from '../../../host/durability.js';
 import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
@@ -49,6 +50,10 @@ export class CmapWrites {
 
   get availability(): Availability {
     return this.isStopped ? STOPPED : this.host.status;
+  }
+
+  get readRoom(): ReadRoom | undefined {
+    return this.host.readRoom;
   }
 
   /** The number of nodes that the cluster should have. */

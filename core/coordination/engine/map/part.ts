@@ -32,7 +32,7 @@ export class MapPart implements Part<MapState>, MapRoom {
   readonly [FOOTPRINT]: Footprint;
   /** The results of idempotency keys share the map's budget. */
   results: PartHost<Usage> | undefined;
-  private readonly reads: MapReads;
+  readonly reads: MapReads;
 
   constructor(
     readonly host: PartHost<MapState>,

@@ -5,13 +5,14 @@ import { MapOperations, quoted } from '../../protocol/map.js';
 import type { Page, Poll, Range } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
 import { LATER } from '../../../replication/replicated-engine.js';
-import type { OpenCall, PartHost } from '../../../replication/sessions/part.js';
+import type { Connection, OpenCall, PartHost } from '../../../replication/sessions/part.js';
 import type { DurableKeys } from './cluster-keys.js';
 import { isClusterKey } from './cmap-values.js';
 import type { Change } from './change.js';
 import type { Entry } from './entry.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
 import type { MapState } from './state.js';
+import { WatchPushes } from './watch-pushes.js';
 
 const PAGE_BYTES = 256 * 1024;
 const PAGE_ITEMS = 2000;
@@ -34,8 +35,10 @@ export class MapReads {
   private readonly byPrefix = new Map<string, Set<Waiting>>();
   /** The lengths of those prefixes, and perhaps of earlier ones. */
   private readonly prefixLengths = new Set<number>();
-  /** Polls to answer, each with the revision up to which it has missed nothing. */
-  private readonly due = new Fifo<[Waiting, number]>();
+  /** Polls to answer, in all and by connection. Each has missed nothing up to its `after`. */
+  private readonly due = new Fifo<Waiting>();
+  private readonly dueOf = new WeakMap<Connection, Set<Waiting>>();
+  private readonly pushes: WatchPushes;
   private replacedShare = 0;
   private readonly answering: TurnTask;
 
@@ -53,6 +56,7 @@ export class MapReads {
     host.serveQuery(MapOperations.readStale, (range) => this.read(range));
     host.serveQuery(MapOperations.poll, (poll, call) => this.poll(poll, call));
     host.serveRead(MapOperations.pollCurrent, (poll, call) => this.poll(poll, call));
+    this.pushes = new WatchPushes(host, (poll, after) => this.changesAfter(poll, after));
     this.answering = turnsOf(host.context).task(() => this.answerNext());
   }
 
@@ -70,6 +74,13 @@ export class MapReads {
     if (this.replacedShare < REFRESH_SHARE) return;
     this.replacedShare = 0;
     this.wakeAll(revision - 1);
+  }
+
+  /** Sends a client's watches all changes so far. */
+  updateWatches(connection: Connection): void {
+    const due = this.dueOf.get(connection);
+    if (due !== undefined) for (const waiting of due) this.answer(waiting);
+    this.pushes.push(connection);
   }
 
   /** The state was replaced, so the polls may have missed changes. */
@@ -96,8 +107,12 @@ export class MapReads {
   }
 
   private poll(poll: Poll, call: OpenCall<Page>): Page | typeof LATER {
+    this.pushes.polled(call.connection, poll);
     const page = this.changesAfter(poll, poll.after);
-    if (!poll.wait || page.items.length > 0 || page.revision < poll.after) return page;
+    if (!poll.wait || page.items.length > 0 || page.revision < poll.after) {
+      this.pushes.answered(call.connection, poll, page);
+      return page;
+    }
     const waiting = { poll: { ...poll, after: page.revision }, call };
     const table = poll.prefix ? this.byPrefix : this.byKey;
     const polls = table.get(poll.key) ?? new Set();
@@ -147,19 +162,30 @@ export class MapReads {
     const polls = table.get(key);
     if (polls === undefined) return;
     table.delete(key);
-    for (const waiting of polls) this.due.push([waiting, Math.max(complete, waiting.poll.after)]);
+    for (const waiting of polls) {
+      const { connection } = waiting.call;
+      waiting.poll.after = Math.max(complete, waiting.poll.after);
+      this.due.push(waiting);
+      this.dueOf.set(connection, (this.dueOf.get(connection) ?? new Set<Waiting>()).add(waiting));
+    }
     this.answering.schedule();
   }
 
   private answerNext(): boolean {
-    if (this.due.length === 0) return false;
-    const [waiting, complete] = this.due.shift()!;
+    if (this.due.length > 0) this.answer(this.due.shift()!);
+    return this.due.length > 0;
+  }
+
+  private answer(waiting: Waiting): void {
+    const { poll, call } = waiting;
+    if (!this.dueOf.get(call.connection)!.delete(waiting)) return;
     try {
-      waiting.call.reply(this.changesAfter(waiting.poll, complete));
+      const page = this.changesAfter(poll, poll.after);
+      this.pushes.answered(call.connection, poll, page);
+      call.reply(page);
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      waiting.call.fail(error);
+      call.fail(error);
     }
-    return this.due.length > 0;
   }
 }

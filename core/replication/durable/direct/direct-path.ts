@@ -1,5 +1,7 @@
 import { u32At, u32Bytes } from '../../../base/bytes.js';
 import { invariant } from '../../../base/invariant.js';
+import type { CausalLog } from '../../../host/causal/causal-log.js';
+import type { Stamp } from '../../../host/causal/stamp.js';
 import type { Epoch, EpochContext } from '../epoch.js';
 import { EPOCH_BYTES, EntryField, Fn, PAIR_BYTES, doubleAt, pair } from '../wire.js';
 import { Commits } from './commits.js';
@@ -11,6 +13,7 @@ import type { Held } from './log-order.js';
 import { Kind, encode } from './messages.js';
 import type { Message } from './messages.js';
 import { ReadIndex } from './read-index.js';
+import { StampedLinks } from './stamped-links.js';
 
 /** Takes the place of the last index in the `LEAD` of a member whose engine stops. */
 const STOPS = -1;
@@ -24,9 +27,12 @@ export class DirectPath<S> {
   readonly commits: Commits;
   readonly readIndex: ReadIndex;
   readonly links: Links;
-  private readonly order = new LogOrder((entry, waiter) => this.append(entry, waiter));
+  private readonly causal: CausalLog;
+  private readonly stamped: StampedLinks;
+  private readonly order = new LogOrder((entry, waiter, stamp) => this.append(entry, waiter, stamp));
   /** Messages of terms that have not begun here. */
-  private readonly early: { readonly message: Message; readonly sender: number }[] = [];
+  private readonly early: { readonly message: Message; readonly sender: number; readonly stamp: Stamp | undefined }[] =
+    [];
   /** This node has multicast the end of the term. */
   private isEnding = false;
   private hasStoppedMember = false;
@@ -41,7 +47,11 @@ export class DirectPath<S> {
       this.receive(message, sender),
     ));
     this.choice = new LeaderChoice(context, epoch, links);
-    this.forwarder = new Forwarder(context.ring, links, plan.epoch);
+    this.causal = context.machine.causal!;
+    this.stamped = new StampedLinks(this.causal, links, (message, sender, stamp) =>
+      this.receiveInOrder(message, sender, stamp),
+    );
+    this.forwarder = new Forwarder(context.ring, this.stamped, plan.epoch);
     this.readIndex = new ReadIndex(context, epoch, links, this.choice);
     this.commits = new Commits(
       context.nodeId,
@@ -66,7 +76,7 @@ export class DirectPath<S> {
   onEntry(entry: Uint8Array, sender: number): void {
     if (this.hasLeader) {
       const copy = new Uint8Array(entry);
-      return this.inLogOrder({ needsIndex: true, handle: () => this.order.append(copy, sender) });
+      return this.inLogOrder({ needsIndex: true, handle: (stamp) => this.order.append(copy, sender, stamp) });
     }
     this.order.append(entry, sender);
     this.review();
@@ -81,6 +91,8 @@ export class DirectPath<S> {
 
   onLead(message: Uint8Array, sender: number): void {
     const lastIndex = doubleAt(message, EPOCH_BYTES);
+    // The sender's stamps name only earlier frames than this one, so none of its entries has to wait any longer.
+    this.stamped.proceed();
     if (lastIndex === STOPS) return this.onStop(sender);
     if (sender !== this.chooser) return;
     const isSameLog = !this.hasLeader || lastIndex === this.epoch.lastIndex;
@@ -90,7 +102,7 @@ export class DirectPath<S> {
 
   /** The receiver first learns of this node's commits, on which the operation may depend. */
   sendOperation(node: number, operation: Uint8Array): void {
-    this.links.send(node, encode(Kind.OPERATION, this.epoch.knownCommit, 0, operation));
+    this.stamped.send(node, encode(Kind.OPERATION, this.epoch.knownCommit, 0, operation));
   }
 
   /** The engine has no further turn, so its last entries take the ring. */
@@ -101,6 +113,7 @@ export class DirectPath<S> {
 
   close(): void {
     this.links.close();
+    this.stamped.close();
     this.choice.close();
     this.forwarder.close();
     this.readIndex.close();
@@ -116,7 +129,7 @@ export class DirectPath<S> {
   }
 
   private receive(message: Message, sender: number): void {
-    const { kind, first, second, body } = message;
+    const { kind, first, second } = message;
     switch (kind) {
       case Kind.PING:
         return this.choice.onPing(sender);
@@ -126,10 +139,9 @@ export class DirectPath<S> {
       case Kind.FORWARD:
       case Kind.APPEND:
       case Kind.TAKE:
-        if (first > this.term) this.early.push({ message, sender });
-        else if (kind !== Kind.FORWARD) this.order.follow(message);
-        else if (first === this.term) this.onForward(body, second);
-        return;
+      case Kind.OPERATION:
+      case Kind.STAMP:
+        return this.stamped.receive(message, sender);
       case Kind.STORED:
         return this.commits.onStored(sender, first);
       case Kind.COMMITTED:
@@ -139,33 +151,42 @@ export class DirectPath<S> {
       case Kind.ANSWER:
         this.commits.onStored(sender, second);
         return this.readIndex.onAnswer(sender, first, second);
-      case Kind.OPERATION:
-        this.commits.learn(first);
-        return this.context.service.onVolatile(body, sender);
     }
+  }
+
+  private receiveInOrder(message: Message, sender: number, stamp: Stamp | undefined): void {
+    const { kind, first, second, body } = message;
+    if (kind === Kind.OPERATION) {
+      this.commits.learn(first);
+      this.context.service.onVolatile(body, sender);
+    } else if (first > this.term) this.early.push({ message, sender, stamp });
+    else if (kind !== Kind.FORWARD) this.order.follow(message, stamp);
+    else if (first === this.term) this.onForward(body, second);
   }
 
   private onForward(entry: Uint8Array, waiter: number): void {
     if (this.links.isImpaired) this.review();
-    if (this.leads && this.order.append(entry, waiter))
-      this.links.sendToOthers(encode(Kind.APPEND, this.term, waiter, entry));
+    const { stamp } = this.causal;
+    if (this.leads && this.order.append(entry, waiter, stamp))
+      this.stamped.sendToOthers(encode(Kind.APPEND, this.term, waiter, entry), stamp);
     // A handover follows the entry, which would otherwise have to be sent again.
     this.review();
   }
 
   private takeHeld(): void {
     while (this.order.holdsMessages && (this.leads || !this.hasLeader)) {
-      if (this.leads) this.links.sendToOthers(encode(Kind.TAKE, this.term));
-      this.order.take();
+      const stamp = this.leads ? this.causal.stamp : undefined;
+      if (stamp !== undefined) this.stamped.sendToOthers(encode(Kind.TAKE, this.term), stamp);
+      this.order.take(stamp);
     }
   }
 
-  private append(entry: Uint8Array, waiter: number): void {
+  private append(entry: Uint8Array, waiter: number, stamp: Stamp | undefined): void {
     const proposer = u32At(entry, EntryField.NODE);
     if (proposer === this.context.nodeId) this.forwarder.appended(u32At(entry, EntryField.NUMBER));
     this.choice.onEntry(proposer, entry.length);
     this.commits.onEntry(this.epoch.lastIndex + 1, waiter);
-    this.epoch.appendEntry(entry, proposer);
+    this.epoch.appendEntry(entry, proposer, stamp);
   }
 
   private review(): void {
@@ -198,7 +219,7 @@ export class DirectPath<S> {
     this.forwarder.onTerm(this.term, leader);
     if (this.term === 1) this.context.reads.restart();
     this.takeHeld();
-    for (const { message, sender } of this.early.splice(0)) this.receive(message, sender);
+    for (const { message, sender, stamp } of this.early.splice(0)) this.receiveInOrder(message, sender, stamp);
     this.epoch.acknowledgeAgain();
     this.epoch.applyCommitted();
   }

@@ -3,8 +3,8 @@ import { Fifo } from '../../../base/fifo.js';
 import type { ServiceRing } from '../../../host/service-engine.js';
 import { EPOCH_BYTES, EntryField, Fn, setDouble } from '../wire.js';
 import { NO_LEADER } from './leader-choice.js';
-import type { Links } from './links.js';
 import { Kind, encode } from './messages.js';
+import type { StampedLinks } from './stamped-links.js';
 
 /** The links have no flow control, so a node with more than this outstanding uses the ring. */
 export const MAX_DIRECT_BYTES = 32 * 1024;
@@ -23,7 +23,7 @@ export class Forwarder {
 
   constructor(
     private readonly ring: Pick<ServiceRing, 'multicast' | 'whenRoom'>,
-    private readonly links: Links,
+    private readonly links: StampedLinks,
     epoch: number,
   ) {
     setDouble(this.header, 0, epoch);

@@ -1,5 +1,6 @@
 import { u32At } from '../../../base/bytes.js';
 import { Fifo } from '../../../base/fifo.js';
+import type { Stamp } from '../../../host/causal/stamp.js';
 import { EntryField } from '../wire.js';
 import { Kind } from './messages.js';
 import type { Message } from './messages.js';
@@ -7,31 +8,31 @@ import type { Message } from './messages.js';
 /** An ordered message that waits for the leader. Unless it `needsIndex`, it only follows the earlier ones. */
 export interface Held {
   readonly needsIndex: boolean;
-  handle(): void;
+  handle(stamp?: Stamp): void;
 }
 
 /** Merges the leader's entries with the ring's, in the order that the leader has chosen, and drops repetitions. */
 export class LogOrder {
   private readonly held = new Fifo<Held>();
   /** A `TAKE` can overtake its message, and the leader's later decisions then wait too. */
-  private readonly decisions = new Fifo<Message>();
+  private readonly decisions = new Fifo<{ readonly decision: Message; readonly stamp: Stamp | undefined }>();
   /** By proposer. */
   private readonly lastNumbers = new Map<number, number>();
 
-  constructor(private readonly accept: (entry: Uint8Array, waiter: number) => void) {}
+  constructor(private readonly accept: (entry: Uint8Array, waiter: number, stamp?: Stamp) => void) {}
 
   get holdsMessages(): boolean {
     return this.held.length > 0;
   }
 
   /** Returns false for a repetition. */
-  append(entry: Uint8Array, waiter: number): boolean {
+  append(entry: Uint8Array, waiter: number, stamp?: Stamp): boolean {
     const proposer = u32At(entry, EntryField.NODE);
     const number = u32At(entry, EntryField.NUMBER);
     const last = this.lastNumbers.get(proposer);
     if (last !== undefined && ((number - last) | 0) <= 0) return false;
     this.lastNumbers.set(proposer, number);
-    this.accept(entry, waiter);
+    this.accept(entry, waiter, stamp);
     return true;
   }
 
@@ -42,22 +43,23 @@ export class LogOrder {
   }
 
   /** Handles the oldest message that is held. */
-  take(): void {
-    do this.held.shift()!.handle();
+  take(stamp: Stamp | undefined): void {
+    do this.held.shift()!.handle(stamp);
     while (this.held.at(0)?.needsIndex === false);
   }
 
-  follow(decision: Message): void {
-    this.decisions.push(decision);
+  follow(decision: Message, stamp: Stamp | undefined): void {
+    this.decisions.push({ decision, stamp });
     this.proceed();
   }
 
   private proceed(): void {
     for (let next; (next = this.decisions.at(0)) !== undefined;) {
-      if (next.kind === Kind.TAKE && !this.holdsMessages) return;
+      const { decision, stamp } = next;
+      if (decision.kind === Kind.TAKE && !this.holdsMessages) return;
       this.decisions.shift();
-      if (next.kind === Kind.TAKE) this.take();
-      else this.append(next.body, next.second);
+      if (decision.kind === Kind.TAKE) this.take(stamp);
+      else this.append(decision.body, decision.second, stamp);
     }
   }
 }

@@ -20,6 +20,8 @@ export const Kind = {
   ANSWER: 8,
   /** The committed index, and a volatile operation for the receiver alone. */
   OPERATION: 9,
+  /** The frame of the sender's `Stamp`, and the log positions that have changed since its last one. */
+  STAMP: 10,
 } as const;
 
 const Field = { LENGTH: 0, KIND: 4, FIRST: 5, SECOND: 13, BODY: 21 } as const;

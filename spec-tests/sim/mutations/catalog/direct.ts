@@ -20,7 +20,13 @@ export const directMutations: readonly Mutation[] = [
     '',
   ),
   rule('appends-after-its-term', 'a leader stops before it ends its term', PATH, ' && !this.isEnding;', ';'),
-  rule('drops-early-messages', 'a message waits for its term', PATH, 'this.early.push({ message, sender });', ';'),
+  rule(
+    'drops-early-messages',
+    'a message waits for its term',
+    PATH,
+    'this.early.push({ message, sender, stamp });',
+    ';',
+  ),
   rule(
     'appends-beside-the-leader',
     "the leader places the ring's entries",

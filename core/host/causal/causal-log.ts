@@ -1,0 +1,257 @@
+import { Fifo } from '../../base/fifo.js';
+import type { CausalOrder } from './causal-order.js';
+import { isBeyond, isLaterFrame } from './stamp.js';
+import type { LogPosition, Stamp } from './stamp.js';
+import type { WaitStart } from './waits.js';
+
+/** The longest time for which local reads wait for a log that something has overtaken. */
+export const MAX_READ_WAIT_MS = 3000;
+
+/** A durable service, as the causal order sees it. */
+export interface LogOwner {
+  /** The ring functions of the log's own protocol. They never wait, because a held message may depend on them. */
+  readonly functions: ReadonlySet<number>;
+  /** The one among them that carries an entry. */
+  readonly entryFunction: number;
+  /** `current`: it lacks at most the latest changes. `returning`: it catches up after a start or an outage. */
+  standing(): 'current' | 'returning' | 'unavailable';
+  /** The last entry that it could apply without a further message. */
+  committed(): number;
+  /** Another node has applied this entry. */
+  commit(position: LogPosition): void;
+  /** `mayApply` has become true. */
+  resume(): void;
+}
+
+export interface ReadRoom {
+  /** Calls `read` once, when local reads no longer have to wait. */
+  whenRoom(read: () => void): void;
+}
+
+/** A frame of one of `CausalOrder.rings`. */
+interface RingFrame {
+  readonly ring: number;
+  readonly frame: number;
+}
+
+/** The entries from `index` on follow a stamp. */
+interface Dependency extends RingFrame, Stamp {
+  readonly index: number;
+  start?: WaitStart;
+}
+
+/** The part of one durable service in its node's causal order. */
+export class CausalLog {
+  /** Differs between services and between histories, whose positions cannot be compared. */
+  key: number | undefined;
+  /** The last entry that clients may have seen, and the last that has had all its effects. */
+  private visible: LogPosition | undefined;
+  private completed: LogPosition | undefined;
+  private readonly dependencies = new Fifo<Dependency>();
+  private lastFollowed: Stamp | undefined;
+  private isBlocked = false;
+  /** The service's own messages that it is still passing to its clients. */
+  private readonly unfinished = new Set<RingFrame>();
+  /** Local reads wait for this entry. */
+  private owed: LogPosition | undefined;
+  private owedSince = 0;
+  /** A wait for this log has reached its limit, so nothing but reads waits for it until it has `owed`. */
+  private isLagging = false;
+  private readonly readers: (() => void)[] = [];
+  private cached: Stamp | undefined;
+  private cachedChanges = 0;
+  private isClosed = false;
+
+  /** @param run calls the service under its error isolation */
+  constructor(
+    readonly order: CausalOrder,
+    private readonly service: number,
+    readonly owner: LogOwner,
+    private readonly run: (callback: () => void) => void,
+  ) {}
+
+  /** The stamp of this node, without this log. It stays the same object while it is unchanged. */
+  get stamp(): Stamp {
+    const { frame, seen, changes } = this.order;
+    if (this.cached?.frame === frame && this.cachedChanges === changes) return this.cached;
+    this.cachedChanges = changes;
+    return (this.cached = { frame, logs: new Map([...seen].filter(([key]) => key !== this.key)) });
+  }
+
+  /** Set while a local read could miss a change that this node's clients have reason to expect. */
+  get readRoom(): ReadRoom | undefined {
+    if (this.owed === undefined || this.isClosed || this.owner.standing() === 'unavailable') return undefined;
+    return this.order.clock.now() < this.owedSince + MAX_READ_WAIT_MS ? this : undefined;
+  }
+
+  whenRoom(read: () => void): void {
+    this.readers.push(read);
+    this.order.waits.add(this.resumeReads);
+  }
+
+  /** Returns a function that has `attempt` repeated until it returns true. */
+  retrying(attempt: () => boolean): () => void {
+    const guarded = (): boolean => {
+      let isDone = true;
+      this.run(() => (isDone = attempt()));
+      return isDone;
+    };
+    return () => this.order.waits.add(guarded);
+  }
+
+  /** The entry at `index` follows a stamp, by default all that the ring has delivered. */
+  follow(index: number, stamp?: Stamp): void {
+    const { order, lastFollowed } = this;
+    const frame = stamp?.frame ?? order.frame;
+    const logs = stamp?.logs ?? order.ordered;
+    if (lastFollowed?.frame === frame && lastFollowed.logs === logs) return;
+    const dependency = { index, ring: order.rings, frame, logs };
+    this.lastFollowed = dependency;
+    this.dependencies.push(dependency);
+  }
+
+  /** An epoch has adopted the log up to `last`. Entries that come by a catch-up have no stamps, so reads wait for all of them. */
+  adopted(last: LogPosition): void {
+    const kept = this.dependencies.toArray().filter(({ index }) => index <= last.index);
+    this.dependencies.clear();
+    for (const dependency of kept) this.dependencies.push(dependency);
+    this.lastFollowed = undefined;
+    if (this.visible !== undefined && this.owner.standing() === 'current') this.owe(last);
+  }
+
+  /** If not, the owner's `resume` follows. */
+  mayApply(index: number): boolean {
+    const { dependencies } = this;
+    while ((dependencies.at(0)?.index ?? Infinity) <= index) {
+      if (!this.isMet(dependencies.at(0)!)) {
+        this.isBlocked = true;
+        this.order.waits.add(this.resumeEntries);
+        return false;
+      }
+      dependencies.shift();
+    }
+    this.isBlocked = false;
+    return true;
+  }
+
+  /** The handler of an entry is about to run, and may answer clients or multicast. */
+  applying(position: LogPosition): void {
+    if (this.visible !== undefined) this.complete(this.visible);
+    this.show(position);
+  }
+
+  /** The state is that after `position`. Nobody depends on a log that is not used. */
+  applied(history: number, position: LogPosition, isUsed: boolean): void {
+    this.setKey(this.service ^ history);
+    if (isUsed) this.show(position);
+    else this.visible = undefined;
+    this.complete(position);
+  }
+
+  /** The current message reaches the clients in later turns. Entries that follow it wait until the result is called. */
+  beginMessage(): () => void {
+    const { order, unfinished } = this;
+    const message = { ring: order.rings, frame: order.position.highDelivered };
+    unfinished.add(message);
+    return () => {
+      unfinished.delete(message);
+      order.waits.wake();
+    };
+  }
+
+  /** Whether something that follows `position` has to wait. Without a start it cannot, and local reads wait in its place. */
+  delays(position: LogPosition, start: WaitStart | undefined): boolean {
+    if (!isBeyond(position, this.completed)) return false;
+    if (start !== undefined && !this.isLagging && this.owner.standing() === 'current') {
+      const isBusy = !this.isBlocked && this.owner.committed() >= position.index;
+      if (!this.order.waits.isOver(start, isBusy)) return true;
+      this.isLagging = true;
+    }
+    this.owe(position);
+    return false;
+  }
+
+  commit(position: LogPosition): void {
+    if (isBeyond(position, this.completed)) this.run(() => this.owner.commit(position));
+  }
+
+  /** This log's position is not in its own stamp, which therefore stays valid. */
+  ownPositionSeen(): void {
+    this.cachedChanges++;
+  }
+
+  ringBegan(): void {
+    this.owedSince = this.order.clock.now();
+    if (this.visible !== undefined) this.show(this.visible);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.setKey(undefined);
+    this.dependencies.clear();
+  }
+
+  private setKey(key: number | undefined): void {
+    if (key === this.key) return;
+    const { logs } = this.order;
+    if (this.key !== undefined) logs.delete(this.key);
+    if (key !== undefined && !this.isClosed) logs.set(key, this);
+    this.key = key;
+    this.cached = this.owed = undefined;
+    this.isLagging = false;
+  }
+
+  private show(position: LogPosition): void {
+    this.visible = position;
+    if (this.key !== undefined) this.order.see(this.key, position);
+  }
+
+  private complete(position: LogPosition): void {
+    if (isBeyond(position, this.completed)) this.order.waits.wake();
+    this.completed = position;
+    if (this.owed === undefined || isBeyond(this.owed, position)) return;
+    this.owed = undefined;
+    this.isLagging = false;
+  }
+
+  private owe(position: LogPosition): void {
+    if (!isBeyond(position, this.owed ?? this.completed)) return;
+    if (this.owed === undefined) this.owedSince = this.order.clock.now();
+    this.owed = position;
+  }
+
+  private isMet(dependency: Dependency): boolean {
+    const { order } = this;
+    const { ring, frame, logs } = dependency;
+    const { oldestFrame } = order.held;
+    if (oldestFrame !== undefined && ring === order.rings && !isLaterFrame(oldestFrame, frame)) return false;
+    const start = (dependency.start ??= order.waits.start);
+    return !order.mustWait(logs, start, this.key) && this.hasFinished(dependency, start);
+  }
+
+  private hasFinished({ ring, frame }: RingFrame, start: WaitStart): boolean {
+    const [oldest] = this.unfinished;
+    if (oldest === undefined || (oldest.ring === ring ? isLaterFrame(oldest.frame, frame) : oldest.ring > ring))
+      return true;
+    if (!this.order.waits.isOver(start, true)) return false;
+    this.unfinished.clear();
+    return true;
+  }
+
+  private readonly resumeEntries = (): boolean => {
+    while (this.isBlocked) {
+      const next = this.dependencies.at(0);
+      if (next !== undefined) this.order.commit(next.logs);
+      if (next !== undefined && !this.isMet(next)) return false;
+      this.isBlocked = false;
+      this.run(() => this.owner.resume());
+    }
+    return true;
+  };
+
+  private readonly resumeReads = (): boolean => {
+    if (this.readRoom !== undefined) return false;
+    for (const read of this.readers.splice(0)) read();
+    return this.readers.length === 0;
+  };
+}

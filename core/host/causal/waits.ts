@@ -1,0 +1,76 @@
+import type { Clock, Timer } from '../../base/clock.js';
+
+const TICK_MS = 5;
+/** The longest wait for a change that this node has not received. It covers several retransmissions. */
+export const MAX_MISSING_MS = 1000;
+/** The longest wait for a service that has what it needs, and is only slow. */
+export const MAX_BUSY_MS = 50;
+
+/** The two clocks of `Waits` when a wait began. */
+export interface WaitStart {
+  readonly waitedMs: number;
+  readonly busyMs: number;
+}
+
+/**
+ * Repeats attempts until they succeed, each in a turn of its own and never within a handler. Its clocks count ticks, because a pause of
+ * the whole process says nothing about the service that is awaited.
+ */
+export class Waits {
+  waitedMs = 0;
+  /** The part of `waitedMs` in which a service was busy. */
+  private busyMs = 0;
+  private wasBusy = false;
+  private readonly attempts = new Set<() => boolean>();
+  /** Created on first use, because recordings number the timers. */
+  private timers: { readonly soon: Timer; readonly tick: Timer } | undefined;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly turnBegins: () => void,
+  ) {}
+
+  get start(): WaitStart {
+    return { waitedMs: this.waitedMs, busyMs: this.busyMs };
+  }
+
+  /** Whether a wait has reached its limit. */
+  isOver(start: WaitStart, isBusy: boolean): boolean {
+    this.wasBusy ||= isBusy;
+    return this.waitedMs - start.waitedMs >= MAX_MISSING_MS || (isBusy && this.busyMs - start.busyMs >= MAX_BUSY_MS);
+  }
+
+  /** Calls `attempt` after each `wake` and at each tick, until it returns true. */
+  add(attempt: () => boolean): void {
+    if (this.attempts.has(attempt)) return;
+    const { clock } = this;
+    this.timers ??= { soon: clock.timer(() => this.run()), tick: clock.timer(() => this.tick()) };
+    this.attempts.add(attempt);
+    if (!this.timers.tick.running) this.timers.tick.start(TICK_MS);
+    this.wake();
+  }
+
+  wake(): void {
+    if (this.attempts.size > 0 && !this.timers!.soon.running) this.timers!.soon.start(0);
+  }
+
+  clear(): void {
+    this.attempts.clear();
+    this.timers?.tick.stop();
+    this.timers?.soon.stop();
+  }
+
+  private tick(): void {
+    this.waitedMs += TICK_MS;
+    if (this.wasBusy) this.busyMs += TICK_MS;
+    this.wasBusy = false;
+    this.timers!.tick.start(TICK_MS);
+    this.run();
+  }
+
+  private run(): void {
+    this.turnBegins();
+    for (const attempt of this.attempts) if (attempt()) this.attempts.delete(attempt);
+    if (this.attempts.size === 0) this.clear();
+  }
+}

@@ -1,0 +1,115 @@
+import { mutationsOf } from '../mutation.js';
+import type { Mutation } from '../mutation.js';
+
+const rule = mutationsOf('causal', 'core', 'causal', ['causal order: what']);
+const episode = mutationsOf('causal', 'core', 'causal-episodes', ['causal order: ']);
+const ROUTER = 'host/router.ts';
+const ORDER = 'host/causal/causal-order.ts';
+const LOG = 'host/causal/causal-log.ts';
+const WAITS = 'host/causal/waits.ts';
+const LINKS = 'replication/durable/direct/stamped-links.ts';
+
+/** Bugs in the order across services (core/host/causal/README.md). */
+export const causalMutations: readonly Mutation[] = [
+  rule('sends-no-stamp', 'a stamp precedes a message', ROUTER, 'isMessage && !causal.announce()', 'false'),
+  rule(
+    'multicasts-bare-entries',
+    'a stamp precedes an entry on the ring',
+    ROUTER,
+    '!causal.announce(log.key)',
+    'false',
+  ),
+  rule('holds-no-message', 'a message waits for its stamp', ROUTER, 'isMessage && this.causal.held.isHolding', 'false'),
+  rule(
+    'passes-own-messages',
+    "an entry follows its node's earlier messages",
+    LINKS,
+    '!causal.order.own.isDelivered(next.after)',
+    'false',
+  ),
+  rule(
+    'stores-before-messages',
+    'an entry waits for the frame of its stamp',
+    LINKS,
+    '!this.causal.order.hasFrame(next.first)',
+    'false',
+  ),
+  rule(
+    'forgets-the-proposer',
+    "the leader passes on the proposer's stamp",
+    LINKS,
+    'this.causal.order.see(key, position);',
+    ';',
+  ),
+  rule('passes-other-logs', 'an entry waits for the other logs', LOG, '!order.mustWait(logs, start, this.key) && ', ''),
+  rule('passes-held-messages', 'an entry waits for held messages', LOG, 'oldestFrame !== undefined && ', 'false && '),
+  rule(
+    'leads-beside-old-nodes',
+    'the ring orders beside release 0.6.0',
+    'replication/durable/candidacy.ts',
+    "'causalOrder'",
+    "'directPath'",
+  ),
+  rule(
+    'leaves-watches-behind',
+    "a watch's changes precede a publication",
+    'coordination/engine/map/reads.ts',
+    'this.pushes.push(connection);',
+    '',
+  ),
+  rule(
+    'races-promises',
+    'a program gets its output in order',
+    'client/session/ordered-output.ts',
+    'return this.pause();',
+    ';',
+  ),
+  rule(
+    'tunnels-ahead-of-groups',
+    "a satellite's output follows its groups' messages",
+    'satellites/engine/tunnel-order.ts',
+    '!this.hasPending(satellite)',
+    'true',
+  ),
+  rule(
+    'tunnels-ahead-of-the-round',
+    'the server sends group messages first',
+    'satellites/server/server.ts',
+    'link.order?.isAtEnd === false',
+    'false',
+  ),
+  episode('waits-without-end', 'the wait for a missing entry ends', WAITS, '>= MAX_MISSING_MS', '>= Infinity'),
+  episode('waits-for-slow-services', 'the wait for a busy service is short', WAITS, '>= MAX_BUSY_MS', '>= Infinity'),
+  episode('waits-each-time', 'a log that lags delays no further message', LOG, 'this.isLagging = true;', ''),
+  episode('reads-an-overtaken-copy', 'reads wait where a message could not', LOG, 'this.owe(position);', ''),
+  episode('holds-beyond-the-ring', 'a message stays in its configuration', ORDER, 'this.held.deliverAll();', ''),
+  episode('learns-no-commit', 'a stamp commits its entries', ORDER, '    this.commit(positions);', ''),
+  episode(
+    'holds-any-amount',
+    'held messages take limited memory',
+    'host/causal/held-messages.ts',
+    'this.bytes > MAX_HELD_BYTES',
+    'false',
+  ),
+  episode(
+    'passes-queued-publications',
+    "a change follows its client's publications",
+    'replication/sessions/session-engine.ts',
+    '!this[DURABLE]!.hasMulticast(after)',
+    'false',
+  ),
+  episode(
+    'passes-unfinished-publications',
+    'an entry waits until subscribers have earlier messages',
+    LOG,
+    'unfinished.add(message);',
+    '',
+  ),
+  episode(
+    'blocks-the-tunnel',
+    'a stalled ring does not hold up a tunnel',
+    'satellites/engine/tunnel-order.ts',
+    '() => this.stalled()',
+    '() => undefined',
+  ),
+];

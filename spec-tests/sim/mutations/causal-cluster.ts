@@ -1,0 +1,107 @@
+import { openCmap } from '../../../core/client/cmap/index.js';
+import type { CmapClient } from '../../../core/client/cmap/index.js';
+import { openCpg } from '../../../core/client/cpg/index.js';
+import type { CpgClient } from '../../../core/client/cpg/index.js';
+import { connect } from '../../../core/coordination/client/index.js';
+import type { Cluster } from '../../../core/coordination/client/index.js';
+import type { Plugin } from '../../../core/host/plugin.js';
+import type { ServiceEngine } from '../../../core/host/service-engine.js';
+import type { Replica } from '../../../core/replication/durable/replica.js';
+import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
+import { defineService } from '../../../core/sdk/index.js';
+import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedClusterOptions } from '../../../core/sim/cluster.js';
+import { SimulatedProgram } from '../../../core/sim/program.js';
+import type { VirtualStreams } from '../../../core/sim/virtual-streams.js';
+import { JournalClient } from '../../durable/journal-cluster.js';
+import { JOURNAL, JournalEngine, journalPlugin } from '../../durable/journal.js';
+import { Satellites, TIMES } from '../../satellites/cluster.js';
+import { PORT, hostOf } from '../../satellites/world.js';
+import { EngineConnection } from '../../support/engine-connection.js';
+import { QUICK_RING } from './cluster-run.js';
+
+export const SATELLITE = 1001;
+
+export const register = defineService({
+  name: 'register',
+  changes: { set: ({ state }, value: string) => void state.set('value', value) },
+  reads: { get: ({ state }) => state.get('value') as string | undefined },
+});
+
+/** The journal's usual id is that of the satellites' service. */
+function journalWith(applied: (text: string) => void): Plugin {
+  const service = { ...JOURNAL, id: 51 };
+  return { ...journalPlugin({}), service, create: (context) => new JournalEngine(context, { ...service, applied }) };
+}
+
+/** One program's connections. A satellite has no `cluster.` keys and no plugins. */
+export interface Program {
+  readonly node: number;
+  readonly client: Cluster;
+  readonly cpg: CpgClient;
+  readonly cmap?: CmapClient;
+  readonly journal?: JournalClient;
+}
+
+/** Nodes with the core services, a durable plugin and a defined service, which each have their own log, and perhaps a satellite. */
+export class CausalCluster extends Satellites {
+  readonly cluster: SimulatedCluster;
+  protected readonly streams: VirtualStreams;
+
+  constructor(
+    options: Omit<SimulatedClusterOptions, 'plugins'>,
+    hasSatellite = false,
+    applied?: (node: number, text: string) => void,
+  ) {
+    super(options.nodes, options.seed ?? 1, TIMES);
+    this.cluster = new SimulatedCluster({
+      ...options,
+      parameters: QUICK_RING,
+      plugins: (node) => [
+        register,
+        journalWith((text) => applied?.(node, text)),
+        ...(hasSatellite ? this.pluginsOf(node, () => this.cluster.node(node).clients).slice(-1) : []),
+      ],
+      ...(hasSatellite && { capabilities: (node: number) => this.capabilitiesOf(node) }),
+    });
+    this.streams = this.cluster.streams;
+  }
+
+  replica(node: number, service = 'coordination'): Replica<unknown> {
+    return this.cluster.node(node).host.service(service)!.durability as Replica<unknown>;
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.cluster.program(1).clock.timer(resolve).start(ms));
+  }
+
+  async programOn(node: number): Promise<Program> {
+    if (node === SATELLITE) return this.programOnSatellite();
+    const program = this.cluster.program(node);
+    const journal = new JournalClient(await program.connect(JOURNAL.name));
+    return {
+      node,
+      client: await connect(program),
+      cpg: await openCpg(program),
+      cmap: await openCmap(program),
+      journal,
+    };
+  }
+
+  private async programOnSatellite(): Promise<Program> {
+    const tunnel = new Tunnel();
+    const made = this.satellite(SATELLITE, { tunnel, parents: () => [{ host: hostOf(2), port: PORT }] });
+    tunnel.send = (entry) => made.satellite.tunnel(entry);
+    await this.sleep(1000);
+    const service = tunnel.services.find(({ name }) => name === 'coordination')!;
+    const ids = Array.from({ length: 16 }, (_, id) => id);
+    const engine: ServiceEngine = {
+      ...{ name: service.name, id: 0, priority: 0, version: 0, messages: [], unanswered: new Set(ids) },
+      requests: ids.map((id) => (client, request) => service.request(id, client, request)),
+      clientConnected: (client) => service.clientConnected(client),
+    };
+    const { clock, entropy } = this.cluster.program(2);
+    const open = (): EngineConnection => new EngineConnection(engine, made.cpg.requestRoom!, { id: 1, pid: 1 });
+    return { node: SATELLITE, client: await connect(new SimulatedProgram(open, clock, entropy)), cpg: made.program() };
+  }
+}

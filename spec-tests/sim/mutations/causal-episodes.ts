@@ -1,0 +1,206 @@
+import { MessageView } from '../../../core/base/message-view.js';
+import { MAX_READ_WAIT_MS } from '../../../core/host/causal/causal-log.js';
+import { MAX_HELD_BYTES } from '../../../core/host/causal/held-messages.js';
+import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../../core/host/causal/waits.js';
+import { Fn } from '../../../core/replication/durable/wire.js';
+import { Operations } from '../../durable/journal.js';
+import { CausalCluster, SATELLITE } from './causal-cluster.js';
+import type { Program } from './causal-cluster.js';
+import { CAUSAL } from './causal-run.js';
+import { ClusterRun } from './cluster-run.js';
+import type { ServiceRunResult } from './cluster-run.js';
+
+const BOUNDED = 'causal order: a service that is behind delays others only for a limited time';
+const SYNCHRONY = 'causal order: a message that waits stays in its configuration';
+const SLACK_MS = 20;
+const KEY = 'cluster.key';
+
+/** Seed n runs the episode at position n. */
+export const EPISODES = [
+  'missingEntry',
+  'busyService',
+  'crashedLeader',
+  'lostAnnouncement',
+  'floodBehindEntry',
+  'fullSendQueue',
+  'manyPublications',
+  'stalledRing',
+] as const;
+
+/** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
+export function runCausalEpisode(seed: number): Promise<ServiceRunResult> {
+  return new Episode(EPISODES[(seed - 1) % EPISODES.length]!).play(BOUNDED);
+}
+
+class Episode extends ClusterRun {
+  protected readonly nodeIds = [1, 2, 3];
+  protected readonly cluster: CausalCluster['cluster'];
+  private readonly world: CausalCluster;
+  private sender!: Program;
+  private receiver!: Program;
+  private changes = 0;
+  private heard: (() => void) | undefined;
+
+  constructor(private readonly name: (typeof EPISODES)[number]) {
+    super();
+    const stepsPerTurn = (node: number): number => (node === 3 ? 8 : 512);
+    this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, name === 'stalledRing');
+    this.cluster = this.world.cluster;
+  }
+
+  protected async go(): Promise<void> {
+    const { cluster } = this;
+    cluster.start();
+    await cluster.formed(...this.nodeIds);
+    await cluster.settled(this.prepare().then(() => this[this.name]()));
+  }
+
+  async missingEntry(): Promise<void> {
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    await this.takes('the first message', MAX_MISSING_MS, this.message());
+    await this.change();
+    await this.takes('a further message', 0, this.message());
+    void this.world.sleep(100).then(() => releases.forEach((release) => release()));
+    await this.expectChanges();
+  }
+
+  async busyService(): Promise<void> {
+    this.world.replica(3)['copy'].machine.hold();
+    await this.change();
+    await this.takes('a message', MAX_BUSY_MS, this.message());
+    await this.takes("another service's change", 0, this.receiver.journal!.append('line'));
+    await this.takes('a local read', MAX_READ_WAIT_MS, this.receiver.cmap!.get(KEY));
+  }
+
+  async crashedLeader(): Promise<void> {
+    const { cluster } = this;
+    const { router } = cluster.node(3)['services'];
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    const barrier = router.ringOf(60, { open: true, tx: new Float64Array(0), run: (call) => call() }).extensions!
+      .readBarrier!;
+    if (!barrier.isBehind) this.violate(SYNCHRONY, "an engine's local read does not wait for a held message");
+    router.ring.onConfiguration(() => {
+      if (router.causal.held.isHolding) this.violate(SYNCHRONY, 'a message is held beyond its configuration');
+      // The epoch has ended, so this node ignores them and has to catch up.
+      for (const release of releases.splice(0)) release();
+    });
+    cluster.node(1)['services'].router.ring.reform();
+    await arrived;
+    cluster.crash(1);
+    await this.expectChanges();
+  }
+
+  /** The receiver has the entries, but only the stamp says that they are committed. */
+  async lostAnnouncement(): Promise<void> {
+    this.world.replica(3).direct!.commits.onAnnouncement = () => undefined;
+    await this.change();
+    await this.takes('a message', 0, this.message());
+    await this.expectChanges();
+  }
+
+  async floodBehindEntry(): Promise<void> {
+    this.withhold('coordination');
+    await this.change();
+    const { causal } = this.cluster.node(3)['services'].router;
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    causal.hold(MAX_HELD_BYTES, () => undefined);
+    await this.takes('a message before a flood', 0, arrived);
+  }
+
+  fullSendQueue(): Promise<void> {
+    const { group } = this.cluster.node(1)['services'].router as unknown as { group: { multicast: unknown } };
+    const { multicast } = group;
+    group.multicast = () => false;
+    void this.world.sleep(SLACK_MS).then(() => (group.multicast = multicast));
+    return this.publishAndAdd(1);
+  }
+
+  /** The job is committed while the receiver holds the publications, which it then passes on in several turns. */
+  async manyPublications(): Promise<void> {
+    const release = this.withhold('journal');
+    await this.change();
+    void this.world.sleep(SLACK_MS).then(release);
+    await this.publishAndAdd(100);
+  }
+
+  async stalledRing(): Promise<void> {
+    const { client, cpg } = await this.world.programOn(SATELLITE);
+    await cpg.join('group');
+    await this.message();
+    await this.world.sleep(SLACK_MS);
+    this.cluster.pause(3);
+    await this.sender.cpg.multicast('never safe');
+    await this.world.sleep(SLACK_MS);
+    await this.takes("a satellite's read", 200, client.map.get(KEY, { stale: true }));
+  }
+
+  private async prepare(): Promise<void> {
+    this.sender = await this.world.programOn(1);
+    this.receiver = await this.world.programOn(3);
+    this.receiver.cpg.listen(({ kind }) => void (kind === 'message' && this.heard?.()));
+    for (const { cpg } of [this.sender, this.receiver]) await cpg.join('group');
+    for (let round = 0; round < 3; round++) await this.change().then(() => this.world.sleep(100));
+  }
+
+  private async change(): Promise<void> {
+    const text = String(++this.changes);
+    await this.sender.journal!.append(text);
+    await this.sender.client.map.set(KEY, text);
+  }
+
+  private async expectChanges(): Promise<void> {
+    const { client, cmap, journal } = this.receiver;
+    const found = await Promise.all([
+      client.map.get(KEY, { stale: true }).then(({ value }) => value),
+      cmap!.get(KEY, 'string'),
+      journal!.call(Operations.readStale, null).then(({ length }) => length),
+    ]);
+    if (found.some((value) => Number(value) !== this.changes))
+      this.violate(CAUSAL, `local reads show ${JSON.stringify(found)} after change ${this.changes}`);
+  }
+
+  private async publishAndAdd(count: number): Promise<void> {
+    const { sender, receiver } = this;
+    const subscription = receiver.client.topic('data').subscribe();
+    let last: unknown;
+    void (async () => {
+      for await (const { data } of subscription) last = data;
+    })();
+    const job = receiver.client.queue('jobs').take()[Symbol.asyncIterator]().next();
+    await subscription.ready;
+    for (let number = 1; number <= count; number++) void sender.client.topic('data').publish(number);
+    void sender.client.queue('jobs').add(count);
+    await job;
+    if (last !== count) this.violate(CAUSAL, `a worker has a job after publication ${String(last)} of ${count}`);
+  }
+
+  private message(): Promise<void> {
+    void this.sender.cpg.multicast('message');
+    return new Promise((resolve) => (this.heard = resolve));
+  }
+
+  /** Node 3 gets nothing of a log's protocol until the result is called. */
+  private withhold(name: string): () => void {
+    const service = this.cluster.node(3).host.service(name)!;
+    const deliver = service.deliver.bind(service);
+    const withheld: Parameters<typeof deliver>[] = [];
+    service.deliver = (fn, message, sender) => {
+      if (fn < Fn.REPORT) deliver(fn, message, sender);
+      else withheld.push([fn, MessageView.over(message.copy(0, message.length)), sender]);
+    };
+    return () => {
+      service.deliver = deliver;
+      for (const message of withheld) deliver(...message);
+    };
+  }
+
+  private async takes(what: string, limitMs: number, work: Promise<unknown>): Promise<void> {
+    const isLate = await Promise.race([work.then(() => false), this.world.sleep(limitMs + SLACK_MS).then(() => true)]);
+    if (isLate) throw new Error(`${what} waits for more than ${limitMs} ms`);
+  }
+}
