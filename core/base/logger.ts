@@ -11,6 +11,8 @@ export interface Logger {
   enabled(severity: Severity): boolean;
   /** Logs one line. It never blocks. */
   log(severity: Severity, text: string): void;
+  /** @internal Overrides this subsystem's `debug` setting until the log is next configured. */
+  setDebug?(isOn: boolean): void;
 }
 
 /** Gives each subsystem its logger, by Corosync's subsystem name in capitals. */

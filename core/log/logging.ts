@@ -114,7 +114,13 @@ class TargetedLogging implements Logging {
   readonly loggerOf = (subsystem: string): SubsystemLogger => {
     let logger = this.loggers.get(subsystem);
     if (logger === undefined) {
-      logger = new SubsystemLogger(subsystem, (line) => this.admits(line));
+      logger = new SubsystemLogger(
+        subsystem,
+        (line) => this.admits(line),
+        (isOn) => {
+          if (!this.closed) logger!.configure(this.routesOf(subsystem, { debug: isOn ? 'on' : 'off' }), this.kept);
+        },
+      );
       logger.configure(this.closed ? [] : this.routesOf(subsystem), this.kept);
       this.loggers.set(subsystem, logger);
     }
@@ -234,8 +240,8 @@ class TargetedLogging implements Logging {
     this.repeats.flush();
   }
 
-  private routesOf(subsystem: string): Route[] {
-    const settings = this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging;
+  private routesOf(subsystem: string, override?: Pick<LogTargets, 'debug'>): Route[] {
+    const settings = { ...(this.logging.subsystems.get(subsystemKey(subsystem)) ?? this.logging), ...override };
     const facility = FACILITY_NAMES.indexOf(settings.syslogFacility);
     return destinationsOf(settings).map((key) => {
       const priority = key === SYSLOG ? settings.syslogPriority : settings.logfilePriority;
@@ -287,6 +293,7 @@ class SubsystemLogger implements Logger {
   constructor(
     private readonly subsystem: string,
     private readonly admits: (line: LogLine) => boolean,
+    readonly setDebug: (isOn: boolean) => void,
   ) {}
 
   configure(routes: readonly Route[], recent: RecentLines | undefined): void {

@@ -90,6 +90,22 @@ describe('programs with libcman on three daemons', function () {
     expect([modeOf('cman_client'), modeOf('cman_admin')]).to.deep.equal([0o660, 0o600]);
   });
 
+  it('switch the debug log on and off', async () => {
+    const admin = open(3, 'cman_admin');
+    const { log } = cluster.daemons[2]!;
+    for (const [mask, command] of [
+      [255, Command.IS_ACTIVE],
+      [0, Command.IS_QUORATE],
+      [1, Command.GET_VERSION],
+    ] as const) {
+      await admin.status(Command.SET_DEBUG_LOG, numbers(mask));
+      await admin.status(command);
+    }
+    await log.find(/debug.*CMAN.*: get version$/);
+    expect(log.text).to.contain(': is active').and.not.contain(': is quorate');
+    admin.end();
+  });
+
   it('are answered whatever they ask', async () => {
     const [program, admin] = [open(1, 'cman_client'), open(1, 'cman_admin')];
     // Whoever has an answer is counted.

@@ -131,6 +131,8 @@ export class Membership {
   /** Handles a node's TRANSITION: it becomes a member if it belongs to this cluster. */
   introduced(sender: number, transition: Transition): void {
     const node = this.nodes.seen(sender);
+    const { votes, expectedVotes, configVersion } = transition;
+    this.log.log('debug', `node ${sender} has ${votes} of ${expectedVotes} votes, and configuration ${configVersion}`);
     const mismatch = this.mismatchOf(transition);
     if (mismatch !== undefined) {
       const advice = 'give all nodes of the ring the same configuration';

@@ -39,11 +39,8 @@ import type { Program } from './program.js';
 import { Refusal } from './refusal.js';
 import type { Shutdown } from './shutdown.js';
 
-/** The names of the privileged commands. A quorum device polls all the time, so that one is left out. */
-const LOGGED = new Map<number, string>(
-  Object.entries(Command).flatMap(([name, code]) =>
-    (code & PRIVILEGED) === 0 || code === Command.POLL_DEVICE ? [] : [[code, name.toLowerCase().replaceAll('_', ' ')]],
-  ),
+const NAMES = new Map<number, string>(
+  Object.entries(Command).map(([name, code]) => [code, name.toLowerCase().replaceAll('_', ' ')]),
 );
 
 export interface CommandDependencies {
@@ -72,7 +69,6 @@ type Answer = number | readonly [status: number, body: Uint8Array] | undefined;
 /** Large enough for the fixed-size body of any command. */
 const BODY_BYTES = NODE_BYTES;
 const THIS_NODE = 0;
-const COMMANDS: ReadonlySet<number> = new Set(Object.values(Command));
 /** Raw numbers, not errno values, of SET_VERSION. */
 const OLDER = -1;
 const NOT_RELOADED = -2;
@@ -95,6 +91,8 @@ export class Commands {
     [Command.SET_VOTES, 'ENOTCONN'],
     [Command.REGISTER_DEVICE, 'ENOTCONN'],
   ]);
+  /** Programs poll, so their requests would otherwise fill the blackbox, which keeps all debug lines. */
+  private logsRequests = false;
 
   constructor(private readonly dependencies: CommandDependencies) {}
 
@@ -115,10 +113,13 @@ export class Commands {
   private answer(program: Program, { command, flags, body: bytes, isKnown }: Packet): Answer {
     const { membership, link, ports, barriers, shutdown, programs, configuration, hasRing } = this.dependencies;
     const { nodes, own } = membership;
-    if (!isKnown || !COMMANDS.has(command)) throw new Refusal('EINVAL');
+    if (!isKnown || !NAMES.has(command)) throw new Refusal('EINVAL');
     if ((command & PRIVILEGED) !== 0 && !program.mayCommand) throw new Refusal('EPERM');
-    if (LOGGED.has(command))
-      this.dependencies.log.log('notice', `Administrative call by ${program.caller}: cman: ${LOGGED.get(command)!}`);
+    const name = NAMES.get(command)!;
+    // A quorum device polls all the time.
+    if ((command & PRIVILEGED) !== 0 && command !== Command.POLL_DEVICE)
+      this.dependencies.log.log('notice', `Administrative call by ${program.caller}: cman: ${name}`);
+    else if (this.logsRequests) this.dependencies.log.log('debug', `Request by ${program.caller}: ${name}`);
     const missing = this.onRing.get(command);
     if (missing !== undefined && !hasRing()) throw new Refusal(missing);
     const body = new Fields(BODY_BYTES, bytes);
@@ -191,7 +192,8 @@ export class Commands {
         own.isDirty = true;
         return 0;
       case Command.SET_DEBUG_LOG:
-        // The log follows logging.debug of the configuration.
+        this.logsRequests = argument > 0;
+        this.dependencies.log.setDebug?.(argument > 0);
         return 0;
       case Command.UPDATE_FENCE_INFO: {
         const agent = body.text(16, FENCE_BYTES - 16);
