@@ -39,7 +39,7 @@ OUT = $(BUILD)/$(FAMILY)
 LINKS = $(LIBDIR)$(APART)
 SERVICES = $(foreach one,$(NUMBERS),$(OUT)/libSa$(subst .,.so.,$(one)))
 LIBRARIES += $(SERVICES)
-LIBQB := $(or $(LIBQB),$(shell pkg-config --libs libqb 2>/dev/null),-lqb)
+include ../ipc32/libqb.mk
 FLAGS += -std=gnu11 -Wall -Wextra -fPIC -pthread -Iinclude -Isrc -MMD
 
 # A service is a file or a folder, and its messages; the other files are shared.
@@ -66,7 +66,7 @@ $(OUT)/%.o: src/%.c Makefile
 # openais's makefiles link this library, so its programs need it at load time, but use none of its symbols.
 $(OUT)/libcoroipcc.so.4:
 	@mkdir -p $(@D)
-	$(CC) -shared -Wl,-soname,$(@F) -o $@ -xc /dev/null $(LDFLAGS)
+	$(CC) -shared -Wl,-soname,$(@F) -o $@ -xc /dev/null $(CFLAGS) $(LDFLAGS)
 
 install: all
 	install -d $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(LINKS) $(DESTDIR)$(HEADERS)

@@ -12,8 +12,12 @@ SOURCES = $(wildcard *.cc) address.cc interfaces.cc mapping.cc session_cipher.cc
 OBJECTS = $(addprefix $(BUILD)/,$(SOURCES:.cc=.o))
 VPATH = $(addprefix ../src/,crypto ipc udp verbs)
 
+# A 32-bit build exports libqb's client functions, so that Corosync's libraries call those in place of libqb's own.
+IPC32_COMPILER = $(CXX) $(CXXFLAGS)
+include ../ipc32/libqb.mk
+
 $(LIBRARY): $(OBJECTS)
-	$(CXX) $(CXXFLAGS) -shared -Wl,-soname,libchorale-direct.so.1 -o $@ $^ $(LDFLAGS) -lcpg -lcfg -lcmap -lcorosync_common -ldl -pthread
+	$(CXX) $(CXXFLAGS) -shared -Wl,-soname,libchorale-direct.so.1 -o $@ $^ $(if $(IS_32_BIT),$(LIBQB)) $(LDFLAGS) -lcpg -lcfg -lcmap -lcorosync_common -ldl -pthread
 
 $(BUILD)/%.o: %.cc $(wildcard *.h ../src/*.h ../src/*/*.h) Makefile
 	@mkdir -p $(BUILD)

@@ -33,6 +33,8 @@ CardTarget::~CardTarget() {
 }
 
 std::unique_ptr<Card> Card::Open(const Address& local) {
+  // verbs_abi.h has libibverbs' 64-bit layouts, so a 32-bit program uses UDP.
+  if (sizeof(void*) < 8) return nullptr;
   VerbsError error;
   auto device = VerbsDevice::Open(local, &error);
   if (!device) return nullptr;
