@@ -129,7 +129,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     super(quorum.inContext(), { ...SERVICE, catchUp: false, generation: latestGeneration(SINCE) }, new ManagerState());
     this.quorum = quorum;
     const { configurations, nodeId } = this;
-    this.flags = new FlagStore(context.store, this.clock, (version, hasFailed) =>
+    this.flags = new FlagStore(nodeId, context.store, this.clock, (version, hasFailed) =>
       this.command(NodeOperations.saved, { version, hasFailed }),
     );
     this.past = new History({

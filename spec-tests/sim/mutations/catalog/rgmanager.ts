@@ -55,8 +55,8 @@ export const managerMutations: readonly Mutation[] = [
     'flags-not-saved',
     'disable and freeze survive a restart of all nodes',
     'local/flag-store.ts',
-    'if (text !== this.text) this.store.save(',
-    "if (text === '') this.store.save(",
+    'if (text !== this.text)',
+    "if (text === '')",
     FLAGS,
   ),
   mutation(
