@@ -110,6 +110,19 @@ describe('rgmanager: start records', () => {
       await world.reaches('web', 'started', 1);
     });
 
+    it('starts a script whose status always succeeds, and adopts it only with its record', async () => {
+      const world = create([service('web')], { nodes: 1, verifiesStops: true });
+      world.behaviour = on('probe', 0);
+      world.start(1);
+      await world.reaches('web', 'started', 1);
+      expect(world.actions).to.deep.equal(['stop script:web on 1', 'start script:web on 1']);
+      await restart(world);
+      expect([world.status('web')!.state, world.actions]).to.deep.equal(['started', []]);
+      world.powerOff(1);
+      await restart(world);
+      expect(world.nodesWith(WEB)).to.deep.equal([1]);
+    });
+
     it('blocks no other if its stop hangs', async () => {
       const world = create([
         service('web', {}, element('script', script('web')[1], element('action', { name: 'stop', timeout: '2' }))),

@@ -51,6 +51,8 @@ export interface ResourceAction {
   readonly instance: string;
   /** `start`, `stop`, `monitor`, or another action of the agent. A systemd unit has these three and `reload`. */
   readonly action: string;
+  /** @internal The OCF agent is of the Red Hat cluster suite. It gets `status` for `monitor`, and its exit codes are translated. */
+  readonly dialect?: 'cluster-suite';
   /** Arguments after the action. */
   readonly arguments?: readonly string[];
   /** Passed as OCF_RESKEY_name. The values of passwords and other credentials are masked in the output. */
@@ -80,6 +82,8 @@ export interface ActionResult {
   readonly code: number;
   /** Of a resource that does not work: a part of it was `found` on this node, or is `possible`. `resourceStateOf` reads it. */
   readonly remains?: 'found' | 'possible';
+  /** @internal A script has said that its resource runs, but is not known ever to say anything else. */
+  readonly isUnproven?: boolean;
   readonly hasTimedOut: boolean;
   /** Standard output and error, without credentials; at most 256 KiB. */
   readonly output: string;
@@ -103,6 +107,11 @@ export function parseResourceAgent(text: string, root = OCF_ROOT): ResourceAgent
   throw new Error(
     `"${text}" is not a resource agent: write ocf:PROVIDER:TYPE (such as ocf:heartbeat:IPaddr2), systemd:UNIT or lsb:SCRIPT`,
   );
+}
+
+/** The name by which an OCF agent knows the action. */
+export function actionNameOf({ action, dialect }: ResourceAction): string {
+  return dialect === 'cluster-suite' && action === 'monitor' ? 'status' : action;
 }
 
 /** The agent's file name, or the unit's name. */

@@ -82,6 +82,7 @@ const INSPECTIONS: Readonly<Record<string, (values: Values) => Inspection | unde
   '/heartbeat/VirtualDomain': ({ domain_name: domain }) => inspection(MACHINE, { domain }),
   '/ip.sh': (values) => address(values['address'], {}),
   '/fs.sh': (values) => mount(values['mountpoint'], values),
+  '/lvm.sh': ({ vg_name: group, lv_name: volume }) => volumes(group, volume),
 };
 
 /** Undefined if only the agent can tell whether its resource is there. */

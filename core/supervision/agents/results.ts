@@ -56,6 +56,11 @@ export function fromLsbStatus(exitCode: number): Translation {
   return LSB_STATUS[exitCode] ?? { code: OcfCode.Error };
 }
 
+/** The Red Hat cluster suite only tells 0 from the rest, so its agents report a stopped resource with OCF's 7, an init script's code, or just 1. */
+export function fromSuiteStatus(exitCode: number): Translation {
+  return LSB_STATUS[exitCode] ?? { code: exitCode };
+}
+
 export function fromActiveState(state: string): Translation {
   return UNIT_STATES.get(state) ?? { code: OcfCode.Error };
 }

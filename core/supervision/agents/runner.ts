@@ -3,7 +3,7 @@ import { secretsIn, withoutSecrets } from '../../base/passwords.js';
 import type { ProcessEnd, Processes, RunningProcess } from '../../base/processes.js';
 import type { Store } from '../../base/store.js';
 import { OutputLines } from '../output-lines.js';
-import { OcfCode, agentName } from './agent.js';
+import { OcfCode, actionNameOf, agentName } from './agent.js';
 import type { ActionResult, ResourceAction } from './agent.js';
 import { CheckHistory } from './check-history.js';
 import { startGuard } from './guard.js';
@@ -182,7 +182,7 @@ class Run implements RunningAction {
     this.isOver = true;
     this.timer.stop();
     this.pause.stop();
-    const text = `${agentName(this.call.agent)} ${this.call.action} ${outcome}`;
+    const text = `${agentName(this.call.agent)} ${actionNameOf(this.call)} ${outcome}`;
     this.done({ ...result, hasTimedOut, output: this.output, text });
   }
 }

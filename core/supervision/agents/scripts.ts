@@ -1,6 +1,6 @@
-import { agentName, ocfCodeText } from './agent.js';
+import { actionNameOf, agentName, ocfCodeText } from './agent.js';
 import type { ResourceAction, ResourceAgent } from './agent.js';
-import { fromLsbStatus } from './results.js';
+import { fromLsbStatus, fromSuiteStatus } from './results.js';
 import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
 import type { Steps } from './steps.js';
 import { systemdSteps } from './systemd.js';
@@ -9,16 +9,18 @@ export function* stepsOf(call: ResourceAction, isQuery = false): Steps {
   const { agent } = call;
   if (agent.kind === 'systemd') return yield* systemdSteps(agent.unit, call);
   const isOcf = agent.kind === 'ocf';
-  const action = !isOcf && call.action === 'monitor' ? 'status' : call.action;
+  const action = !isOcf && call.action === 'monitor' ? 'status' : actionNameOf(call);
   const { exitCode, output } = yield {
     program: agent.path,
     arguments: [action, ...(call.arguments ?? [])],
     environment: { ...(isOcf && ocfVariables(agent, call)), ...call.environment },
     isQuery,
   };
-  const result = !isOcf && action === 'status' ? fromLsbStatus(exitCode) : { code: exitCode };
+  const translate = !isOcf ? fromLsbStatus : call.dialect === 'cluster-suite' ? fromSuiteStatus : undefined;
+  const result = translate !== undefined && action === 'status' ? translate(exitCode) : { code: exitCode };
   if (exitCode === 0) return { ...result, outcome: 'succeeded' };
-  return { ...result, outcome: `exited with code ${isOcf ? ocfCodeText(exitCode) : exitCode}${reasonIn(output)}` };
+  const code = isOcf && result.code === exitCode ? ocfCodeText(exitCode) : exitCode;
+  return { ...result, outcome: `exited with code ${code}${reasonIn(output)}` };
 }
 
 function ocfVariables(agent: ResourceAgent & { kind: 'ocf' }, call: ResourceAction): Record<string, string> {

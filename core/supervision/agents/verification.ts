@@ -7,19 +7,24 @@ import { hasSucceeded, resourceStateOf } from './results.js';
 import { stepsOf } from './scripts.js';
 import { unblockStopOf } from './shutdown-order.js';
 import { SETTLE_MS, reasonIn, repeated } from './steps.js';
-import type { Outcome, Steps } from './steps.js';
+import type { Outcome, Step, Steps } from './steps.js';
 
 /** The steps of an action, with those that verify a stop or a probe. */
 export function verifiedStepsOf(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   if (call.action === 'stop') return stop(call, lastCheck);
-  return call.action === 'monitor' && !call.intervalMs ? probe(call) : stepsOf(call);
+  return call.action === 'monitor' && !call.intervalMs ? probe(call, lastCheck) : stepsOf(call);
 }
 
-function* probe(call: ResourceAction): Steps {
+function* probe(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   const result = yield* stepsOf(call);
   const inspection = inspectionOf(call);
-  if (inspection === undefined || hasSucceeded('monitor', result)) return result;
-  return yield* inspect(inspection, result, false);
+  if (!hasSucceeded('monitor', result)) return inspection ? yield* inspect(inspection, result, false) : result;
+  // The Red Hat cluster suite never asks about a resource that it has not started, so nobody has noticed the scripts that always succeed.
+  if (call.agent.kind !== 'lsb' && call.dialect !== 'cluster-suite') return result;
+  if (inspection === undefined) return lastCheck === undefined ? { ...result, isUnproven: true } : result;
+  const { exitCode } = yield stepOf(inspection, false);
+  if (exitCode !== 0) return result;
+  return { code: OcfCode.NotRunning, remains: 'possible', outcome: 'succeeded, but the kernel lacks the resource' };
 }
 
 function* stop(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
@@ -46,15 +51,19 @@ function* stop(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   return confirmed;
 }
 
-/** Returns the agent's result unless the kernel contradicts it. */
-function* inspect({ script, variables }: Inspection, result: Outcome, isStopped: boolean): Steps {
+function stepOf({ script, variables }: Inspection, isStopped: boolean): Step {
   const words = ['-c', script, 'inspection', ...(isStopped ? ['stopped'] : [])];
-  const { exitCode, output } = yield { program: '/bin/sh', arguments: words, environment: variables, isQuery: true };
+  return { program: '/bin/sh', arguments: words, environment: variables, isQuery: true };
+}
+
+/** Returns the agent's result unless the kernel contradicts it. */
+function* inspect(inspection: Inspection, result: Outcome, isStopped: boolean): Steps {
+  const { exitCode, output } = yield stepOf(inspection, isStopped);
   if (exitCode === FOUND) {
     const outcome = `${result.outcome}, but this node has ${output.trim().split('\n').at(-1)}`;
     return { code: OcfCode.Error, remains: 'found', outcome };
   }
-  if (exitCode === 0 || (!isStopped && resourceStateOf(result) !== 'stopped')) return result;
+  if (exitCode === 0 || (!isStopped && result.code !== OcfCode.NotRunning)) return result;
   return { code: OcfCode.Error, outcome: `${result.outcome}, which cannot be verified${reasonIn(output)}` };
 }
 

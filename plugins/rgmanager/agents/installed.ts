@@ -4,6 +4,7 @@ import type { Logger, Store } from 'chorale/sdk/engine';
 import { monitoredAddressOf } from '../configuration/addresses.js';
 import { flagOf } from '../configuration/findings.js';
 import type { Host } from '../configuration/load.js';
+import { outlastsStop } from '../configuration/resource-type.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
 import { MAPPINGS, mappedPath } from './mappings.js';
 import { prepare } from './queries.js';
@@ -14,7 +15,10 @@ const ADVISED_TIMEOUT_MS = 60_000;
 const ADVISED_INTERVAL_MS = 10_000;
 const OCF_ACTIONS: Readonly<Record<string, string>> = { status: 'monitor', migrate: 'migrate_to' };
 
-type Command = Pick<ResourceAction, 'agent' | 'action' | 'parameters' | 'environment' | 'arguments' | 'depth'>;
+type Command = Pick<
+  ResourceAction,
+  'agent' | 'dialect' | 'action' | 'parameters' | 'environment' | 'arguments' | 'depth'
+>;
 
 /** Runs the agents that are installed on this node. */
 export class InstalledAgents implements ResourceAgents {
@@ -69,11 +73,12 @@ export class InstalledAgents implements ResourceAgents {
       ...(action === 'status' && isProbe !== true && { intervalMs: ADVISED_INTERVAL_MS }),
       onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${withoutColors(line)}`),
     };
-    let running = this.runner.run({ ...command, ...options }, ({ code, remains, text }) => {
+    let running = this.runner.run({ ...command, ...options }, ({ code, remains, isUnproven, text }) => {
       if (code !== OcfCode.Success)
         return done({ code: isKilled ? undefined : code, ...(remains && { remains }), text: withoutColors(text) });
       const address = isKilled || action === 'stop' || isProbe ? undefined : monitoredAddressOf(resource);
-      if (address === undefined || this.isWatched(resource.id)) return done({ code, text });
+      if (address === undefined || this.isWatched(resource.id))
+        return done({ code, text, ...(isUnproven && { isUnproven }) });
       running = readLinks(this.host.processes, (links) => {
         const link = links && deadLinkOf(address, links);
         if (link === undefined) return done({ code, text });
@@ -96,7 +101,8 @@ export class InstalledAgents implements ResourceAgents {
       const [major = '1', minor = '0'] = agent.version.split('.');
       return {
         agent: { kind: 'ocf', path: agent.path, root: agent.path.slice(0, agent.path.lastIndexOf('/')) },
-        action,
+        dialect: 'cluster-suite',
+        action: action === 'status' ? 'monitor' : action,
         arguments: target === undefined ? [] : [target],
         parameters,
         depth,
@@ -148,8 +154,8 @@ function withoutColors(text: string): string {
   return text.replace(/\p{Cc}\[[\d;]*[mG]/gu, '');
 }
 
-/** A stop may leave a resource running if another service uses it, if it is never checked, or if it is a mount that nodes share. */
-function isConfirmed({ resource: { type, actions }, references }: AgentCall): boolean {
-  const isChecked = actions.some(({ name, intervalMs }) => name === 'status' && intervalMs > 0);
-  return references === 0 && isChecked && !['clusterfs', 'netfs', 'nfsexport'].includes(type);
+/** A stop may leave a resource running if another service uses it, if it is never checked, or if that is its agent's way. */
+function isConfirmed({ resource, references }: AgentCall): boolean {
+  const isChecked = resource.actions.some(({ name, intervalMs }) => name === 'status' && intervalMs > 0);
+  return references === 0 && isChecked && !outlastsStop(resource);
 }

@@ -1,18 +1,14 @@
-import { accessSync, constants } from 'node:fs';
 import type { HostCheck } from 'chorale/sdk/cli';
 import { listsService } from 'chorale/sdk/engine';
-import { attempt } from 'chorale/sdk/library';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
 import { documentOf, mayRun } from '../configuration/source.js';
 import { problemText, waivesFencing } from '../configuration/types.js';
 import type { Resource } from '../configuration/types.js';
 import { loadHere } from './local-host.js';
+import { isExecutable, isInstalled, missingProgramsOf } from './needed-programs.js';
 
-const SEARCHED = [...(process.env['PATH']?.split(':') ?? []), '/usr/sbin'];
 const WITHOUT_FENCING =
   'with <rm fencing="no">, services run twice if their node is cut off or its daemon dies: load chorale/fence instead';
-
-const isExecutable = (path: string): boolean => attempt(() => (accessSync(path, constants.X_OK), true)) === true;
 
 /** For `choraled -t`: checks the `<rm>` section against the agents of this machine. */
 const hostCheck: HostCheck = async (keys) => {
@@ -20,14 +16,16 @@ const hostCheck: HostCheck = async (keys) => {
   const configuration = await loadHere(source);
   const errors = new Set(configuration.errors.map(problemText));
   const warnings = new Set(configuration.warnings.map(problemText));
-  const check = ({ id, type, agent, parameters, children }: Resource): void => {
-    const path = agent.kind !== 'mapped' ? undefined : (parameters['file'] ?? mappedPath(agent.root, MAPPINGS[type]!));
+  const check = (resource: Resource): void => {
+    const { id, type, agent, parameters, children } = resource;
+    const script = type === 'script' ? parameters['file'] : undefined;
+    const path = script ?? (agent.kind === 'mapped' ? mappedPath(agent.root, MAPPINGS[type]!) : undefined);
     if (path !== undefined && !isExecutable(path)) {
       // A script may be on one of its service's file systems.
       if (type === 'script') warnings.add(`${id}: ${path} is missing or not executable on this node`);
       else errors.add(`<${type}> needs ${path}: install the package resource-agents`);
-    }
-    if (path !== undefined && type.startsWith('nfs') && !SEARCHED.some((folder) => isExecutable(`${folder}/exportfs`)))
+    } else for (const text of missingProgramsOf(resource)) warnings.add(text);
+    if (path !== undefined && type.startsWith('nfs') && !isInstalled('exportfs'))
       warnings.add('NFS exports cannot start on this node: install the package nfs-kernel-server');
     children.forEach(check);
   };

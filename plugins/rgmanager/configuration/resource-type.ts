@@ -2,7 +2,7 @@ import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { advisedTimeoutOf, parseAgentMetadata } from 'chorale/sdk/agents';
 import { flagOf, millisecondsOf } from './findings.js';
-import type { Action, Agent } from './types.js';
+import type { Action, Agent, Resource } from './types.js';
 
 export interface Parameter {
   readonly name: string;
@@ -55,6 +55,13 @@ const OCF_INTERVAL_MS = 10_000;
 /** The key of an element's type in `ResourceTypes`. */
 export function typeKeyOf([name, attributes]: ClusterElement): string {
   return name === 'ocf' ? (attributes['agent']?.trim() ?? '') : name;
+}
+
+/** Whether the resource's check may succeed after its stop, and so on a node that does not run its service. */
+export function outlastsStop({ type, agent, parameters }: Resource): boolean {
+  if (flagOf(parameters['no_unmount']) === true) return true;
+  // These leave a file system mounted, check the node's NFS server, and do nothing.
+  return agent.kind === 'rgmanager' && ['clusterfs', 'nfsexport', 'service'].includes(type);
 }
 
 /** The type of one of rgmanager's own agents. */

@@ -34,7 +34,12 @@ export class Eligibility {
     return this.busy.has(name) && this.reasons.has(name);
   }
 
-  exclude(name: string, reason: string): void {
+  excludeUnclear(name: string): void {
+    const failure = this.dependencies.runner.probeFailureOf(name);
+    this.exclude(name, `its agents cannot tell whether it runs${failure === undefined ? '' : `: ${failure}`}`);
+  }
+
+  private exclude(name: string, reason: string): void {
     if (!this.reasons.has(name))
       this.dependencies.log.log('warning', `This node cannot run ${name}, because ${reason}`);
     this.reasons.set(name, reason);
@@ -62,7 +67,7 @@ export class Eligibility {
       // Many scripts that report a dead program fail to stop it.
       if (!outcome.ok && presence !== 'dead')
         this.exclude(name, `its state is unclear, and its stop fails: ${outcome.reason}`);
-      else if (presence === 'unclear') this.exclude(name, 'its agents cannot tell whether it runs');
+      else if (presence === 'unclear') this.excludeUnclear(name);
       else this.admit(name);
       if (overdue.running) done?.();
       overdue.stop();

@@ -8,6 +8,8 @@ import type { Eligibility } from './eligibility.js';
 
 export type Verdict = readonly [finding: Finding, text?: string];
 
+const READINGS: Partial<Record<Presence, Presence>> = { dependent: 'unclear', unproven: 'running' };
+
 /** Decides what a probe proves, from its result and the service's start record. `mixed` makes the cluster order a stop. */
 export class ProbeRules {
   /** By service that this node does not hold: the result of its last probe. */
@@ -17,6 +19,8 @@ export class ProbeRules {
   private readonly examined = new Set<string>();
   /** Services that release 0.3 froze on an unknown node, and whose probe here was unclear. */
   private readonly suspected = new Set<string>();
+  /** Services whose start record stems from an unproven probe, and so says nothing about a start. */
+  private readonly unproven = new Set<string>();
   /** By service that may run without a record: the digest of the definition that started it. */
   private readonly digests = new Map<string, string>();
 
@@ -49,17 +53,21 @@ export class ProbeRules {
   settled(name: string): void {
     this.recorded.add(name);
     this.suspected.delete(name);
+    this.unproven.delete(name);
     this.digests.delete(name);
   }
 
   /** Also brings the start record and this node's eligibility up to date. */
   verdict(cluster: Cluster, record: ServiceRecord, service: Service, found: Presence): Verdict {
-    const presence = found === 'dependent' ? 'unclear' : found;
     const { nodeId, holdings, eligibility } = this.dependencies;
     const { name } = service;
     const isFrozen = cluster.has(record, 'frozen');
     const isSuspected = this.suspected.has(name) && record.owner === 0 && !isFrozen;
     const mayHaveRun = this.isUnrecorded(cluster, record) || isSuspected;
+    const wasStarted = mayHaveRun || (holdings.holds(name) && !this.unproven.has(name));
+    // A script whose status always succeeds would be adopted, and never get its start.
+    const needsRestart = found === 'unproven' && !wasStarted && !isFrozen;
+    const presence = needsRestart ? 'mixed' : (READINGS[found] ?? found);
     const unreadable = holdings.errorOf(name);
     this.examined.add(name);
     this.presences.delete(name);
@@ -70,6 +78,7 @@ export class ProbeRules {
     const isDoubtful = presence === 'unclear' && holdings.isOverridden(name) && !holdings.wasFenced(name);
     if (isFound || isDoubtful || holdings.holds(name) || (mayHaveRun && presence !== 'stopped')) {
       this.settled(name);
+      if (needsRestart) this.unproven.add(name);
       holdings.hold(service);
       eligibility.admit(name);
       return [presence === 'running' ? 'running' : 'mixed'];
@@ -83,7 +92,7 @@ export class ProbeRules {
     if (presence !== 'unclear') eligibility.admit(name);
     else {
       if (mayBeUnrecorded && hasUnknownOwner(cluster, name)) this.suspected.add(name);
-      eligibility.exclude(name, 'its agents cannot tell whether it runs');
+      eligibility.excludeUnclear(name);
     }
     return ['stopped'];
   }

@@ -23,6 +23,8 @@ export class Instance {
   isRunning = false;
   /** Its agent has rejected the last start, and so has started nothing. */
   isRefused = false;
+  /** A probe has not found it on this node, and no start has reached it since. */
+  isUnstarted = false;
   isDegraded = false;
   /** The reason why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
   givenUp: string | undefined;
@@ -45,6 +47,7 @@ export class Instance {
 
   markRunning(now: number): void {
     this.isRunning = true;
+    this.isUnstarted = false;
     this.startedAt = now;
     this.checkedAt.clear();
   }

@@ -34,6 +34,7 @@ export class LocalRunner {
   private readonly calls: Calls;
   private readonly services = new Map<string, LocalService>();
   private readonly frozen = new Set<string>();
+  private readonly probeFailures = new Map<string, string>();
   private pollMs = EMPTY_CONFIGURATION.statusPollMs;
   private isClosed = false;
 
@@ -66,6 +67,8 @@ export class LocalRunner {
     const finish = (presence: Presence): void => {
       if (local.phase !== 'unsure') tree.dropReferences();
       else this.replace(local, presence === 'stopped' ? undefined : tree);
+      if (tree.probeFailure === undefined) this.probeFailures.delete(service.name);
+      else this.probeFailures.set(service.name, tree.probeFailure);
       done(presence);
     };
     this.add(
@@ -74,6 +77,11 @@ export class LocalRunner {
       finish,
       () => done('unclear'),
     );
+  }
+
+  /** The resource whose last probe was unclear, with its agent's result. */
+  probeFailureOf(name: string): string | undefined {
+    return this.probeFailures.get(name);
   }
 
   /** Begins to check a service that already runs: after a probe, or after a migration to this node. */
@@ -94,7 +102,7 @@ export class LocalRunner {
     const local = this.local(service.name);
     const work = (): Work<Failure> => {
       this.replace(local, this.treeOf(service));
-      return local.tree!.start();
+      return local.tree!.startAll();
     };
     this.change(local, work, 'running', done);
   }

@@ -2,6 +2,7 @@ import { OcfCode, hasSucceeded, resourceStateOf } from 'chorale/sdk/agents';
 import type { ResourceState } from 'chorale/sdk/agents';
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
+import { outlastsStop } from '../configuration/resource-type.js';
 import type { Action, Resource } from '../configuration/types.js';
 import type { Calls, Work } from './calls.js';
 import { Instance } from './instance.js';
@@ -25,6 +26,8 @@ export type Failure = string | undefined;
 
 /** The resources of one service on this node, and the order in which their agents are called. */
 export class Tree {
+  /** The first unclear result of the probe. */
+  probeFailure: Failure;
   private root: Instance;
 
   constructor(
@@ -59,12 +62,18 @@ export class Tree {
     for (const instance of this.root.all()) this.calls.drop(instance);
   }
 
+  /** Starts a service that is known to be stopped. */
+  startAll(): Work<Failure> {
+    for (const instance of this.root.all()) instance.isUnstarted = true;
+    return this.start();
+  }
+
   /** Starts what is not running, and reconfigures what an update has changed. */
   *start(instance = this.root): Work<Failure> {
     if (instance.givenUp !== undefined) return undefined;
     let failure: Failure;
     if (!instance.isRunning) {
-      instance.isRefused = false;
+      instance.isRefused = instance.isUnstarted = false;
       const result = yield { instance, action: 'start' };
       instance.isRefused = resourceStateOf(result) === 'refused';
       failure = failureOf(instance, 'start', result);
@@ -86,7 +95,8 @@ export class Tree {
     const isAbsent = result.code === OcfCode.NotInstalled && !instance.isRunning;
     const isRefused = instance.isRefused && resourceStateOf(result) === 'refused';
     if (hasSucceeded('stop', result)) instance.isRunning = false;
-    if (!isAbsent && !isRefused) failures.push(failureOf(instance, 'stop', result));
+    if (!isAbsent && !isRefused && !hasNothingToStop(instance, result))
+      failures.push(failureOf(instance, 'stop', result));
     return failures.find((failure) => failure !== undefined);
   }
 
@@ -114,6 +124,7 @@ export class Tree {
 
   *probe(wasStarted: boolean): Work<Presence> {
     const found = new Map<Instance, Presence>();
+    let isUnproven = false;
     for (const instance of this.root.all()) {
       const step = { instance, action: 'status', isProbe: true } as const;
       if (this.calls.skip(step) !== undefined) continue;
@@ -122,11 +133,15 @@ export class Tree {
       // After a resource that is stopped, the agent may be missing with that file system. Otherwise it was removed while its resource ran.
       instance.isRunning = isMissing && wasStarted && ![...found.values()].includes('stopped');
       found.set(instance, isMissing && !instance.isRunning ? 'stopped' : PRESENCES[resourceStateOf(result)]);
+      instance.isUnstarted = !wasStarted && isDown(found.get(instance)!);
+      if (found.get(instance) === 'unclear') this.probeFailure ??= failureOf(instance, 'status', result);
+      // A hypervisor knows its machines, and rgmanager too leaves them running at its start.
+      isUnproven ||= result.isUnproven === true && instance.resource.type !== 'vm' && !outlastsStop(instance.resource);
     }
     // A shared resource may run for another service.
+    const isOwn = ({ resource }: Instance): boolean => !resource.isShared && !outlastsStop(resource);
     const ownOf = (top: Instance): Presence[] =>
-      [...top.all()].flatMap((instance) => (instance.resource.isShared ? [] : (found.get(instance) ?? [])));
-    const isDown = (presence: Presence): boolean => presence === 'stopped' || presence === 'dead';
+      [...top.all()].filter(isOwn).flatMap((instance) => found.get(instance) ?? []);
     const isStopped = (top: Instance): boolean => ownOf(top).length > 0 && ownOf(top).every(isDown);
     const isRunning = (instance: Instance): boolean => {
       if (instance.resource.subtree === 'non-critical' && isStopped(instance)) {
@@ -141,7 +156,8 @@ export class Tree {
     for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
     if (!own.includes('running') && !own.includes('mixed'))
       return lacksDependency([...found]) ? 'dependent' : 'unclear';
-    return isRunning(this.root) ? 'running' : 'mixed';
+    if (!isRunning(this.root)) return 'mixed';
+    return isUnproven ? 'unproven' : 'running';
   }
 
   *migrate(target: string): Work<Migration> {
@@ -203,6 +219,18 @@ export class Tree {
     instance.givenUp = reason;
     return yield* this.stop(instance);
   }
+}
+
+function isDown(presence: Presence): boolean {
+  return presence === 'stopped' || presence === 'dead';
+}
+
+/**
+ * rgmanager ignores the result of a precautionary stop, so its agents fail one freely: `apache` without the file system that has
+ * its configuration, and `lvm` while another node has the volume.
+ */
+function hasNothingToStop({ resource, isUnstarted }: Instance, { code, remains }: AgentResult): boolean {
+  return resource.agent.kind === 'rgmanager' && isUnstarted && code !== undefined && remains !== 'found';
 }
 
 /** Whether the first unclear resource starts after a stopped one. An address counts only as its ancestor, because it holds no files. */

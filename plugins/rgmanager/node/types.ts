@@ -19,6 +19,8 @@ export interface AgentCall {
 export interface AgentResult extends ResultCode {
   /** The way in which the agent ended, with the agent's own reason. */
   readonly text: string;
+  /** A probe has succeeded, but this check has never said "not running" on this node. */
+  readonly isUnproven?: boolean;
 }
 
 /** Runs agents. A simulation implements this interface, and `agents/installed.ts` does it with processes. */
@@ -30,12 +32,13 @@ export interface ResourceAgents {
 export type Outcome = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
 /**
+ * - `unproven`: all checks succeed, but one of them may do so always.
  * - `mixed`: a part is here, so the service must be stopped before it starts anywhere.
  * - `dead`: nothing runs, but a start may have left something.
  * - `unclear`: nothing was found, and an agent has failed.
  * - `dependent`: likewise, but that agent may need a resource that is stopped, such as the file system with its configuration.
  */
-export type Presence = 'running' | 'stopped' | 'mixed' | 'dead' | 'unclear' | 'dependent';
+export type Presence = 'running' | 'unproven' | 'stopped' | 'mixed' | 'dead' | 'unclear' | 'dependent';
 
 /** `isStillRunning`: the machine is known to run on this node as before. Otherwise its state is unknown on both nodes. */
 export type Migration =

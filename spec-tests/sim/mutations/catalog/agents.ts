@@ -32,7 +32,7 @@ export const agentMutations: readonly Mutation[] = [
     'a check that always succeeds',
   ),
   mutation('failed-inspection-passes', 'verification', 'exitCode === 0 ||', 'true ||', 'the kernel overrules'),
-  mutation('probe-uninspected', 'verification', '? probe(call)', '? stepsOf(call)', 'the kernel overrules'),
+  mutation('probe-uninspected', 'verification', '? probe(call, lastCheck)', '? stepsOf(call)', 'the kernel overrules'),
   mutation('cgroup-ignored', 'unit-state', "properties.ControlGroup !== ''", 'false', 'a unit has stopped when'),
   mutation(
     'execstop-ignored',
