@@ -31,7 +31,7 @@ static void checkpoint(SaCkptHandleT ckpt, int writes) {
         CHECK(saCkptCheckpointRead(handle, &(SaCkptIOVectorElementT){section, copy, BYTES, 0, 0}, 1, NULL));
         assert(memcmp(data, copy, BYTES) == 0);
     }
-    assert(saCkptSectionOverwrite(handle, &section, data, (1ULL << 32) + 1) == SA_AIS_ERR_INVALID_PARAM);
+    if (sizeof(size_t) == 4) assert(saCkptSectionOverwrite(handle, &section, data, (1ULL << 32) + 1) == SA_AIS_ERR_INVALID_PARAM);
     if (!writes) CHECK(saCkptCheckpointUnlink(ckpt, &(SaNameT){1, "c"}));
 }
 
@@ -66,7 +66,7 @@ static void events(void) {
     }
 }
 
-static void expired(SaTmrTimerIdT id, const void *context, SaUint32T count) {
+static void expired(SaTmrTimerIdT id, const void *context, SaUint64T count) {
     (void)id, (void)count;
     assert(context == data);
     callbacks++;
