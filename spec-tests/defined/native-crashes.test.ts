@@ -119,6 +119,16 @@ describe('a native crash in a defined service', function () {
     expect(spawnSync(process.execPath, ['-e', script], options).signal).to.equal('SIGABRT');
   });
 
+  it("ends the process, and does not hang its next fork, if malloc aborts in a service's thread", () => {
+    const thread = `require('${packageFolder()}native/build/Release/chorale.node').guardHeap(require('worker_threads').workerData);
+      require('${path('faulting.node')}').heap();`;
+    const script = `const workerData = new Uint8Array(new SharedArrayBuffer(1));
+      new worker_threads.Worker(${JSON.stringify(thread)}, { eval: true, workerData });
+      setInterval(() => child_process.spawnSync('true'), 200);`;
+    const options = { cwd: cluster.directory, timeout: 30_000, killSignal: 'SIGKILL' } as const;
+    expect(spawnSync(process.execPath, ['-e', script], options).signal).to.equal('SIGABRT');
+  });
+
   it('refuses a module that crashes in its import', async () => {
     expect((await load('early', "crash(0, 'segv');")).stderr).to.match(
       /cannot be imported: it has crashed with SIGSEGV/,

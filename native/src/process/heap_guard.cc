@@ -1,10 +1,14 @@
 #include <dlfcn.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 
 #include "../binding.h"
 
@@ -41,6 +45,35 @@ struct sigaction previous[NSIG];
 /** WebAssembly checks its bounds with SIGSEGV, which V8 turns into an exception. */
 bool (*handleWasmTrap)(int, siginfo_t*, void*) = nullptr;
 
+/** Takes and releases the locks of malloc. */
+void ProbeMalloc() {
+#if __GLIBC__ == 2 && __GLIBC_MINOR__ >= 33
+  mallinfo2();
+#elif defined(__GLIBC__)
+  mallinfo();
+#else
+  // musl has one lock.
+  void* volatile block = malloc(1);
+  free(block);
+#endif
+}
+
+/**
+ * A thread that has failed within malloc keeps a lock that fork() and the other threads need, so the event loop would hang sooner or
+ * later. The probe then never returns, and a timer aborts the process. These are system calls, because timer_create() may allocate.
+ */
+void AbortIfMallocIsLocked() {
+  sigevent event{};
+  event.sigev_notify = SIGEV_SIGNAL;
+  event.sigev_signo = SIGABRT;
+  const itimerspec limit{{0, 0}, {kMaxWaitMs / 1000, 0}};
+  int timer;
+  if (syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer) != 0) return;
+  syscall(SYS_timer_settime, timer, 0, &limit, nullptr);
+  ProbeMalloc();
+  syscall(SYS_timer_delete, timer);
+}
+
 /**
  * V8 traps after a fatal error, such as an array that is too long, and Node.js aborts after a failed assertion or faults after a bug.
  * That would end the daemon, and then each node that repeats the call. The thread cannot be unwound, so it stays here.
@@ -49,12 +82,13 @@ void OnTrap(int number, siginfo_t* info, void* context) {
   if (number == SIGSEGV && handleWasmTrap(number, info, context)) return;
   uint8_t* const flag = ThreadFlag();
   // A signal from kill(), as from systemd's watchdog, is meant for the process.
-  if (flag == nullptr || info->si_code == SI_USER || info->si_code == SI_QUEUE) {
+  if (flag == nullptr || info->si_code == SI_USER || info->si_code == SI_QUEUE || info->si_code == SI_TIMER) {
     sigaction(number, &previous[number], nullptr);
     // A faulting instruction runs again, so that the previous handler gets its address.
     if (number == SIGTRAP || info->si_code <= 0) raise(number);
     return;
   }
+  AbortIfMallocIsLocked();
   __atomic_store_n(flag, kFatal, __ATOMIC_SEQ_CST);
   for (;;) pause();
 }
