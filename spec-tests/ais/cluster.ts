@@ -1,6 +1,18 @@
 import { expect } from 'chai';
 import type { Capabilities, Plugin, SaError } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
+import { InitCluster, initSettings } from './init-cluster.js';
+import type { InitSettings } from './init-cluster.js';
+
+let settings: InitSettings | undefined;
+
+/** The clusters of the enclosing suite are `InitCluster`s. `changesFor` gets each test's title. */
+export function onInitCluster(changesFor?: (title: string) => Partial<InitSettings>): void {
+  beforeEach(async function () {
+    settings = { ...(await initSettings()), ...changesFor?.(this.currentTest!.title) };
+  });
+  afterEach(() => (settings = undefined));
+}
 
 /** A cluster with AIS services, for the tests of conformance rows: started, synchronized, and with a way to let promises settle. */
 export class AisCluster {
@@ -15,14 +27,15 @@ export class AisCluster {
     stepsPerTurn: (() => number) | undefined,
   ) {
     const of = typeof plugins === 'function' ? plugins : () => plugins;
-    this.cluster = new SimulatedCluster({
+    const options = {
       nodes,
       plugins: of,
       seed,
       ...(stepsPerTurn && { stepsPerTurn }),
       ...(capabilities && { capabilities }),
       ...(coreServices && { coreServices }),
-    });
+    };
+    this.cluster = settings === undefined ? new SimulatedCluster(options) : new InitCluster(options, settings);
   }
 
   /** Starts these nodes of the cluster, or all. */

@@ -10,6 +10,7 @@ import { done } from '../../command/options.js';
 import { openQuorum } from '../../client/quorum/index.js';
 import { hasDrbd } from '../../platform/drbd.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
+import { initialConfig } from './initial-config.js';
 import { LocalNode, checkName } from './local-node.js';
 import type { HostOptions, Restore } from './local-node.js';
 import { invitationOf, invitationText } from './manage.js';
@@ -42,7 +43,7 @@ export async function init(
   if (links.length > MAX_LINKS) throw usage(`a cluster has at most ${MAX_LINKS} links`);
   const settings = (options.set ?? []).map(directiveOf);
   const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
-  const own = new ConfigText(Buffer.from(template(cluster, node.name, links)), node.file);
+  const own = new ConfigText(Buffer.from(initialConfig(cluster, node.name, links)), node.file);
   if (hasDrbd()) own.set('totem.relay', 'no');
   for (const setting of settings) own.set(...setting);
   const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
@@ -90,50 +91,4 @@ function directiveOf(setting: string): [path: DirectivePath, value: string] {
   if (path !== undefined && !isOwn && findDirective(path) !== undefined) return [path as DirectivePath, value!.trim()];
   const problem = isOwn ? 'is set by this command' : 'is not KEY=VALUE with a directive of choraled.conf(5)';
   throw usage(`--set ${setting.split('=')[0]!} ${problem}`);
-}
-
-function template(cluster: string, name: string, links: readonly string[]): string {
-  return `# To change a setting, edit this file on one node and run "chorale config push" there. See choraled.conf(5).
-
-totem {
-  version: 2
-  cluster_name: ${cluster}
-  # The cluster raises this with each change.
-  config_version: 1
-  transport: knet
-  secauth: on
-  # Leases: a node that is silent for this many milliseconds has failed. Delete this line if nodes or
-  # the network can pause for half as long, as with VM snapshots, spanning tree or switch restarts.
-  host_timeout: 500
-  # Nodes that lose each other send through a third one. With DRBD this must be off.
-  relay: yes
-}
-
-# "chorale join" and "chorale node remove" maintain this list.
-nodelist {
-  node {
-    name: ${name}
-    nodeid: 1
-${links.map((address, link) => `    ring${link}_addr: ${address}`).join('\n')}
-  }
-}
-
-quorum {
-  provider: corosync_votequorum
-}
-
-# Checkpoints, events, locks and queues of the SA Forum services wait on a node without quorum.
-ais {
-  require_quorum: yes
-}
-
-logging {
-  to_syslog: yes
-  to_stderr: no
-}
-
-system {
-  manage_config: yes
-}
-`;
 }

@@ -96,7 +96,8 @@ export class AmfCluster {
       start: start ?? nodes,
       capabilities: (nodeId, ais) => {
         made.ais = ais;
-        return made.machines.get(nodeId)!.capabilities;
+        // An InitCluster may have a further node, which has no unit.
+        return (made.machines.get(nodeId) ?? new AmfMachine(nodeId, () => ais.cluster, configuration)).capabilities;
       },
     });
     made.amf = await made.client({}, start?.[0]);

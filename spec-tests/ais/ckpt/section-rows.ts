@@ -236,7 +236,8 @@ export function sectionRows(table: ConformanceTable): void {
     const { lastUpdate, ...descriptor } = (await all.settled(iteration.next())) as SectionDescriptor;
     const sectionId = bytes('s');
     expect(descriptor).to.deep.equal({ sectionId, expirationTime, sectionSize: 5, sectionState: SectionState.VALID });
-    expect(lastUpdate >= began && lastUpdate <= all.now()).to.equal(true);
+    // The node computes its nanoseconds as a double, which has steps of 256 at this date.
+    expect(Number(lastUpdate - began)).to.be.within(-256, Number(all.now() - began));
   });
   table.row('CKPT-ITER-14', 'sections come and go meanwhile', async () => {
     const { all, c } = await opened();

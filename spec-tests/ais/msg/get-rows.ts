@@ -93,7 +93,7 @@ export function getRows(table: ConformanceTable): void {
     const [a, b] = [await all.process(1), await all.process(2)];
     const queue = await a.open();
     for (const one of ['1', '2', '3']) await b.send('Q', one);
-    all.ais.cluster.crash(2);
+    all.ais.cluster.pause(2);
     await all.ais.quiet(50);
     // No message passes until a ring has formed again.
     const call = await all.waiting(queue.messageGet(ms(10)), 20);
@@ -107,7 +107,7 @@ export function getRows(table: ConformanceTable): void {
     const a = await all.process(1);
     const queue = await a.open();
     for (const one of ['1', '2']) await a.send('Q', one);
-    all.ais.cluster.crash(2);
+    all.ais.cluster.pause(2);
     await all.ais.quiet(50);
     expect((await all.waiting(queue.messageGet(ms(10)), 20)).outcome).to.equal('TIMEOUT');
     await all.ais.cluster.formed(1);

@@ -1,0 +1,63 @@
+import { ConfigText } from '../../core/config/config-text.js';
+import { ringParametersOf } from '../../core/daemon/node-options.js';
+import { initialConfig } from '../../core/management/cli/initial-config.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedClusterOptions } from '../../core/sim/cluster.js';
+import { simulatedAddress } from '../../core/sim/core-services.js';
+import { FILE, load } from '../config/host.js';
+import { withRequireQuorum } from './quorum-plugins.js';
+
+const NODES = [1, 2, 3];
+const WITH_QUORUM = ['ckpt', 'evt', 'lck', 'msg'];
+
+export interface InitSettings {
+  readonly parameters: NonNullable<SimulatedClusterOptions['parameters']>;
+  readonly requireQuorum: string | undefined;
+  /** Default: 3. */
+  readonly minNodes?: number;
+}
+
+/** What a daemon reads from the file of `chorale init`, after two nodes have joined. */
+export async function initSettings(): Promise<InitSettings> {
+  const text = new ConfigText(Buffer.from(initialConfig('test', 'n1', [simulatedAddress(1)])), FILE);
+  for (const node of NODES.slice(1))
+    text.addNode([
+      ['name', `n${node}`],
+      ['nodeid', node],
+      ['ring0_addr', simulatedAddress(node)],
+    ]);
+  const { config } = await load(text.bytes.toString());
+  return { parameters: ringParametersOf(config.totem), requireQuorum: text.get('ais.require_quorum') };
+}
+
+/** At least three nodes with those settings. The nodes that a test does not know of start with it, and stay with its first partition. */
+export class InitCluster extends SimulatedCluster {
+  private readonly added: readonly number[];
+  private firstSide: readonly number[] | undefined;
+
+  constructor(options: SimulatedClusterOptions, { parameters, requireQuorum, minNodes = NODES.length }: InitSettings) {
+    const added = Array.from(
+      { length: minNodes - options.nodes.length },
+      (_, at) => Math.max(...options.nodes) + 1 + at,
+    );
+    const plugins = (node: number) =>
+      options
+        .plugins(node)
+        .map((one) => (WITH_QUORUM.includes(one.service.name) ? withRequireQuorum(one, () => requireQuorum) : one));
+    super({ ...options, nodes: [...options.nodes, ...added], parameters, plugins, coreServices: true });
+    this.added = added;
+  }
+
+  override start(...nodes: number[]): void {
+    super.start(...nodes, ...(nodes.length > 0 ? this.added : []));
+  }
+
+  override partition(...sides: number[][]): void {
+    [this.firstSide] = sides;
+    super.partition(...sides.map((side, at) => (at === 0 ? [...side, ...this.added] : side)));
+  }
+
+  override formed(...nodes: number[]): Promise<void> {
+    return super.formed(...nodes, ...(this.firstSide?.includes(nodes[0]!) === false ? [] : this.added));
+  }
+}
