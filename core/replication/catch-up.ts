@@ -63,6 +63,12 @@ export class CatchUp {
     this.skipped.push({ fn, body: Uint8Array.from(body), guarantee });
   }
 
+  /** These messages are not retransmitted. */
+  discard(isDiscarded: (message: OwnMessage) => boolean): void {
+    this.skipped = this.skipped.filter((message) => !isDiscarded(message));
+    this.unsent = this.unsent.filter((message) => !isDiscarded(message));
+  }
+
   end(): void {
     this.frozen = this.isWithheld = false;
     this.unsent = [...this.skipped, ...this.unsent];

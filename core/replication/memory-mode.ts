@@ -18,13 +18,14 @@ import { CatchUp } from './catch-up.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
 import { Expiries } from './expiries.js';
 import { Join } from './join.js';
-import { Chunk, Expired, Gone } from './messages.proto.js';
+import { Chunk, Expired, Gone, Hello } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import { nodeOfOwner } from './owner.js';
 import type { OwnerId } from './owner.js';
 import { lostOwners } from './quorum/rejoin.js';
 import type { Rejoined } from './quorum/rejoin.js';
 import { ServiceQuorum } from './quorum/service-quorum.js';
+import { StaleClients } from './quorum/stale-clients.js';
 import { encoded } from './snapshot-blocks.js';
 import { encodeChunk } from './snapshot-chunks.js';
 import { StateTransfer } from './state-transfer.js';
@@ -42,7 +43,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     (message, sender) => this.onOperation(bodyOf(message), sender),
     (message, sender) => this.onGone(bodyOf(message), sender),
     (message, sender) => this.onExpired(Expired.decode(bodyOf(message)), sender),
-    (message, sender) => this.transfer.hello(bodyOf(message), sender),
+    (message, sender) => this.onHello(Hello.decode(bodyOf(message)), sender),
     (message, sender) => this.onChunk(bodyOf(message), sender),
   ];
   readonly takesChanges = true;
@@ -51,6 +52,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   sequence = 0;
   /** Undefined without `requireQuorum`. */
   readonly quorum?: ServiceQuorum;
+  private readonly stale: StaleClients<S>;
   private readonly outbox: Outbox;
   private readonly transfer: StateTransfer<S>;
   private readonly catchUp: CatchUp;
@@ -106,11 +108,14 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
         this.join?.reportDone();
       },
     });
+    this.stale = new StaleClients(context.nodeId, engine);
     if (requireQuorum === false) return;
     this.quorum = new ServiceQuorum(context, engine, requireQuorum, {
       isTouched: () => this.touched,
       confirm: (confirmation) => this.originate('CHUNK', encodeChunk(NO_RING, { confirmation })),
+      closed: () => this.stale.serviceClosed(),
       opened: () => {
+        this.stale.forgetDisconnected();
         for (const listener of engine.clients.withoutQuorum.values()) this.whenRoom(listener);
         engine.clients.withoutQuorum.clear();
       },
@@ -164,8 +169,20 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   }
 
   submit(parts: readonly Uint8Array[], guarantee: Guarantee, owner: OwnerId): boolean {
+    if (this.quorum?.isRequired === true) {
+      if (this.stale.refusesRequest(owner, parts[0]!, parts[1]!)) return true;
+      // A node that counts as having no state returns without a catch-up, and only a catch-up stops its queued operations.
+      this.touched = true;
+    }
     this.engine.clients.known.add(owner);
     return this.ring.multicast(Fn.OPERATION, parts, this.atLeast(guarantee));
+  }
+
+  /** The present clients of this process may no longer write. */
+  lockLost({ pid, satellite }: Client): void {
+    if (!this.postponesRequests) this.stale.forgetDisconnected();
+    this.stale.lockLost(pid, satellite);
+    this.discardStaleWrites(false);
   }
 
   originate(kind: keyof typeof Fn, body: Uint8Array, guarantee: Guarantee = Guarantee.AGREED): void {
@@ -259,6 +276,15 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       );
     }
     this.lineages = new Map();
+  }
+
+  private onHello(hello: Hello, sender: number): void {
+    if (this.quorum?.isRequired === true) this.stale.helloArrived(hello, this.quorum.servedSeq);
+    this.transfer.hello(hello, sender);
+  }
+
+  private discardStaleWrites(wasLeftOut: boolean): void {
+    this.catchUp.discard(({ fn, body }) => fn === Fn.OPERATION && this.stale.refusesRetransmission(body, wasLeftOut));
   }
 
   private onOperation(message: Uint8Array, sender: number): void {
@@ -362,6 +388,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const { nodeId } = this.context;
     // The messages that an interrupted fetch has left are older than the state of this synchronization.
     this.backlog.clear();
+    // A node that was left out returns through a catch-up, which has skipped all that it had in Totem's send queue.
+    this.discardStaleWrites(this.stale.transferEnded(result));
     this.quorum?.transferEnded(result);
     if (join?.joiners.includes(nodeId) === true) this.catchUp.withhold();
     else this.catchUp.end();

@@ -244,6 +244,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.#quorum?.conditions ?? [];
   }
 
+  /** @internal The process of this client of the Lock Service has lost a lock, so its present clients here may no longer write. */
+  refuseWritesOfProcess(holder: Client): void {
+    if (this.#mode instanceof MemoryMode) this.#mode.lockLost(holder);
+  }
+
   /**
    * Serves an ordered operation: every node calls `handle` at the same position in the total order. The client receives the result or
    * the thrown SaError. Return LATER to answer with `reply` or `refuse`. `handle` may throw only before it changes anything.

@@ -259,8 +259,7 @@ export class StateTransfer<S> {
     return this.ringId !== undefined && [...this.hellos.keys()].every((node) => this.ready.has(node));
   }
 
-  hello(message: Uint8Array, sender: number): void {
-    const hello = Hello.decode(message);
+  hello(hello: Hello, sender: number): void {
     if (!this.isOfRing(hello) || !this.members.includes(sender) || this.hellos.has(sender)) return;
     this.hellos.set(sender, hello);
     const { lineage } = hello;

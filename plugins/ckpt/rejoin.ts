@@ -10,12 +10,13 @@ const ACTIVE_REPLICA = 0;
 
 /** A handle outlasts its node's state if the checkpoint still exists. */
 export function rejoinRules(timers: Pick<Expiries, 'stop'>): RejoinRules<CheckpointSpace> {
-  const { open, close, status, read, synchronize, iterate, part } = Operations;
+  const { open, close, status, read, synchronize, iterate, part, whole } = Operations;
   return {
     harmless: new Map<number, true | typeof createsNothing>([
       [open.id, createsNothing],
       ...[close, status, read, synchronize, iterate, part].map(({ id }) => [id, true] as const),
     ]),
+    reads: new Map([[whole.id, (_space, request) => whole.request.decode(request).operation === read.id]]),
     *handles(space) {
       for (const { open, checkpoint } of space.opens.values()) yield { ...open, object: checkpoint.id };
       for (const { id, active } of space.checkpoints.values())

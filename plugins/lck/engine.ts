@@ -39,6 +39,9 @@ import type { Lock } from './resource.js';
 import { SINCE } from './rules.js';
 import { WaiterNotices } from './waiter-notices.js';
 
+/** The services whose state a lock may protect. */
+const PROTECTED_SERVICES = ['ckpt', 'evt', 'msg'];
+
 type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
 
 /** The Lock Service engine: applies client requests to the replicated lock space. */
@@ -71,7 +74,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   /** While a merge is in progress: the stripped locks, and the branch of each node. */
   private merged: Merge | undefined;
 
-  constructor(context: PluginContext) {
+  constructor(private readonly context: PluginContext) {
     super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new LockSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'lck', () => this.participants);
@@ -158,9 +161,10 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   /** A holder that this node has dropped may still run, so the members learn of that only when the holder must know. */
   override clientDisconnected(client: Client): void {
     const owner = this.openers.get(client);
-    if (owner !== undefined) this.leases.remove(owner);
-    if (owner === undefined || client.dropped !== true || !this.state.holds(owner))
-      return super.clientDisconnected(client);
+    if (owner === undefined || !this.state.holds(owner)) return super.clientDisconnected(client);
+    if (client.dropped === true || this.leases.hasRunOut(owner)) this.lockLost(client);
+    this.leases.remove(owner);
+    if (client.dropped !== true) return super.clientDisconnected(client);
     const waitMs = this.times.waitMs(this.nodeId, Boolean(client.satellite), true);
     this.clock.timer(() => super.clientDisconnected(client)).start(waitMs);
   }
@@ -295,6 +299,13 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     yield* space.ownersGone((owner) => released.has(owner));
   }
 
+  /** The holder may be blocked in a write, or about to make one, and that must not follow the next holder's. */
+  private lockLost(holder: Client | undefined): void {
+    if (holder === undefined || !this.servesOnlyWithQuorum) return;
+    for (const name of PROTECTED_SERVICES)
+      this.context.service?.<Partial<ReplicatedEngine<unknown>>>(name)?.refuseWritesOfProcess?.(holder);
+  }
+
   private endLease(owner: OwnerId): void {
     this.clientOf(owner)?.end?.(new CsError('ERR_LIBRARY', 'the holder lease of its locks has ended'));
   }
@@ -304,7 +315,10 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
     for (const owner of this.state.owners)
       if (merge.branchOf.has(nodeOfOwner(owner)) && !this.isLost(owner)) this.expiries.stop(owner);
     for (const lock of merge.stripped) {
-      if (!lock.orphan) this.notify(lock.owner, stripped, { lock: lock.lock });
+      if (!lock.orphan) {
+        this.lockLost(this.clientOf(lock.owner));
+        this.notify(lock.owner, stripped, { lock: lock.lock });
+      }
       yield;
     }
     yield* this.state.settleAll(this.rules.has('patientRequests'));

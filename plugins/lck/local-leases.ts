@@ -62,6 +62,11 @@ export class LocalLeases {
     if (lessee !== undefined) this.holders.delete(lessee);
   }
 
+  hasRunOut(owner: OwnerId): boolean {
+    const lessee = this.lessees.get(owner);
+    return lessee !== undefined && !lessee.isSuspended && lessee.until < this.options.clock.now();
+  }
+
   acknowledged(owner: OwnerId, clientMs: number): void {
     const lessee = this.lessees.get(owner);
     if (lessee === undefined) return;

@@ -17,6 +17,10 @@ export function rejoinRules(
   return {
     // Closing a handle can leave an orphan behind, but the others have done the same.
     harmless: new Map([Operations.open, Operations.close].map(({ id }) => [id, true])),
+    reads: new Map<number, true | typeof asksForLimits>([
+      [Operations.unlock.id, true],
+      [Operations.purge.id, asksForLimits],
+    ]),
     *handles(space) {
       for (const { name, opens, granted, queue } of space.resources.values()) {
         for (const { owner, resource: handle, process, opener } of opens.values())
@@ -34,4 +38,8 @@ export function rejoinRules(
       attempt(() => space.open(owner, { ...opening, resource: handle, name: keyBytes(name), create: true }));
     },
   };
+}
+
+function asksForLimits(_space: LockSpace, request: Uint8Array): boolean {
+  return Operations.purge.request.decode(request).resource === 0;
 }

@@ -10,8 +10,10 @@ const IS_BUSY = 1;
  * @param lost the reader of the queue with this id is disconnected
  */
 export function rejoinRules(effects: MsgEffects, lost: (owner: string, id: string) => void): RejoinRules<MsgSpace> {
+  const { take, deliver, giveBack, close } = Operations;
   return {
     harmless: new Map([Operations.closedNow, Operations.giveUp].map(({ id }) => [id, true])),
+    reads: new Map([take, deliver, giveBack, close].map(({ id }) => [id, true])),
     areExclusive: true,
     *handles(space) {
       for (const { isOpen, owner, handle, id, taken } of space.queues.values())

@@ -30,7 +30,7 @@ function receiver(load: () => void = () => undefined): StateTransfer<object> {
   const source = { sequence: 0, isUntouched: true, resends: false, mayCatchUp: false, expiries };
   const transfer = new StateTransfer(context as unknown as PluginContext, engine as EnginePort<object>, source);
   transfer.init([1], [1, 2], RING);
-  transfer.hello(Hello.encode({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }), 2);
+  transfer.hello({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }, 2);
   return transfer;
 }
 

@@ -23,6 +23,7 @@ export interface ServiceQuorumListener {
   /** Multicasts a safe message, whose delivery calls `confirmed`. */
   confirm(number: number): void;
   opened(): void;
+  closed(): void;
 }
 
 /** A ring, from the end of its transfer. */
@@ -90,6 +91,10 @@ export class ServiceQuorum {
       ...(served && { served }),
       ...(this.isRequired && { witnessed: this.witnessed.value }),
     };
+  }
+
+  get servedSeq(): number {
+    return this.served?.seq ?? 0;
   }
 
   /** A ring that has only waited must not win a merge. */
@@ -239,6 +244,7 @@ export class ServiceQuorum {
   }
 
   private close(): void {
+    if (this.isOpen) this.listener.closed();
     this.isOpen = false;
     this.confirmation = 'none';
     this.engine.clients.hold();

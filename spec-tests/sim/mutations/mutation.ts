@@ -69,6 +69,7 @@ export interface Mutation {
     | 'mistakes'
     | 'joins'
     | 'ais-quorum'
+    | 'stale-writer'
     | 'names'
     | 'pin'
     | 'authority'

@@ -111,6 +111,7 @@ const SCENARIOS: Record<
   readers: async (seed) => (await import('./readers-run.js')).runReaders(seed),
   lines: async (seed) => (await import('./lines-run.js')).runLines(seed),
   'busy-follower': async (seed) => (await import('./busy-follower-run.js')).runBusyFollower(seed),
+  'stale-writer': async (seed) => (await import('./stale-writer-run.js')).runStaleWriter(seed),
   'lck-leases': async (seed) => (await import('./lck-lease-run.js')).runLckLease(seed),
   'full-link': async (seed) => (await import('./full-link-run.js')).runFullLink(seed),
   slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),

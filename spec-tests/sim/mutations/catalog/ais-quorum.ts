@@ -3,6 +3,8 @@ import type { Mutation } from '../mutation.js';
 
 const LOST = ['AIS quorum: no acknowledged', 'AIS quorum: no persistent'];
 const mutation = mutationsOf('ais', 'core/replication', 'ais-quorum', LOST);
+const stale = mutationsOf('ais', 'core/replication', 'stale-writer', ['AIS handles: a former holder']);
+const STALE = 'quorum/stale-clients.ts';
 const GATE = 'quorum/service-quorum.ts';
 
 /** Bugs in the quorum of the SA Forum services (docs/programming/ais.md). */
@@ -15,6 +17,12 @@ export const aisQuorumMutations: readonly Mutation[] = [
   mutation('stale-ring', 'a ring waits for later changes', GATE, 'nodesWithLaterState(hellos, members)', '[]'),
   mutation('always-merges', 'a node that was left out joins', 'memory-mode.ts', 'this.transfer.considerRejoin();', '', [
     'AIS quorum: a node that',
+  ]),
+  stale('left-out-writes', 'a node that was left out writes nothing', STALE, 'this.hasMissedRing = true', 'return'),
+  stale('queued-write', 'a queued write is not retransmitted', 'memory-mode.ts', 'fn === Fn.OPERATION &&', 'false &&'),
+  stale('former-holder-writes', 'a process that has lost a lock writes nothing', STALE, 'client.pid === pid', 'false'),
+  stale('outage-ends-handles', 'handles outlast an outage in which nobody served', STALE, 'this.hasMissedRing &&', '', [
+    'AIS handles: the other',
   ]),
   mutationsOf('ais', 'plugins/evt', 'ais-quorum')(
     'silent-loss',
