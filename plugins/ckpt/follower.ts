@@ -95,6 +95,8 @@ export class Follower {
       bytes += id.length + (this.copies ? end : 0);
       if (sections.length === MAX_BATCH || bytes >= PART_BYTES) break;
     }
+    // A scan can end with a full batch. An empty batch after that would wake a C program without a callback.
+    if (this.scanLeft <= 0) this.scan = undefined;
     const reset = this.isReset;
     this.isReset = false;
     this.isAwake = this.scan !== undefined || this.dirty.size > 0;

@@ -3,6 +3,7 @@ import {
   AisLibrary,
   B_01_01,
   HandleType,
+  SA_TIME_END,
   SaError,
   checkFlags,
   counterStart,
@@ -10,6 +11,7 @@ import {
   invalid,
   nameBytes,
   nextNumber,
+  toMilliseconds,
 } from 'chorale/sdk/library';
 import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { HolderLease } from './holder-lease.js';
@@ -91,8 +93,11 @@ export class Lck extends AisHandle<LckCallbacks> {
   readonly #lease = new HolderLease(this.clock, {
     poll: () => this.pollConnection(),
     acknowledge: () => this.sendUnanswered(Operations.acknowledge, { clockMs: this.clock.now(), expired: false }),
-    expired: () =>
-      this.abandonConnection(new Error('the node has not renewed the holder lease, so the locks are lost')),
+    expired: () => {
+      // The node would otherwise take the closed connection for an exit, and accept the program's pending writes.
+      this.sendUnanswered(Operations.acknowledge, { clockMs: this.clock.now(), expired: true });
+      this.abandonConnection(new Error('the node has not renewed the holder lease, so the locks are lost'));
+    },
   });
   #endedBy: SaError | undefined;
 
@@ -195,6 +200,7 @@ export class Lck extends AisHandle<LckCallbacks> {
       const { number, id } = (held = this.requested(resource, mode, flags, signal));
       const { patient } = this;
       const request = { resource: resource.number, lock: number, mode, flags, signal, patient };
+      const beganAt = this.clock.now();
       try {
         const { status } = await this.call(Operations.lock, request, {
           timeout,
@@ -204,7 +210,8 @@ export class Lck extends AisHandle<LckCallbacks> {
         });
         if (status === LockStatus.GRANTED) {
           // A grant may have been on its way for so long that the lock has the next holder.
-          if (!this.#lease.isValid) await this.#confirm(held);
+          if (!this.#lease.isValid)
+            await this.#confirm(held, timeout >= SA_TIME_END ? Infinity : beganAt + toMilliseconds(timeout));
           if (this.#endedBy !== undefined) throw this.#endedBy;
           held.isGranted = true;
         }
@@ -227,23 +234,13 @@ export class Lck extends AisHandle<LckCallbacks> {
     const callback = this.needed('lockGrant');
     const { patient } = this;
     const { number, id } = held;
-    const valid = (): boolean => resource.isOpen;
     try {
       const request = { resource: resource.number, lock: number, mode, flags, signal, patient };
       this.start(Operations.lock, request, ({ error, reply }) => {
-        if (reply?.status !== LockStatus.GRANTED) this.forget(held);
-        const run = (): void => {
-          const isGranted = reply?.status === LockStatus.GRANTED;
-          if (isGranted && !this.#lease.isValid) {
-            return void this.#confirm(held).then(
-              () => this.queue(run, { valid }),
-              (lost: SaError) => this.queue(() => callback(invocation, undefined, lost), { valid }),
-            );
-          }
-          held.isGranted = isGranted;
-          callback(invocation, reply?.status as LockStatus | undefined, error);
-        };
-        this.queue(run, { valid });
+        const run = (status?: LockStatus, refusal?: SaError): void => callback(invocation, status, refusal);
+        if (reply?.status === LockStatus.GRANTED) return this.#queueGrant(held, run);
+        this.forget(held);
+        this.queue(() => run(reply?.status as LockStatus | undefined, error), { valid: () => resource.isOpen });
       });
     } catch (thrown) {
       this.forget(held);
@@ -273,9 +270,36 @@ export class Lck extends AisHandle<LckCallbacks> {
     for (const held of this.held.values()) if (held.isGranted) this.#strip(held);
   }
 
-  /** Waits until the lease is valid or the handle has ended. Rejects if the lock has gone meanwhile. */
-  async #confirm({ number }: Held): Promise<void> {
-    await new Promise<void>((resolve) => this.#lease.whenDecided(resolve));
+  /** A grant is pending only while the lease is valid. Otherwise it leaves the queue, and returns with the next renewal. */
+  #queueGrant(held: Held, callback: (status?: LockStatus, error?: SaError) => void): void {
+    const isOpen = (): boolean => held.resource.isOpen;
+    const isDue = (): boolean => {
+      if (this.#lease.isValid) return isOpen();
+      this.#confirm(held).then(
+        () => this.#queueGrant(held, callback),
+        (lost: SaError) => isOpen() && this.queue(() => callback(undefined, lost), { valid: isOpen }),
+      );
+      return false;
+    };
+    const grant = (): void => {
+      held.isGranted = true;
+      callback(LockStatus.GRANTED);
+    };
+    if (isDue()) this.queue(grant, { valid: isDue });
+  }
+
+  /** Waits until the lease is valid or the handle has ended. Rejects at the deadline, or if the lock has gone meanwhile. */
+  async #confirm({ number }: Held, deadline = Infinity): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
+      const timer = this.clock.timer(() =>
+        reject(new SaError('ERR_TIMEOUT', 'the node has not confirmed the grant in time')),
+      );
+      if (deadline < Infinity) timer.start(Math.max(0, deadline - this.clock.now()));
+      this.#lease.whenDecided(() => {
+        timer.stop();
+        resolve();
+      });
+    });
     if (!this.held.has(number))
       throw new SaError('ERR_NOT_EXIST', 'the lock was unlocked or stripped before its grant arrived');
   }

@@ -59,11 +59,14 @@ export class CallbackQueue implements SelectionObject {
     return this.pending.length > 0;
   }
 
-  ready(): Promise<boolean> {
-    if (this.readable) return Promise.resolve(true);
-    if (this.failure !== undefined) return Promise.reject(this.failure);
-    if (this.ended) return Promise.resolve(false);
-    return (this.change ??= deferred()).promise;
+  async ready(): Promise<boolean> {
+    // The callback that ends a wait may belong to an object that is closed by now.
+    while (!this.readable) {
+      if (this.failure !== undefined) throw this.failure;
+      if (this.ended) return false;
+      await (this.change ??= deferred()).promise;
+    }
+    return true;
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<void> {

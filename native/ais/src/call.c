@@ -147,7 +147,7 @@ SaAisErrorT session_call(struct session *session, const struct operation *operat
     struct proto_parts parts;
     TRY(write_request(session, operation, request, &waiting.call, &parts));
     int64_t deadline = deadline_of(timeout);
-    /* The reply must not make the selection object readable. */
+    /* This thread receives the reply itself, so the watcher need not wake for it. */
     session->sync_calls++;
     selection_update(session);
     SaAisErrorT error = send_until(session, &parts, &waiting.call, true, deadline);
@@ -192,6 +192,7 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
     if (callback == NULL) return SA_AIS_ERR_NO_MEMORY;
     callback->call.ended = started_ended;
     callback->call.dropped = started_dropped;
+    if (callback->run != NULL) selection_resume(session);
     if (session->call_count > MAX_UNREAD) session_poll(session);
     struct proto_parts parts;
     SaAisErrorT error = write_request(session, operation, request, &callback->call, &parts);

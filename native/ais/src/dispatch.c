@@ -3,9 +3,6 @@
 
 #include "runtime.h"
 
-/* Time that Dispatch waits for the replies to background calls, which would otherwise make the selection object readable. */
-enum { SETTLE = 10000000 };
-
 void *callback_create(struct session *session, size_t size, void (*run)(struct callback *callback)) {
     struct callback *callback = calloc(1, size);
     if (callback == NULL) return NULL;
@@ -57,9 +54,17 @@ static bool is_valid(struct callback *callback) {
     return callback->valid == NULL || callback->valid(callback);
 }
 
-struct callback *callbacks_first(struct session *session) {
+static enum readiness readiness_of(struct session *session) {
+    bool asks = session->state == SESSION_OPEN && session->library->readiness != NULL;
+    return asks ? session->library->readiness(session) : RUNS_CALLBACKS;
+}
+
+bool dispatch_is_due(void *about) {
+    struct session *session = about;
     while (session->callbacks != NULL && !is_valid(session->callbacks)) callback_drop(take_first(session));
-    return session->callbacks;
+    enum readiness readiness = readiness_of(session);
+    if (session->state == SESSION_LOST || readiness == ENDS_SESSION) return true;
+    return readiness == RUNS_CALLBACKS && session->callbacks != NULL;
 }
 
 void callbacks_drop(struct session *session) {
@@ -99,28 +104,25 @@ static void run(struct session *session, struct callback *callback) {
     callback_drop(callback);
 }
 
-static bool run_one(struct session *session) {
-    if (session->state == SESSION_OPEN && session->library->dispatching != NULL) session->library->dispatching(session);
-    struct callback *callback = session->state == SESSION_FINALIZED ? NULL : take_due(session);
+static bool run_one(struct session *session, SaDispatchFlagsT flags, SaAisErrorT *result) {
+    bool asks = session->state == SESSION_OPEN && session->library->dispatching != NULL;
+    *result = asks ? session->library->dispatching(session, flags) : SA_AIS_OK;
+    if (session->state == SESSION_FINALIZED || readiness_of(session) != RUNS_CALLBACKS) return false;
+    struct callback *callback = take_due(session);
     if (callback == NULL) return false;
     run(session, callback);
     return true;
 }
 
-static bool has_callback(void *session) { return callbacks_first(session) != NULL; }
-
-static bool is_settled(void *about) {
-    struct session *session = about;
-    return session->background == 0 || callbacks_first(session) != NULL;
-}
-
-static void run_all(struct session *session) {
+static SaAisErrorT run_due(struct session *session, SaDispatchFlagsT flags) {
+    SaAisErrorT result;
     bool ran;
     session->dispatches++;
     do {
         session_poll(session);
-        for (ran = false; run_one(session);) ran = true;
+        for (ran = false; run_one(session, flags, &result) && flags != SA_DISPATCH_ONE;) ran = true;
     } while (ran);
+    return result;
 }
 
 SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, SaDispatchFlagsT flags) {
@@ -130,18 +132,13 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
     /* Not ENTER: a cancelled thread leaves in its cleanup handler, and with -fexceptions it would leave twice. */
     struct session *session = session_enter(library, handle);
     if (session == NULL) return SA_AIS_ERR_BAD_HANDLE;
-    if (flags == SA_DISPATCH_ONE) {
-        session->dispatches++;
-        session_poll(session);
-        run_one(session);
-    } else {
-        run_all(session);
+    selection_resume(session);
+    SaAisErrorT result = run_due(session, flags);
+    while (flags == SA_DISPATCH_BLOCKING && session->state == SESSION_OPEN) {
+        session_wait_cancellable(session, dispatch_is_due, session);
+        result = run_due(session, flags);
     }
-    while (flags == SA_DISPATCH_BLOCKING && session_wait_cancellable(session, has_callback, session) == SA_AIS_OK) {
-        run_all(session);
-    }
-    if (!is_settled(session)) session_wait(session, is_settled, session, wire_now(WIRE_MONOTONIC) + SETTLE);
     bool is_lost = session->state == SESSION_LOST;
     object_leave(session);
-    return is_lost ? SA_AIS_ERR_LIBRARY : SA_AIS_OK;
+    return is_lost ? SA_AIS_ERR_LIBRARY : result;
 }

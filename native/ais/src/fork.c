@@ -34,11 +34,27 @@ static void reset_in_child(struct session *session) {
 
 #endif
 
-static void in_child(void) {
-    object_sessions(reset_in_child);
-    objects_unlock();
+/*
+ * Either process may go on with an openais handle, and a watcher in the other would take its events. So neither has one until it
+ * shows that it expects callbacks.
+ */
+static void before_fork(void) {
+    watchers_lock();
+    objects_lock();
+    if (AIS_OPENAIS) object_sessions(selection_suspend);
 }
 
-static void prepare(void) { pthread_atfork(objects_lock, objects_unlock, in_child); }
+static void after_fork(void) {
+    objects_unlock();
+    watchers_unlock();
+}
+
+static void in_child(void) {
+    object_sessions(selection_forked);
+    object_sessions(reset_in_child);
+    after_fork();
+}
+
+static void prepare(void) { pthread_atfork(before_fork, after_fork, in_child); }
 
 void fork_prepare(void) { pthread_once(&once, prepare); }

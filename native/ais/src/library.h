@@ -126,6 +126,9 @@ struct notice {
     void (*take)(struct session *session, const void *message);
 };
 
+/* What Dispatch would do with an open session. */
+enum readiness { RUNS_CALLBACKS, HOLDS_CALLBACKS, ENDS_SESSION };
+
 struct library {
     const char *service;
     /* The maximum size of requests and events. */
@@ -142,8 +145,10 @@ struct library {
     void (*created)(struct session *session);
     /* With the lock: see session_alarm. */
     void (*alarmed)(struct session *session);
-    /* With the lock: called before Dispatch looks for its next callback. It may wait. */
-    void (*dispatching)(struct session *session);
+    /* With the lock. The result may change only with an event or an alarm. */
+    enum readiness (*readiness)(struct session *session);
+    /* With the lock: called before Dispatch looks for its next callback. Dispatch returns the last result. */
+    SaAisErrorT (*dispatching)(struct session *session, SaDispatchFlagsT flags);
     /* Without the lock: called first by Finalize. */
     void (*finalizing)(SaUint64T handle);
     /* Called after the last use, to free the session's contents. */
@@ -234,6 +239,12 @@ void session_wake(struct session *session);
 /* Processes pending events, and detects a lost service. Releases the lock meanwhile. */
 void session_poll(struct session *session);
 
+/* Whether a thread of the program is in session_wait. */
+bool session_is_awaited(const struct session *session);
+
+/* From now on, a thread of the library handles events and alarms between the program's calls, if the system has the resources. */
+void session_watch(struct session *session);
+
 /* ---- Callbacks: queued for Dispatch ---- */
 
 /* A pending request. Private to the runtime. */
@@ -299,8 +310,8 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
 int64_t deadline_of(SaTimeT timeout);
 
 /*
- * With the lock: calls the library's `alarmed` at this time, or at the first Dispatch after it. The selection object becomes readable
- * then. WIRE_NEVER cancels the alarm.
+ * With the lock: calls the library's `alarmed` at this time, or without session_watch at the first Dispatch after it.
+ * WIRE_NEVER cancels the alarm.
  */
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at);
 

@@ -67,20 +67,44 @@ void session_unlock(struct session *session);
 
 /* Makes the receiving thread wake up by this time. */
 void session_wake_by(struct session *session, int64_t at);
+/* Handles a batch of the events that have arrived, and the alarms. Unlike session_poll, it keeps the lock. */
+void session_take_arrived(struct session *session);
 /* Like session_wait without a deadline, but the thread can be cancelled, and then leaves the session. */
 SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about);
 
 /* ---- dispatch.c ---- */
 
-/* The next callback to run, or NULL. */
-struct callback *callbacks_first(struct session *session);
+/* Whether Dispatch would run a callback, or report the session's end. */
+bool dispatch_is_due(void *session);
 void callbacks_drop(struct session *session);
 
-/* ---- selection.c: the selection object, if the program has asked for it ---- */
+/* ---- selection.c: the selection object, from the first session_watch on ---- */
 
 /* Makes the selection object readable exactly while there is something to dispatch. */
 void selection_update(struct session *session);
+/* The watcher's work. Returns false while the watcher is suspended. */
+bool selection_serve(struct session *session);
+/* With objects_lock and watchers_lock instead of the session's: the program polls the connection in place of the watcher. */
+void selection_suspend(struct session *session);
+/* This process expects callbacks, so its watcher takes over. The selection stays suspended if no thread can be started. */
+void selection_resume(struct session *session);
+/* In a forked child, which has no watcher. */
+void selection_forked(struct session *session);
+/* For a finalized session. It releases the lock while the watcher ends. */
 void selection_close(struct session *session);
+
+/* ---- watcher.c ---- */
+
+/* Starts a thread that calls selection_serve whenever `sources` is readable, until the session ends. Returns NULL on failure. */
+struct watcher *watcher_start(struct session *session, int sources);
+void watcher_wake(struct watcher *watcher);
+/* Releases the lock until the thread has ended, and frees the watcher. */
+void watcher_join(struct watcher *watcher);
+/* Frees a watcher that has no thread. */
+void watcher_free(struct watcher *watcher);
+/* Without any lock: keeps all watchers out of their sessions. */
+void watchers_lock(void);
+void watchers_unlock(void);
 
 /* ---- cancel.c ---- */
 

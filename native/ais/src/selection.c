@@ -6,12 +6,18 @@
 #include "runtime.h"
 
 /*
- * The selection object is an epoll descriptor. It contains an eventfd that is signalled while callbacks are queued, the alarms, and
- * the connection's descriptor. The connection is watched only while no thread receives, so that the reply to a synchronous call is not
- * mistaken for a callback.
+ * The invariant: the program's descriptor is readable only while Dispatch has a callback to run or an error to return. Many events and
+ * alarms lead to neither, such as renewals of a lease and replies to calls that have timed out. So the program polls only an eventfd,
+ * and the watcher thread polls the connection and the alarms.
  */
 struct selection {
+    /* The selection object: an epoll descriptor with `pending`, and with `sources` while the watcher is suspended. */
     int epoll;
+    /* An epoll descriptor with the alarms, and with the connection while `is_watched`. */
+    int sources;
+    struct watcher *watcher;
+    /* Changed only with objects_lock, because fork() cannot take the session's lock. */
+    atomic_bool is_suspended;
     int pending;
     bool is_pending;
     bool is_watched;
@@ -21,9 +27,14 @@ struct selection {
     pid_t owner;
 };
 
-static bool add(const struct selection *selection, int descriptor) {
+static bool add(int epoll, int descriptor) {
     struct epoll_event event = {.events = EPOLLIN};
-    return descriptor >= 0 && epoll_ctl(selection->epoll, EPOLL_CTL_ADD, descriptor, &event) == 0;
+    return descriptor >= 0 && epoll_ctl(epoll, EPOLL_CTL_ADD, descriptor, &event) == 0;
+}
+
+static void enable(int epoll, int descriptor, bool is_enabled) {
+    struct epoll_event event = {.events = is_enabled ? EPOLLIN : 0};
+    epoll_ctl(epoll, EPOLL_CTL_MOD, descriptor, &event);
 }
 
 static void set_pending(struct selection *selection, bool is_pending) {
@@ -38,8 +49,7 @@ static void set_watched(const struct session *session, bool is_watched) {
     struct selection *selection = session->selection;
     if (is_watched == selection->is_watched) return;
     selection->is_watched = is_watched;
-    struct epoll_event event = {.events = is_watched ? EPOLLIN : 0};
-    epoll_ctl(selection->epoll, EPOLL_CTL_MOD, wire_descriptor(session->wire), &event);
+    enable(selection->sources, wire_descriptor(session->wire), is_watched);
 }
 
 static void set_alarms(const struct session *session) {
@@ -56,27 +66,96 @@ static void set_alarms(const struct session *session) {
 
 void selection_update(struct session *session) {
     if (session->selection == NULL) return;
-    set_pending(session->selection, callbacks_first(session) != NULL || session->state == SESSION_LOST);
-    set_watched(session, session->sync_calls == 0 && session->waiters == NULL);
+    bool is_due = dispatch_is_due(session);
+    /* Events stay in the connection behind a pending callback, as back-pressure. But an event may be needed to postpone an alarm. */
+    bool needs_events = !is_due || session->alarms[WIRE_MONOTONIC] != WIRE_NEVER;
+    set_watched(session, needs_events && session->sync_calls == 0 && session->waiters == NULL);
     set_alarms(session);
+    set_pending(session->selection, is_due);
 }
 
-static bool selection_create(struct session *session) {
-    struct selection *selection = session->selection = malloc(sizeof *selection);
-    if (selection == NULL) return false;
-    *selection = (struct selection){epoll_create1(EPOLL_CLOEXEC), eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), false, true,
-                                    {WIRE_NEVER, WIRE_NEVER}, getpid()};
-    struct wire *wire = session->wire;
-    bool is_whole = add(selection, selection->pending) && add(selection, wire_descriptor(wire)) &&
-                    add(selection, wire_alarm(wire, WIRE_MONOTONIC)) && add(selection, wire_alarm(wire, WIRE_REALTIME));
-    if (!is_whole) selection_close(session);
-    return is_whole;
+bool selection_serve(struct session *session) {
+    struct selection *selection = session->selection;
+    if (selection->is_suspended) return false;
+    session_take_arrived(session);
+    /* A timer that has fired stays readable until it is set again, also if the wall clock has been set back since. */
+    if (selection->alarms[WIRE_REALTIME] != WIRE_NEVER) selection->alarms[WIRE_REALTIME] = -1;
+    selection_update(session);
+    /* The watcher would spin until that thread has taken the event. That thread then updates the selection. */
+    if (session->receiver != NULL) set_watched(session, false);
+    return true;
+}
+
+static void set_suspended(struct selection *selection, bool is_suspended) {
+    selection->is_suspended = is_suspended;
+    enable(selection->epoll, selection->sources, is_suspended);
+}
+
+void selection_suspend(struct session *session) {
+    if (session->selection != NULL) set_suspended(session->selection, true);
+}
+
+void selection_resume(struct session *session) {
+    struct selection *selection = session->selection;
+    if (selection == NULL || !selection->is_suspended || session->state != SESSION_OPEN) return;
+    objects_lock();
+    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources);
+    else watcher_wake(selection->watcher);
+    if (selection->watcher != NULL) set_suspended(selection, false);
+    objects_unlock();
+}
+
+void selection_forked(struct session *session) {
+    struct selection *selection = session->selection;
+    if (selection == NULL || selection->watcher == NULL) return;
+    watcher_free(selection->watcher);
+    selection->watcher = NULL;
+}
+
+static void selection_free(struct selection *selection) {
+    if (selection->epoll >= 0) close(selection->epoll);
+    if (selection->sources >= 0) close(selection->sources);
+    if (selection->pending >= 0) close(selection->pending);
+    free(selection);
+}
+
+static struct selection *selection_create(struct wire *wire) {
+    struct selection *selection = malloc(sizeof *selection);
+    if (selection == NULL) return NULL;
+    int sources = epoll_create1(EPOLL_CLOEXEC);
+    *selection = (struct selection){
+        .epoll = epoll_create1(EPOLL_CLOEXEC),
+        .sources = sources,
+        .is_suspended = true,
+        .pending = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+        .is_watched = true,
+        .alarms = {WIRE_NEVER, WIRE_NEVER},
+        .owner = getpid(),
+    };
+    bool is_whole = add(selection->epoll, selection->pending) && add(selection->epoll, sources) &&
+                    add(sources, wire_descriptor(wire)) && add(sources, wire_alarm(wire, WIRE_MONOTONIC)) &&
+                    add(sources, wire_alarm(wire, WIRE_REALTIME));
+    if (is_whole) return selection;
+    selection_free(selection);
+    return NULL;
+}
+
+void session_watch(struct session *session) {
+    if (session->selection == NULL) {
+        objects_lock();
+        session->selection = selection_create(session->wire);
+        objects_unlock();
+    }
+    selection_resume(session);
 }
 
 SaAisErrorT session_selection_object_get(const struct library *library, SaUint64T handle, SaSelectionObjectT *object) {
     if (object == NULL) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct session *session, session_enter(library, handle));
-    if (session->selection == NULL && !selection_create(session)) return SA_AIS_ERR_NO_RESOURCES;
+    session_watch(session);
+    if (session->selection == NULL) return SA_AIS_ERR_NO_RESOURCES;
+    /* The program may poll before the watcher has run. */
+    session_take_arrived(session);
     *object = (SaSelectionObjectT)session->selection->epoll;
     return SA_AIS_OK;
 }
@@ -85,9 +164,8 @@ void selection_close(struct session *session) {
     struct selection *selection = session->selection;
     if (selection == NULL) return;
     session->selection = NULL;
+    if (selection->watcher != NULL) watcher_join(selection->watcher);
     /* Wakes any thread that polls the descriptor, which then finds it closed. */
-    if (selection->pending >= 0 && selection->owner == getpid()) set_pending(selection, true);
-    if (selection->epoll >= 0) close(selection->epoll);
-    if (selection->pending >= 0) close(selection->pending);
-    free(selection);
+    if (selection->owner == getpid()) set_pending(selection, true);
+    selection_free(selection);
 }

@@ -179,6 +179,18 @@ void session_poll(struct session *session) {
     hand_over(session);
 }
 
+void session_take_arrived(struct session *session) {
+    for (int left = MAX_EVENT_BATCH; left > 0 && session->receiver == NULL && session->state == SESSION_OPEN; left--) {
+        ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, 0);
+        if (length == 0) break;
+        if (length < 0 || !take_event(session, (size_t)length)) lose(session);
+    }
+    check_deadlines(session);
+    session_wake(session);
+}
+
+bool session_is_awaited(const struct session *session) { return session->waiters != NULL; }
+
 static void end_waiting(struct waiter *self) {
     struct session *session = self->session;
     *self->link = self->next;

@@ -11,6 +11,7 @@
 #include <sys/epoll.h>
 #include <sys/select.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -180,7 +181,7 @@ static void crowded(void) {
         if (error != SA_AIS_OK) worst = error;
     }
     say("asked", worst);
-    /* The selection object may be readable without a callback, for requests that back-pressure has delayed. */
+    say("readable", is_readable(object, 0));
     saLckDispatch(lck, SA_DISPATCH_ALL);
     say("granted", granted);
     say("unlock", saLckResourceUnlock(id, PATIENCE));
@@ -266,12 +267,46 @@ static void selected(void) {
     say("finalize", saClmFinalize(clm));
 }
 
+/* ---- A program forks after it has got its selection object, and each process in turn goes on ---- */
+
+static void resource_opened(SaInvocationT invocation, SaLckResourceHandleT opened, SaAisErrorT error) {
+    (void)invocation;
+    resource = opened;
+    say("callback", error);
+}
+
+static void poll_once(SaSelectionObjectT object) {
+    SaNameT forked = name("forked");
+    SaLckLockIdT id, other;
+    saLckResourceOpenAsync(lck, 0, &forked, SA_LCK_RESOURCE_CREATE);
+    is_readable(object, 60000);
+    saLckDispatch(lck, SA_DISPATCH_ONE);
+    lock(&id, PATIENCE);
+    /* The request and its withdrawal get replies without a callback. */
+    say("lock again", lock(&other, SA_TIME_ONE_MILLISECOND));
+    say("readable", is_readable(object, 200));
+    say("close", saLckResourceClose(resource));
+}
+
+static void forked(void) {
+    SaLckCallbacksT callbacks = {.saLckResourceOpenCallback = resource_opened};
+    SaSelectionObjectT object;
+    saLckInitialize(&lck, &callbacks, &(SaVersionT){'B', 1, 1});
+    saLckSelectionObjectGet(lck, &object);
+    if (fork() == 0) _exit(saLckFinalize(lck));
+    wait(NULL);
+    poll_once(object);
+    if (fork() == 0) poll_once(object);
+    else wait(NULL);
+    say("finalize", saLckFinalize(lck));
+}
+
 int main(int count, char **words) {
     static const struct {
         const char *name;
         void (*run)(void);
     } programs[] = {{"lost", lost}, {"stopped", stopped}, {"interrupted", interrupted}, {"crowded", crowded},
-                  {"cancelled", cancelled}, {"selected", selected}};
+                  {"cancelled", cancelled}, {"selected", selected}, {"forked", forked}};
     for (size_t i = 0; count == 2 && i < sizeof programs / sizeof programs[0]; i++) {
         if (strcmp(words[1], programs[i].name) == 0) programs[i].run();
     }

@@ -77,6 +77,18 @@ describe('programs with the C libraries', function () {
     await program.ended();
   });
 
+  it('keep their selection objects exact in the process that goes on after a fork', async () => {
+    const program = begin('forked');
+    const steps = [
+      ['callback', OK],
+      ['lock again', ERR_TIMEOUT],
+      ['readable', 0],
+      ['close', OK],
+    ] as const;
+    await program.does(...steps, ...steps, ['finalize', OK], ['finalize', OK]);
+    await program.ended();
+  });
+
   it('are interrupted by signals without noticing', async () => {
     const program = begin('interrupted');
     await program.does(['open', OK], ['locks', OK], ['lock', OK]);
@@ -94,7 +106,14 @@ describe('programs with the C libraries', function () {
   it('may ask for hundreds of things before they let the first one happen', async () => {
     const program = begin('crowded');
     await program.does(['lck', OK], ['open', OK], ['selection object', OK], ['lock', OK]);
-    await program.does(['asked', OK], ['granted', 0], ['unlock', OK], ['granted', 150], ['finalize', OK]);
+    await program.does(
+      ['asked', OK],
+      ['readable', 0],
+      ['granted', 0],
+      ['unlock', OK],
+      ['granted', 150],
+      ['finalize', OK],
+    );
     await program.ended();
   });
 

@@ -45,9 +45,9 @@ describe('CKPT: tracking', () => {
     await all.settled(Promise.all(range(0, 1500).map((i) => writer.sectionCreate({ sectionId: `${i}` }))));
     await all.create(writer, 'long', 'l'.repeat(3 * PART_BYTES));
     const changes = await all.settled(reader.track());
-    const batches = [await next(changes), await next(changes), await next(changes)];
+    const batches = [await next(changes), await next(changes)];
     expect(batches.map(({ sections, complete }) => `${sections.length} ${complete}`).join()).to.equal(
-      '1024 false,477 false,0 true',
+      '1024 false,477 true',
     );
     expect(text(batches[1]!.sections.at(-1)!.data)).to.equal('l'.repeat(3 * PART_BYTES));
   });

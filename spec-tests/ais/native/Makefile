@@ -4,6 +4,7 @@ SOURCES = ../../../native/ais
 
 # Waits that turns.c has a say in.
 WAITS = pthread_mutex_lock pthread_mutex_unlock pthread_cond_wait pthread_cond_signal sem_wait sem_post
+WAITS += pthread_create pthread_join poll epoll_ctl eventfd_write
 OBJECTS = $(LIBRARY) $(BUILD)/puppet.o $(BUILD)/wires.o $(BUILD)/turns.o
 FAMILY ?= opensaf
 FLAGS = $(if $(filter opensaf,$(FAMILY)),-DSA_AIS_OPENSAF) -std=gnu11 -Wall -Wextra -pthread -I$(SOURCES)/include -I$(SOURCES)/src -MMD

@@ -206,7 +206,8 @@ static struct worker *new_worker(void) {
 }
 
 static struct worker *free_worker(void) {
-    if (!own->busy) return own;
+    /* A library's own thread is no worker. */
+    if (own != NULL && !own->busy) return own;
     for (uint32_t i = 0; i < workers_count; i++) {
         if (!workers[i]->busy) return workers[i];
     }

@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <linux/futex.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -23,6 +26,10 @@ struct turn {
     bool woken;
     void (*work)(void *about);
     void *about;
+    /* For a thread of a library. */
+    void *(*routine)(void *about);
+    pthread_t thread;
+    bool has_returned;
 };
 
 static struct turn *turns;
@@ -37,6 +44,11 @@ static __thread struct turn *self;
 int __real_pthread_mutex_lock(pthread_mutex_t *mutex);
 int __real_pthread_mutex_unlock(pthread_mutex_t *mutex);
 int __real_sem_post(sem_t *semaphore);
+int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*routine)(void *), void *about);
+int __real_pthread_join(pthread_t thread, void **result);
+int __real_poll(struct pollfd *ready, nfds_t count, int timeout);
+int __real_epoll_ctl(int epoll, int operation, int descriptor, struct epoll_event *event);
+int __real_eventfd_write(int descriptor, eventfd_t value);
 
 /* Of the sanitizer's runtime, if it is there. */
 void AnnotateIgnoreReadsBegin(const char *file, int line) __attribute__((weak));
@@ -166,7 +178,7 @@ void turns_start(void (*work)(void *about), void *about) {
     turn->work = work;
     turn->about = about;
     pthread_t thread;
-    int error = pthread_create(&thread, NULL, begin, turn);
+    int error = __real_pthread_create(&thread, NULL, begin, turn);
     if (error != 0) {
         fprintf(stderr, "no thread more: %d\n", error);
         abort();
@@ -243,4 +255,60 @@ int __wrap_sem_post(sem_t *semaphore) {
     int error = __real_sem_post(semaphore);
     turns_wake(semaphore);
     return error;
+}
+
+/* ---- The libraries' own threads ---- */
+
+static void *run_routine(void *about) {
+    self = about;
+    take(self);
+    void *result = self->routine(self->about);
+    self->has_returned = true;
+    wake(&self->thread, true);
+    /* Only the joining thread ends this wait. */
+    wait_for(&self->has_returned, TURNS_NEVER, false);
+    return result;
+}
+
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*routine)(void *), void *about) {
+    struct turn *turn = enter();
+    turn->routine = routine;
+    turn->about = about;
+    if (__real_pthread_create(&turn->thread, attributes, run_routine, turn) != 0) abort();
+    *thread = turn->thread;
+    return 0;
+}
+
+int __wrap_pthread_join(pthread_t thread, void **result) {
+    struct turn *turn = turns, **link = &turns;
+    while (turn->routine == NULL || !pthread_equal(turn->thread, thread)) turn = turn->next;
+    while (!turn->has_returned) wait_for(&turn->thread, TURNS_NEVER, false);
+    while (*link != turn) link = &(*link)->next;
+    *link = turn->next;
+    if (last == &turn->next) last = link;
+    give(turn);
+    int error = __real_pthread_join(thread, result);
+    turns_watched(false);
+    free(turn);
+    turns_watched(true);
+    return error;
+}
+
+/* The threads in poll wait for this. All their descriptors are eventfds, or epoll descriptors with those. */
+static const char descriptors;
+
+int __wrap_poll(struct pollfd *ready, nfds_t count, int timeout) {
+    int found;
+    while ((found = __real_poll(ready, count, 0)) == 0 && timeout != 0) wait_for(&descriptors, TURNS_NEVER, false);
+    return found;
+}
+
+int __wrap_epoll_ctl(int epoll, int operation, int descriptor, struct epoll_event *event) {
+    wake(&descriptors, true);
+    return __real_epoll_ctl(epoll, operation, descriptor, event);
+}
+
+int __wrap_eventfd_write(int descriptor, eventfd_t value) {
+    wake(&descriptors, true);
+    return __real_eventfd_write(descriptor, value);
 }

@@ -17,3 +17,6 @@ extern const struct library AMF;
 /* Handle the service's notices: a callback for a component, and a change of a protection group. */
 void amf_callback_notice(struct session *session, const void *message);
 void amf_group_changed(struct session *session, const void *message);
+
+/* The operation that answers a callback. */
+const struct operation *amf_response_to(SaInvocationT invocation);

@@ -24,7 +24,6 @@ enum asked_kind {
 struct asked {
     struct callback callback;
     enum asked_kind kind;
-    SaAmfHandleT handle;
     SaNameT component;
     SaAmfHealthcheckKeyT key;
     SaAmfHAStateT ha;
@@ -35,6 +34,32 @@ struct asked {
 
 static void freed(struct callback *callback) { proto_free(&((struct asked *)callback)->memory); }
 
+/* The callbacks that take only the component's name. */
+static SaAmfComponentTerminateCallbackT plain_callback(const SaAmfCallbacksT *callbacks, enum asked_kind kind) {
+    if (kind == ASKED_TERMINATE) return callbacks->saAmfComponentTerminateCallback;
+    if (kind == ASKED_PROXIED_INSTANTIATE) return callbacks->saAmfProxiedComponentInstantiateCallback;
+    return kind == ASKED_PROXIED_CLEANUP ? callbacks->saAmfProxiedComponentCleanupCallback : NULL;
+}
+
+static bool has_callback(const SaAmfCallbacksT *callbacks, enum asked_kind kind) {
+    if (kind == ASKED_HEALTHCHECK) return callbacks->saAmfHealthcheckCallback != NULL;
+    if (kind == ASKED_CSI_REMOVE) return callbacks->saAmfCSIRemoveCallback != NULL;
+    if (kind == ASKED_CSI_SET) return callbacks->saAmfCSISetCallback != NULL;
+    return plain_callback(callbacks, kind) != NULL;
+}
+
+/*
+ * An openais program may lack a callback, and the library then responds for it. A CSI is removed only after CSISet has ended the work
+ * on it, so removal succeeds. Any other request fails at once, and AMF cleans the component up.
+ */
+static bool needs_program(struct callback *callback) {
+    enum asked_kind kind = ((struct asked *)callback)->kind;
+    if (has_callback(&((struct amf *)callback->session)->callbacks, kind)) return true;
+    struct amf_answer answer = {callback->invocation, kind == ASKED_CSI_REMOVE};
+    session_call_background(callback->session, amf_response_to(callback->invocation), &answer);
+    return false;
+}
+
 static void run(struct callback *callback) {
     struct asked *asked = (struct asked *)callback;
     const SaAmfCallbacksT *callbacks = &((struct amf *)callback->session)->callbacks;
@@ -42,25 +67,10 @@ static void run(struct callback *callback) {
     const SaNameT *component = &asked->component;
     SaAmfCSIDescriptorT *work = &asked->work;
     enum asked_kind kind = asked->kind;
-    SaAmfComponentTerminateCallbackT plain = NULL;
-    if (kind == ASKED_TERMINATE) plain = callbacks->saAmfComponentTerminateCallback;
-    if (kind == ASKED_PROXIED_INSTANTIATE) plain = callbacks->saAmfProxiedComponentInstantiateCallback;
-    if (kind == ASKED_PROXIED_CLEANUP) plain = callbacks->saAmfProxiedComponentCleanupCallback;
-    if (plain != NULL) {
-        plain(invocation, component);
-    } else if (kind == ASKED_HEALTHCHECK && callbacks->saAmfHealthcheckCallback != NULL) {
-        callbacks->saAmfHealthcheckCallback(invocation, component, &asked->key);
-    } else if (kind == ASKED_CSI_REMOVE && callbacks->saAmfCSIRemoveCallback != NULL) {
-        callbacks->saAmfCSIRemoveCallback(invocation, component, &work->csiName, work->csiFlags);
-    } else if (kind == ASKED_CSI_SET && callbacks->saAmfCSISetCallback != NULL) {
-        callbacks->saAmfCSISetCallback(invocation, component, asked->ha, DESCRIPTOR(work));
-    } else {
-        /*
-         * An openais program may lack a callback. A CSI is removed only after CSISet has ended the work on it, so removal succeeds.
-         * Any other request fails at once, and AMF cleans the component up.
-         */
-        saAmfResponse(asked->handle, invocation, kind == ASKED_CSI_REMOVE ? SA_AIS_OK : SA_AIS_ERR_FAILED_OPERATION);
-    }
+    if (kind == ASKED_HEALTHCHECK) callbacks->saAmfHealthcheckCallback(invocation, component, &asked->key);
+    else if (kind == ASKED_CSI_REMOVE) callbacks->saAmfCSIRemoveCallback(invocation, component, &work->csiName, work->csiFlags);
+    else if (kind == ASKED_CSI_SET) callbacks->saAmfCSISetCallback(invocation, component, asked->ha, DESCRIPTOR(work));
+    else plain_callback(callbacks, kind)(invocation, component);
 }
 
 static bool set_attributes(struct asked *asked, const struct amf_callback *notice) {
@@ -98,7 +108,7 @@ void amf_callback_notice(struct session *session, const void *message) {
     if (asked == NULL) return;
     asked->callback.freed = freed;
     asked->kind = (enum asked_kind)notice->kind;
-    asked->handle = session->object.handle;
+    asked->callback.valid = needs_program;
     asked->callback.invocation = notice->invocation;
     name_copy(&asked->component, notice->component);
     if (notice->key.length > 0 && notice->key.length <= SA_AMF_HEALTHCHECK_KEY_MAX) {

@@ -137,12 +137,16 @@ SaAisErrorT saAmfComponentErrorClear(SaAmfHandleT amfHandle, const SaNameT *comp
 
 /* ---- Answers ---- */
 
-SaAisErrorT saAmfResponse(SaAmfHandleT amfHandle, SaInvocationT invocation, SaAisErrorT error) {
+const struct operation *amf_response_to(SaInvocationT invocation) {
     /* Invocations from this value on are health checks, which the local node creates and handles. */
     const SaInvocationT first_of_node = UINT64_C(1) << 48;
+    return invocation < first_of_node ? &AMF_RESPOND : &AMF_HEALTHCHECK_ANSWER;
+}
+
+SaAisErrorT saAmfResponse(SaAmfHandleT amfHandle, SaInvocationT invocation, SaAisErrorT error) {
     struct amf_answer request = {invocation, error == SA_AIS_OK};
     if (invocation == 0 || !is_result(error)) return SA_AIS_ERR_INVALID_PARAM;
-    return library_call(&AMF, amfHandle, invocation < first_of_node ? &AMF_RESPOND : &AMF_HEALTHCHECK_ANSWER, &request);
+    return library_call(&AMF, amfHandle, amf_response_to(invocation), &request);
 }
 
 SaAisErrorT saAmfCSIQuiescingComplete(SaAmfHandleT amfHandle, SaInvocationT invocation, SaAisErrorT error) {

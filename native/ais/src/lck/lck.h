@@ -15,6 +15,8 @@ struct lease {
     /* This process has seen that the lease has run out, and when. */
     bool is_in_grace;
     int64_t grace_from;
+    /* The grace period has ended too, and the program has not been told yet. */
+    bool has_expired;
 };
 
 struct lck {
@@ -22,6 +24,8 @@ struct lck {
     SaLckCallbacksT callbacks;
     SaLckLockIdT refused[REFUSED_KEPT];
     size_t refused_count;
+    /* The number of locks with `is_held`. */
+    size_t held_count;
     struct lease lease;
 };
 
@@ -30,6 +34,8 @@ struct lock {
     struct object object;
     /* The request was refused, and the service no longer knows it. */
     bool is_refused;
+    /* The program has been given the grant. */
+    bool is_held;
 };
 
 extern const struct library LCK;
@@ -45,5 +51,7 @@ double lease_clock(void);
 void lease_created(struct session *session);
 void lease_renewed(struct session *session, const void *message);
 void lease_ran_out(struct session *session);
-/* With the lock: if the lease has run out, waits until it is renewed or the session has ended. */
-void lease_await(struct session *session);
+enum readiness lease_readiness(struct session *session);
+SaAisErrorT lease_dispatching(struct session *session, SaDispatchFlagsT flags);
+/* With the lock: if the lease has run out, waits until it is renewed. It has the errors of session_wait. */
+SaAisErrorT lease_await(struct session *session, int64_t deadline);

@@ -1,9 +1,13 @@
-/* The library's end of the holder lease: see plugins/lck/local-leases.ts. It needs no thread, because the node renews it unasked. */
+/* The library's end of the holder lease: see plugins/lck/local-leases.ts. */
 #include <poll.h>
 
 #include "lck.h"
 
 #define MILLISECOND INT64_C(1000000)
+/* A process that sees the end of its lease later than this has been stopped. */
+#define MAX_LATENESS (50 * MILLISECOND)
+/* The time in which a running node answers. */
+#define ANSWER_TIME (10 * MILLISECOND)
 
 double lease_clock(void) { return (double)wire_now(WIRE_MONOTONIC) / MILLISECOND; }
 
@@ -21,10 +25,18 @@ void lease_renewed(struct session *session, const void *message) {
     int64_t now = wire_now(WIRE_MONOTONIC);
     /* A renewal that has run out on its way starts no new grace period, unless this process was busy for the last. */
     if (now < until || now > lease->grace_from + lease->grace) lease->is_in_grace = false;
+    if (until != WIRE_NEVER) session_watch(session);
+    lease->has_expired = false;
     lease->until = until;
     lease->grace = notice->grace_ms * MILLISECOND;
     session_alarm(session, WIRE_MONOTONIC, lease->is_in_grace ? lease->grace_from + lease->grace : until);
     acknowledge(session, false);
+}
+
+/* The connection stays open until Finalize, so a daemon that resumes would keep the locks unless it is told. */
+static void give_up(struct session *session) {
+    acknowledge(session, true);
+    session_abandon(session);
 }
 
 void lease_ran_out(struct session *session) {
@@ -38,15 +50,34 @@ void lease_ran_out(struct session *session) {
     } else if (poll(&unread, 1, 0) > 0) {
         /* A renewal that has waited for this process must not count as the node's silence. */
         session_alarm(session, WIRE_MONOTONIC, deadline_of(MILLISECOND));
+    } else if (session_is_awaited(session)) {
+        give_up(session);
     } else {
-        /* The connection stays open until Finalize, so a daemon that resumes would keep the locks. */
-        acknowledge(session, true);
-        session_abandon(session);
+        /* A busy program still relies on its locks, and the node may yet renew them. So only its next call gives them up. */
+        lease->has_expired = true;
+        session_alarm(session, WIRE_MONOTONIC, deadline_of(MAX_LATENESS));
     }
 }
 
 static bool is_valid(void *session) { return wire_now(WIRE_MONOTONIC) < ((struct lck *)session)->lease.until; }
 
-void lease_await(struct session *session) {
-    if (!is_valid(session)) session_wait(session, is_valid, session, WIRE_NEVER);
+SaAisErrorT lease_await(struct session *session, int64_t deadline) {
+    if (!is_valid(session)) TRY(session_wait(session, is_valid, session, deadline));
+    return session_state(session);
+}
+
+enum readiness lease_readiness(struct session *session) {
+    if (((struct lck *)session)->lease.has_expired) return ENDS_SESSION;
+    return is_valid(session) ? RUNS_CALLBACKS : HOLDS_CALLBACKS;
+}
+
+SaAisErrorT lease_dispatching(struct session *session, SaDispatchFlagsT flags) {
+    const struct lease *lease = &((struct lck *)session)->lease;
+    if (lease->has_expired) give_up(session);
+    if (((struct lck *)session)->held_count == 0) return SA_AIS_OK;
+    /* Programs take SA_AIS_OK to mean that they hold their locks. That is true during a grace period that began in time. */
+    int64_t seen_at = lease->is_in_grace ? lease->grace_from : wire_now(WIRE_MONOTONIC);
+    if (seen_at - lease->until <= MAX_LATENESS) return SA_AIS_OK;
+    SaAisErrorT error = lease_await(session, flags == SA_DISPATCH_ONE ? deadline_of(ANSWER_TIME) : WIRE_NEVER);
+    return error == SA_AIS_ERR_TIMEOUT ? SA_AIS_ERR_TRY_AGAIN : SA_AIS_OK;
 }

@@ -21,7 +21,8 @@ const struct library LCK = {
     .notices = NOTICES,
     .created = lease_created,
     .alarmed = lease_ran_out,
-    .dispatching = lease_await,
+    .readiness = lease_readiness,
+    .dispatching = lease_dispatching,
 };
 
 DEFINE_LIFE_CYCLE(Lck, LCK)

@@ -1,6 +1,17 @@
 #include "lck.h"
 
-const struct kind LOCK = {.size = sizeof(struct lock)};
+static void lock_closed(struct object *lock) {
+    if (((struct lock *)lock)->is_held) ((struct lck *)lock->session)->held_count--;
+}
+
+const struct kind LOCK = {.size = sizeof(struct lock), .closed = lock_closed};
+
+static void set_held(struct session *session, SaLckLockIdT id) {
+    struct lock *lock = object_find(session, &LOCK, id);
+    if (lock == NULL) return;
+    lock->is_held = true;
+    ((struct lck *)session)->held_count++;
+}
 
 static SaAisErrorT check_request(SaLckLockModeT mode, SaLckLockFlagsT flags) {
     if (mode != SA_LCK_PR_LOCK_MODE && mode != SA_LCK_EX_LOCK_MODE) return SA_AIS_ERR_INVALID_PARAM;
@@ -61,11 +72,12 @@ SaAisErrorT saLckResourceLock(SaLckResourceHandleT lockResourceHandle, SaLckLock
     /* With a timeout of 0 openais grants what is free, and times out otherwise. */
     bool is_try = AIS_OPENAIS && timeout == 0;
     if (is_try) request.flags |= SA_LCK_LOCK_NO_QUEUE;
+    int64_t deadline = is_try ? WIRE_NEVER : deadline_of(timeout);
     SaAisErrorT error = session_call(session, &LCK_LOCK, &request, is_try ? SA_TIME_END : timeout, decided, &asked);
     if (error == SA_AIS_OK && asked.status == SA_LCK_LOCK_GRANTED) {
         /* A grant may have been on its way for so long that the lock has the next holder. */
-        lease_await(session);
-        error = session_state(session);
+        error = lease_await(session, deadline);
+        if (error == SA_AIS_OK) set_held(session, asked.id);
     }
     bool would_wait = asked.status == SA_LCK_LOCK_NOT_QUEUED && (lockFlags & SA_LCK_LOCK_NO_QUEUE) == 0;
     if (error == SA_AIS_OK && would_wait) error = SA_AIS_ERR_TIMEOUT;
@@ -95,7 +107,8 @@ static void grant_taken(struct callback *callback) {
     struct grant *grant = (struct grant *)callback;
     if (grant->status != SA_LCK_LOCK_GRANTED) return;
     callback->error = session_state(callback->session);
-    if (callback->error != SA_AIS_OK) grant->status = 0;
+    if (callback->error == SA_AIS_OK) set_held(callback->session, grant->lock);
+    else grant->status = 0;
 }
 
 static void grant_run(struct callback *callback) {
