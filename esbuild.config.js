@@ -19,8 +19,13 @@ const BENCHMARK = 'dist/bench/ring';
 const SERVICE_THREAD = 'dist/core/coordination/daemon/threads';
 /** The `WorkerTask`s of the bundled plugins. Each gets a bundle for the thread that runs it. */
 const TASKS = ['dist/plugins/amf/configuration/parse-task.js'];
-/** These create their own nodes, which share no class or state with the daemon's. */
-const OTHER_NODES = ['dist/core/node/node.js', 'dist/core/sim/testing.js', 'dist/core/journal/index.js'];
+/** These create their own nodes or servers, which share no class or state with the daemon's. */
+const OTHER_NODES = [
+  'dist/core/node/node.js',
+  'dist/core/sim/testing.js',
+  'dist/core/journal/index.js',
+  'dist/core/ipc/standalone/index.js',
+];
 
 /** Only the commands that run from the modules import these: see `needsModules` in core/cli/commands/families.ts. */
 const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plugin-commands)\.js$/;

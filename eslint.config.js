@@ -104,7 +104,9 @@ const programs = {
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
   // The commands of plugins push their edits of corosync.conf through it.
   'cli/commands/edit-cluster-file.ts': [...cli, 'management/cli'],
-  'cli/demo': [...cli, ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
+  // `chorale/ipc` has the client as well as the server.
+  'ipc/standalone': [...level1, 'host', 'ipc'],
+  'cli/demo': [...cli, 'ipc', ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
   // The HTTP routes check their input as the client library does.
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // A test gets the bundle that the command deploys.
@@ -174,6 +176,8 @@ const mayNamePlugins = [
   // The warnings of released daemons, whose plugins declare no codes.
   'core/protocol/released-texts.ts',
 
+  // The demo configures an application, as an operator would.
+  'core/cli/demo/application.ts',
   // The one list of bundled plugins and service ids.
   'core/base/service-table.ts',
   // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.

@@ -1,5 +1,6 @@
 /**
- * `readLog` reads the logs of daemons, black boxes and flight recordings, and merges them by time.
+ * `readLog` reads the logs of daemons, black boxes and flight recordings, and merges them by time. `openFlightRecorder` keeps a
+ * program's own records for it.
  *
  * @packageDocumentation
  */
@@ -9,6 +10,7 @@ import type { Severity } from '../base/logger.js';
 import { messageOf } from '../base/errors.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
+import { CIRCULAR_HEADER, circularEntries } from './circular-file.js';
 import { daemonLog } from './daemon-log.js';
 import { LogError } from './entry.js';
 import type { LogEntry, PlacedEntry } from './entry.js';
@@ -17,6 +19,8 @@ import { merge, placed } from './merge.js';
 import { openText } from './text-lines.js';
 import type { TextSource } from './text-lines.js';
 
+export { openFlightRecorder } from './program-recorder.js';
+export type { ProgramRecorder, ProgramRecorderOptions } from './program-recorder.js';
 export { LogError };
 export type { LogEntry, Severity };
 
@@ -79,8 +83,10 @@ async function openLog(path: string, options: ReadLogOptions): Promise<AsyncIter
   }
   const { begin, lines } = text;
   const read = await lineReader(path, begin);
+  const isCircular = begin.split(/\r?\n/, 1)[0] === CIRCULAR_HEADER.trim();
+  if (isCircular && !options.follow) return circularEntries(path, lines, options.notice);
   if (read === undefined) text.close();
-  if (read === undefined && !begin.startsWith(RECORDING)) {
+  if (read === undefined && !isCircular && !begin.startsWith(RECORDING)) {
     const known = 'a recording of the flight recorder, "blackbox" of a daemon that failed, or a log file with times';
     throw new LogError(`${path} is not a log${begin === '' ? ': it is empty' : ''}; name ${known}`);
   }

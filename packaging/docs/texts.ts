@@ -39,6 +39,8 @@ const MAIN_CALLS: Readonly<Record<string, readonly string[]>> = {
   'operating/resource-manager': ['chorale/rgmanager openResourceManager'],
   'operating/several-rings': ['chorale/rings openRings'],
   'operating/satellites': ['chorale/satellites openSatellites'],
+  'programming/flight-recorder': ['chorale/log openFlightRecorder'],
+  'programming/ipc': ['chorale/ipc listenIpc', 'chorale/ipc connectIpc'],
   'operating/logs': ['chorale/log readLog'],
 };
 

@@ -9,6 +9,8 @@ import { expect } from 'chai';
 const PAGES = [
   'concepts/guarantees.md',
   'programming/embedded.md',
+  'programming/flight-recorder.md',
+  'programming/ipc.md',
   'programming/low-level-engine.md',
   'programming/plugin-configuration.md',
   'programming/replicated-engine.md',
