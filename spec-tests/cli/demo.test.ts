@@ -36,10 +36,17 @@ describe('cli: chorale demo', function () {
       /^result: all nodes delivered the same order \((\d+) messages, digest ([0-9a-f]{16})\)$/m.exec(stdout) ?? [];
     expect(Number(count), stdout).to.be.above(0);
     expect(digest).to.not.equal(undefined);
+    const [, victim, stored, heir, resumed] =
+      /node (\d) holds the lock, checkpoint at ticket (\d+), .*\n.*node \1 is killed[^]*?node (\d) goes on .* ticket (\d+)/.exec(
+        stdout,
+      ) ?? [];
+    expect(Number(resumed), stdout).to.be.at.least(Number(stored));
+    expect(heir).to.not.equal(victim);
     for (const line of [
-      /A new membership \(.*\) was formed\. Members left: 3/,
-      /Failed to receive the leave message\. failed: 3/,
-      /node 3 is restarted/,
+      new RegExp(`A new membership \\(.*\\) was formed\\. Members left: ${victim}`),
+      new RegExp(`Failed to receive the leave message\\. failed: ${victim}`),
+      new RegExp(`node ${victim} is restarted`),
+      /plugin has counted [1-9]/,
       /1 2 3: operational on ring 1\.[0-9a-f]+ \[1 2 3\], token [\d. ]+ ms, sent\/s .* delivered\/s .* digest #\d+ /,
     ]) {
       expect(stdout).to.match(line);
@@ -101,7 +108,9 @@ describe('cli: chorale demo', function () {
       });
     try {
       await shows(/\u001b\[\?1049h/, 0);
-      await shows(ALL_THREE, 0);
+      await shows(/is killed[^]*goes on from the checkpoint/, 0);
+      await shows(/is restarted/, 0);
+      await shows(ALL_THREE, seen.length);
       let mark = seen.length;
       demo.stdin.write('3');
       await shows(/node 3 is killed/, mark);

@@ -11,7 +11,8 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
     .command('demo')
     .summary('run a three-node cluster on this machine')
     .description(
-      'Runs a three-node cluster on this machine, in which you can watch the total order, kill a node and restart it. It ' +
+      'Runs a three-node cluster on this machine, with a plugin and an application that holds a lock and a checkpoint. ' +
+        'You can watch the total order and a failover, and kill and restart nodes. It ' +
         'needs neither root nor a configuration, and removes its files on exit.',
     )
     .option('--plain', 'run non-interactively for a limited time (the default without a terminal)')

@@ -3,6 +3,7 @@ import { RateLimit } from '../../base/log-limits.js';
 import { ringOf } from '../../platform/loopback-layout.js';
 import type { LoopbackLayout } from '../../platform/loopback-layout.js';
 import type { RingsView } from '../../protocol/control.proto.js';
+import { DemoApplication } from './application.js';
 import { DemoNode } from './demo-node.js';
 import type { NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
@@ -26,6 +27,8 @@ export class DemoCluster {
   readonly nodes: readonly DemoNode[];
   /** Several rings, whose nodes are in one wide group. */
   readonly hasRings: boolean;
+  /** Only a single ring runs it. */
+  readonly application: DemoApplication | undefined;
   readonly check = new OrderCheck();
   /** Messages per second and node. */
   rate = 0;
@@ -33,6 +36,7 @@ export class DemoCluster {
   private ticker: NodeJS.Timeout | undefined;
   private lastTick = 0;
   private due = 0;
+  private isEnding = false;
   private readonly shown = new RateLimit(1);
 
   constructor(
@@ -40,6 +44,7 @@ export class DemoCluster {
     private readonly onEvent: (event: DemoEvent) => void,
   ) {
     this.hasRings = layout.ringsPort !== undefined;
+    this.application = this.hasRings ? undefined : new DemoApplication(layout, (text) => this.report(text));
     this.nodes = layout.nodeIds.map((id) => new DemoNode(id, layout, this.check, this.listener));
   }
 
@@ -47,7 +52,8 @@ export class DemoCluster {
     return performance.now() - this.startedAt;
   }
 
-  start(): void {
+  async start(): Promise<void> {
+    await this.application?.install();
     for (const node of this.nodes) node.start();
     this.lastTick = performance.now();
     this.ticker = setInterval(() => this.tick(), TICK_MS);
@@ -67,6 +73,7 @@ export class DemoCluster {
   }
 
   kill(id: number): void {
+    if (this.application?.holder === id) this.report(this.application.summary);
     this.report(`node ${id} is killed (SIGKILL), without notice to the others`);
     this.node(id).kill();
   }
@@ -113,7 +120,9 @@ export class DemoCluster {
   /** Resolves when all node processes have exited. */
   async stop(): Promise<void> {
     clearInterval(this.ticker);
+    this.isEnding = true;
     await Promise.all(this.nodes.map((node) => node.stop()));
+    this.application?.close();
   }
 
   private places(ids: readonly number[]): string {
@@ -143,6 +152,8 @@ export class DemoCluster {
 
   private readonly listener: NodeListener = {
     logged: (node, line) => {
+      // The nodes warn that their stop loses the checkpoint, which the demo intends.
+      if (this.isEnding) return;
       // With many nodes, only the first that logs an event is shown.
       if (!isClusterEvent(line) || (this.hasRings && !this.shown.admits(line.text, this.elapsedMs))) return;
       this.onEvent({ atMs: this.elapsedMs, nodes: [node], text: line.text });

@@ -31,7 +31,7 @@ export async function runDemo(options: DemoOptions): Promise<boolean> {
   try {
     if (!live) print(0, startText(layout));
     else if (cluster.hasRings) log.add({ atMs: 0, nodes: [], text: startText(layout) });
-    cluster.start();
+    await cluster.start();
     verdict = live
       ? await runLive(cluster, options, log, styleFor(process.stdout), stop.signal)
       : await runPlain(cluster, options, stop.signal);

@@ -8,13 +8,13 @@ import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { DemoNode } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 
-/** Time allowed in addition to the sending phases. With the default length, a run always ends within 60 s. */
-const OVERHEAD_MS = 30_000;
+/** Time allowed in addition to the sending phases. With the default length, a run always ends within 90 s. */
+const OVERHEAD_MS = 60_000;
 /** Timeout of a membership change, generous for a busy machine. */
 const CHANGE_MS = 30_000;
 const POLL_MS = 50;
 const LINE_MS = 1000;
-/** The node that is killed and restarted; with several rings, the last ring's active gateway takes its place. */
+/** The node that is killed and restarted, unless the application runs on another, or the last of several rings has a gateway. */
 const VICTIM = 3;
 
 /** Prints a line that begins with the time since the start. */
@@ -32,6 +32,7 @@ export function eventLine({ nodes, text }: DemoEvent): string {
  */
 export async function runPlain(cluster: DemoCluster, options: DemoOptions, interrupt: AbortSignal): Promise<Verdict> {
   const stop = AbortSignal.any([interrupt, AbortSignal.timeout(options.seconds * 1000 + OVERHEAD_MS)]);
+  const { application } = cluster;
   const all = cluster.nodes.map(({ id }) => id);
   const phaseMs = (options.seconds * 1000) / 3;
   const lines = setInterval(() => print(cluster.elapsedMs, summary(cluster)), LINE_MS);
@@ -42,7 +43,8 @@ export async function runPlain(cluster: DemoCluster, options: DemoOptions, inter
     printRings(cluster);
     cluster.rate = options.rate;
     await pause(phaseMs, stop);
-    const victim = cluster.nodes.at(-1)!.rings?.activeGateway || VICTIM;
+    if (application) await until(cluster, () => application.isRedundant, 'the application and its standby', stop);
+    const victim = application?.holder ?? (cluster.nodes.at(-1)!.rings?.activeGateway || VICTIM);
     const survivors = all.filter((id) => id !== victim);
     if (cluster.hasRings)
       print(cluster.elapsedMs, `node ${victim} is the active gateway of ring ${ringNameOf(victim)}`);
@@ -50,13 +52,15 @@ export async function runPlain(cluster: DemoCluster, options: DemoOptions, inter
     const mates = ringOf(victim).filter((id) => id !== victim);
     await until(cluster, () => cluster.isCluster(survivors), `nodes ${mates.join(' and ')} to form a new ring`, stop);
     await pause(phaseMs, stop);
+    if (application) await until(cluster, () => survivors.includes(application.holder!), 'the standby to go on', stop);
     printRings(cluster);
     cluster.restart(victim);
     await until(cluster, () => cluster.isCluster(all), `node ${victim} to rejoin`, stop);
     await pause(phaseMs, stop);
     const verdict = await cluster.judge();
     print(cluster.elapsedMs, summary(cluster));
-    return verdict;
+    if (application) print(cluster.elapsedMs, application.summary);
+    return application?.fault === undefined ? verdict : { good: false, text: `result: ${application.fault}` };
   } catch (error) {
     return { good: false, text: `result: ${(error as Error).message}` };
   } finally {

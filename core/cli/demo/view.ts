@@ -19,6 +19,8 @@ export interface NodeView {
 export interface DemoModel {
   readonly elapsedMs: number;
   readonly nodes: readonly NodeView[];
+  /** The state of the application, in one line. */
+  readonly application?: string | undefined;
   /** Messages compared so far. */
   readonly compared: number;
   readonly faults: readonly string[];
@@ -81,6 +83,7 @@ export function view(model: DemoModel, width: number, height: number, style: Sty
     ...table(model.nodes, width, style),
     ...gap,
     ...orderLines(model, style),
+    ...(model.application === undefined ? [] : [` ${model.application}`]),
     ...gap,
   ];
   const foot = [...gap, keys(model, width, style)];
