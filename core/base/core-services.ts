@@ -9,6 +9,7 @@ export const CORE_SERVICE_NAMES = [
   'mon',
   'wd',
   'evs',
+  'confdb',
   'tuning',
   'clustermap',
   'coordination',

@@ -18,9 +18,11 @@ export type NameRight = 'read' | 'write';
 /** The uid and gid of a client that is no user of the host, such as the holder of a token. */
 export const NO_USER = 0xffff_ffff;
 
-/** The rules that name the service. A rule's prefixes apply only to its own services. */
+/** The rules that name the service. A rule's prefixes apply only to its own services. confdb shows cmap's keys, and has its rules too. */
 export function grantFor(grant: Grant, service: string): Grant {
-  return grant.filter(({ services }) => services.includes(service));
+  return grant.filter(
+    ({ services }) => services.includes(service) || (service === 'confdb' && services.includes('cmap')),
+  );
 }
 
 /**

@@ -135,13 +135,18 @@ function isSecretSetting(name: string, written: string): boolean {
   return maskedSetting(name, value) !== value || (name === 'key' && value.length >= MIN_KEY_BYTES);
 }
 
-function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {
-  const isOfAgent = isResource || ['fencedevice', 'device', 'service'].includes(name);
+/**
+ * An attribute of a document with its passwords masked.
+ * @param isResource the element is inside `<rm>`
+ */
+export function maskedAttribute(element: string, isResource: boolean, key: string, value: string): string {
+  const isOfAgent = isResource || ['fencedevice', 'device', 'service'].includes(element);
   // Elsewhere, `token` is a timeout.
-  const shown = Object.entries(attributes).map(([key, value]) => [
-    key,
-    maskedValue(isOfAgent || PASSWORD.test(key) ? key : '', value),
-  ]);
+  return maskedValue(isOfAgent || PASSWORD.test(key) ? key : '', value);
+}
+
+function masked([name, attributes, children]: ClusterElement, isResource = false): ClusterElement {
+  const shown = Object.entries(attributes).map(([key, value]) => [key, maskedAttribute(name, isResource, key, value)]);
   return [
     name,
     Object.fromEntries(shown) as ClusterElement[1],

@@ -1,5 +1,5 @@
 /**
- * The service ids above Corosync's 0 to 31. Ids are part of the ring's messages, so a released one never changes.
+ * The ids of the services that Corosync 3 does not have. Ids are part of the ring's messages, so a released one never changes.
  * A plugin that uses a reserved id still loads, but conflicts with the service for which the id is reserved.
  */
 export const SERVICE_IDS = {
@@ -27,6 +27,8 @@ export const SERVICE_IDS = {
   evs: 48,
   tuning: 49,
   satellites: 50,
+  // The id that it had in Corosync 1
+  confdb: 11,
 } as const;
 
 /** The service that stores deployments. Chorale has no other id left, so this one and the next are from the end of Corosync's range. */

@@ -25,6 +25,8 @@ export interface DaemonComposition {
   readonly asksPeers?: true;
   /** A ring node has the maintenance service. Missing in recordings of releases up to 0.4.0. */
   readonly hasMaintenance?: true;
+  /** The node has the confdb service. Missing in recordings of releases up to 0.6.0. */
+  readonly hasConfdb?: true;
 }
 
 /** The daemon's recorded commands to its node, by name, with the data of each. */
@@ -129,6 +131,7 @@ export function openFlightRecorder(
     key,
     asksPeers: true,
     hasMaintenance: true,
+    hasConfdb: true,
   };
   try {
     const recorder = new FlightRecorder({

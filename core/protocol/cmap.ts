@@ -41,6 +41,9 @@ export const RequestId = {
 /** A response has the id of its request, except that of SET_MAP. */
 export const ResponseId = { ...RequestId, NOTIFICATION: 9, SET_MAP: 10 } as const;
 
+/** An ADJUST request of this size, which is 8 more than libcmap's, gets the new value: its type at 24, and its bytes from 32. */
+export const ADJUST_AND_GET_BYTES = 296;
+
 /** A value as clients receive it: numbers little-endian in their exact size, text as UTF-8 with a terminating zero byte. */
 export interface CmapValue {
   readonly type: ValueType;

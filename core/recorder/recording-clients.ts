@@ -25,11 +25,14 @@ export class RecordingClients implements ClientGate {
     if (grant !== undefined) fields.push(JSON.stringify(grant));
     const open = (digesting: ClientChannel): ClientPort => gate.open(service, credentials, digesting);
     const port = recorder.input(grant ? Tag.OPEN_GRANTED : Tag.OPEN, fields, () =>
-      openDigesting(open, number, digest, resume, channel),
+      openDigesting(open, number, isDigested(service) ? digest : () => undefined, resume, channel),
     );
     return new (isOutside ? OutsidePort : RecordingPort)(port, recorder, number);
   }
 }
+
+/** confdb gives root the passwords of the configuration. A recording masks them, so its replay could not give the same output. */
+export const isDigested = (service: string): boolean => service !== 'confdb';
 
 /** Opens a connection whose output is digested, in the same way in a recording and in its replay. A replay has no `channel`. */
 export function openDigesting(

@@ -1,4 +1,4 @@
-import { openDigesting } from './recording-clients.js';
+import { isDigested, openDigesting } from './recording-clients.js';
 import { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
 import { ToClient } from './output-digest.js';
@@ -31,7 +31,7 @@ export class ReplayClients {
     const digest = this.outside.includes(service) ? undefined : this.feed.digest;
     const open = (channel: ClientChannel): ClientPort => this.gate.open(service, credentials, channel);
     try {
-      const port = openDigesting(open, number, () => digest, this.resume);
+      const port = openDigesting(open, number, () => (isDigested(service) ? digest : undefined), this.resume);
       this.connections.set(number, { port, digest, held: undefined });
     } catch (error) {
       if (!(error instanceof CsError)) throw error;

@@ -36,6 +36,7 @@ import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
+import { confdbPart } from '../daemon/parts/confdb.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import { storedServicesPart, storedStatesPart } from '../daemon/parts/stored-services.js';
@@ -76,6 +77,7 @@ export const ringNode: Role = {
       portsPart,
       cmapPart,
       ringServicesPart,
+      confdbPart,
       satelliteServerPart,
       ringsPart,
       maintenancePart,

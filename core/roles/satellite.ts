@@ -11,6 +11,7 @@ import { networkPart, peersPart } from '../daemon/parts/network.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
+import { confdbPart } from '../daemon/parts/confdb.js';
 import { effectsPart, nodePart } from '../daemon/parts/services.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import type { Role } from '../daemon/parts/role.js';
@@ -21,7 +22,7 @@ export const isSatellite = (config: ClusterConfig): boolean => config.satellite 
 export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, satellitePart, cmapPart, helperPart, capabilitiesPart, serviceThreadsPart],
+    ...[effectsPart, portsPart, satellitePart, cmapPart, confdbPart, helperPart, capabilitiesPart, serviceThreadsPart],
     ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart],
     ...[httpApiPart, httpPart],
   ],

@@ -1,19 +1,11 @@
-# The part of Corosync 1's libconfdb that cman_tool needs: docs/operating/cman/cman.md.
+# Corosync 1's libconfdb: docs/programming/corosync1-c.md. Needs the headers of libqb and Corosync (Debian: libqb-dev, libcorosync-common-dev).
 #   make                  builds it
-#   make install          installs the library; then run ldconfig
-PREFIX ?= /usr/local
-LIBDIR ?= $(PREFIX)/lib
-BUILD ?= ../build/confdb
-CFLAGS ?= -O2 -g
+#   make install          puts the library, its header, pkg-config file and man pages under PREFIX; then run ldconfig
+NAME = confdb
+SYMBOLS = COROSYNC_CONFDB_1.0
 
-LIBRARY = $(BUILD)/libconfdb.so.4
+# Standalone mode runs this package's command if "chorale" is not on the PATH, as in an init script.
+NODE ?= $(or $(realpath ../../bin/node),$(shell command -v node),node)
+DEFINES = -DNODE_PATH='"$(NODE)"' -DCOMMAND_PATH='"$(abspath ../../dist/core/cli/chorale.js)"'
 
-$(LIBRARY): confdb.c confdb.map Makefile
-	mkdir -p $(BUILD)
-	$(CC) -std=gnu99 -Wall -Wextra -Wno-unused-parameter -fPIC $(CPPFLAGS) $(CFLAGS) \
-	  -shared -Wl,-soname,libconfdb.so.4,--version-script=confdb.map -o $@ confdb.c $(LDFLAGS)
-
-install: $(LIBRARY)
-	install -D -m 755 $(LIBRARY) $(DESTDIR)$(LIBDIR)/libconfdb.so.4
-
-.PHONY: install
+include ../corosync1/library.mk

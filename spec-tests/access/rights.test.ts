@@ -27,6 +27,8 @@ import { RingsRequest } from '../../core/rings/protocol/rings.js';
 import { GRANTED_REQUESTS } from '../../core/satellites/engine/requests.js';
 import { SatelliteRequest } from '../../core/satellites/protocol/satellites.js';
 import { cfgPlugin } from '../../core/services/cfg/index.js';
+import { HandleRequest, PathRequest } from '../../core/protocol/confdb.js';
+import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { evsPlugin } from '../../core/services/evs/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { counter } from '../defined/counter.js';
@@ -58,7 +60,12 @@ describe('the right that each operation needs', () => {
   let cluster: SimulatedCluster;
 
   before(async () => {
-    const plugins = () => [counter(1), cfgPlugin({} as never, {} as never), evsPlugin()];
+    const plugins = () => [
+      counter(1),
+      cfgPlugin({} as never, {} as never),
+      evsPlugin(),
+      confdbPlugin(() => ({ keys: {} })),
+    ];
     cluster = new SimulatedCluster({ nodes: [1], plugins });
     cluster.start();
     await cluster.formed(1);
@@ -140,6 +147,7 @@ describe('the right that each operation needs', () => {
     const engines = new Map<string, Partial<ServiceEngine>>();
     const names: Record<string, Readonly<Record<string, number | { id: number }>>> = {
       ...{ cpg: Cpg, cmap: Cmap, satellites: SatelliteRequest, rings: RingsRequest, control: ControlRequest },
+      confdb: { ...HandleRequest, ...PathRequest },
     };
     for (const { name, engine } of cluster.node(1).host.services)
       if (engine.requests !== undefined && !(SESSIONS in engine)) engines.set(name, engine);

@@ -41,6 +41,13 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
   quorum: { service: '0 1 2 3 4' },
   votequorum: { service: '0 3 4', operator: '8', admin: '1 2 5 6 7 9' },
   cfg: { service: '0 5 6 9', operator: '1 4 10 11', admin: '2 3 7 8' },
+  confdb: {
+    write:
+      'OBJECT_CREATE OBJECT_DESTROY KEY_CREATE KEY_REPLACE KEY_DELETE KEY_ADJUST CREATE REPLACE DELETE ADJUST DESTROY',
+    read: 'OBJECT_GET CURSOR_START CURSOR_NEXT KEY_GET TRACK_START EXISTS CHILDREN KEYS GET TRACK',
+    service: 'CURSOR_DESTROY TRACK_STOP UNTRACK',
+    admin: 'RELOAD',
+  },
   evs: { operator: '0 1 2 3' },
   satellites: { service: 'LIST FOLLOW', admin: 'MOVE' },
   rings: { service: 'STATUS' },

@@ -26,21 +26,25 @@ describe('cli: choraled started by cman_tool join', () => {
     return text.replace(`${child.pid}`, 'PID');
   };
 
-  it('lets go of the standard error of cman_tool -z while it runs', async () => {
-    const env = { ...process.env, ...cluster.env, CMAN_PIPE: '3', CMAN_NOSTDERR_DEBUG: 'true' };
-    const child = spawn(process.execPath, [...programFile(CHORALED), '-f', ...cluster.daemonArguments(1)], {
-      env,
-      stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+  for (const [how, variables] of [
+    ['-d -z', { CMAN_DEBUG: '255', CMAN_NOSTDERR_DEBUG: 'true' }],
+    ['without -d', { CMAN_DEBUG: '0' }],
+  ] as const)
+    it(`lets go of the standard error of cman_tool ${how} while it runs`, async () => {
+      const env = { ...process.env, ...cluster.env, CMAN_PIPE: '3', ...variables };
+      const child = spawn(process.execPath, [...programFile(CHORALED), '-f', ...cluster.daemonArguments(1)], {
+        env,
+        stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+      });
+      const ended = once(child, 'close');
+      try {
+        await once(child.stdio[3]!, 'data');
+        expect(readlinkSync(`/proc/${child.pid}/fd/2`)).to.equal('/dev/null');
+      } finally {
+        child.kill();
+        await ended;
+      }
     });
-    const ended = once(child, 'close');
-    try {
-      await once(child.stdio[3]!, 'data');
-      expect(readlinkSync(`/proc/${child.pid}/fd/2`)).to.equal('/dev/null');
-    } finally {
-      child.kill();
-      await ended;
-    }
-  });
 
   it('tells it that the daemon runs, or why not, up to a zero', async () => {
     expect(await told(...cluster.daemonArguments(1))).to.equal('SUCCESS: PID\0');

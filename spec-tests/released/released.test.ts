@@ -49,6 +49,7 @@ const WIDER: Readonly<Record<string, string>> = {
   'NodeJS.ProcessEnv': 'Environment',
   StartNodeOptions: 'EmbeddedOptions',
   Uint8Array: 'Bytes',
+  CmapClient: 'CmapClient | ObjectStore',
   "?Pick<WaitOptions, 'signal'>": '?TakeOptions',
   MsgMessage: 'MsgMessageInput',
   WriteVectorElement: 'WriteVectorInput',

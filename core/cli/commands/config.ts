@@ -25,6 +25,10 @@ export function addConfigCommand(program: Command, context: CommandContext, push
     if (other === undefined) await printSettings(file, options, context);
     else await compareSettings(file, other, options, context);
   });
+  config
+    .command('serve-confdb', { hidden: true })
+    .description('Serves libconfdb in standalone mode, on standard input and output.')
+    .action(async () => (await import('./config/serve-confdb.js')).serveConfdb(context));
   pushFamily(config, context);
   config
     .command('convert')

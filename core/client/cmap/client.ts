@@ -6,9 +6,10 @@ import { request, textAt } from '../../protocol/packet.js';
 import type { Packet } from '../../protocol/packet.js';
 import { ServiceClient } from '../service-client.js';
 import type { CallOptions, ServiceClientOptions } from '../service-client.js';
+import { cmapHints } from './hints.js';
 import { fromWire, toWire, typeNameOf } from './values.js';
 import type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from './values.js';
-import { RequestId, ResponseId, TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
+import { ADJUST_AND_GET_BYTES, RequestId, ResponseId, TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
 
 export type * from './values.js';
 
@@ -64,7 +65,7 @@ const encoder = new TextEncoder();
  * ERR_ACCESS for a change of a read-only key.
  */
 export class CmapClient extends ServiceClient<CmapChange> {
-  protected readonly hints = hints;
+  protected readonly hints = cmapHints;
   private readonly trackers = new Map<bigint, (change: CmapChange) => void>();
   /** The listener for the change being emitted. */
   private tracker: ((change: CmapChange) => void) | undefined;
@@ -116,6 +117,15 @@ export class CmapClient extends ServiceClient<CmapChange> {
       throw new CsError('ERR_INVALID_PARAM', `the step ${String(step)} is not a signed 32-bit integer.`);
     }
     await this.call(keyed(RequestId.ADJUST, 288, key).u32(280, step).bytes, `adjust ${key}`);
+  }
+
+  /** @internal Like `adjust`, with the new value. Corosync and releases up to 0.6.0 do not send that, so it is then read separately. */
+  async adjustAndGet(key: string, step: number): Promise<CmapEntry | undefined> {
+    const answer = await this.call(
+      keyed(RequestId.ADJUST, ADJUST_AND_GET_BYTES, key).u32(280, step).bytes,
+      `adjust ${key}`,
+    );
+    return answer.length > 32 ? fromWire(answer.u8(24), answer.copy(32, answer.length - 32)) : this.get(key);
   }
 
   /** Adds one. */
@@ -253,17 +263,3 @@ function keyed(id: number, size: number, key: string): Packet {
   }
   return request(id, size).u16(16, bytes.length).put(24, bytes);
 }
-
-const hints = new Map<number, string>([
-  [CsErrorCode.ERR_NOT_EXIST, ': there is no such key.'],
-  [CsErrorCode.ERR_ACCESS, ': the key is read-only.'],
-  [CsErrorCode.ERR_NAME_TOO_LONG, ': a key has 3 to 255 of the characters a-z A-Z 0-9 . _ - / :'],
-  [
-    CsErrorCode.ERR_INVALID_PARAM,
-    ': the value does not fit its type, the key requires another type, or it is not an integer.',
-  ],
-  [CsErrorCode.ERR_FAILED_OPERATION, ': too few nodes are present to change replicated keys; see "chorale quorum".'],
-  [CsErrorCode.ERR_INTERRUPT, ': nodes were lost during the change. Read the key: the change may have been made.'],
-  [CsErrorCode.ERR_NO_SPACE, ': the replicated keys exceed their count or size limit.'],
-  [CsErrorCode.ERR_NOT_SUPPORTED, ': statistics can only be read, and cleared by setting a stats.clear key.'],
-]);

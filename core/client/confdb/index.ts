@@ -1,5 +1,5 @@
 /**
- * The object database of Corosync 1.x for TypeScript programs, on top of cmap.
+ * The object database of Corosync 1.x for TypeScript programs.
  *
  * ```ts
  * import { openConfdb } from 'chorale/confdb';
@@ -12,12 +12,15 @@
  *
  * @packageDocumentation
  */
+import { CsError, CsErrorCode } from '../../base/errors.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { connect } from '../connect.js';
 import type { ConnectOptions } from '../connect.js';
 import { CfgClient } from '../cfg/client.js';
 import { CmapClient } from '../cmap/client.js';
+import type { CallOptions } from '../service-client.js';
 import { ConfdbClient } from './client.js';
+import { ServiceStore } from './service-store.js';
 
 export { CsError } from '../../base/errors.js';
 export { ConfdbClient, ConfdbObject } from './client.js';
@@ -26,15 +29,29 @@ export type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from '../cmap/clie
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
+/** The errors with which Corosync 3 and releases up to 0.6.0 refuse the service. */
+const WITHOUT_SERVICE: readonly number[] = [
+  CsErrorCode.ERR_LIBRARY,
+  CsErrorCode.ERR_NOT_SUPPORTED,
+  CsErrorCode.ERR_ACCESS,
+];
+
 /** Connects to the daemon on this host. Rejects with a CsError as `connect` does. */
 export async function openConfdb(options: ConnectOptions = {}): Promise<ConfdbClient> {
+  const reload = async (call?: CallOptions): Promise<void> => {
+    using cfg = new CfgClient(await connect('cfg', options), { clock: nodeClock });
+    await cfg.reload(call);
+  };
+  // cmap comes first, so that a daemon which is still starting is not mistaken for one without the service.
   const cmap = new CmapClient(await connect('cmap', options), { clock: nodeClock });
-  return new ConfdbClient({
-    cmap,
-    reload: async (call) => {
-      using cfg = new CfgClient(await connect('cfg', options), { clock: nodeClock });
-      await cfg.reload(call);
-    },
-    close: () => cmap.close(),
-  });
+  try {
+    const store = new ServiceStore(await connect('confdb', options), { clock: nodeClock });
+    cmap.close();
+    return new ConfdbClient({ cmap, store, reload, close: () => store.close() });
+  } catch (thrown) {
+    if (thrown instanceof CsError && WITHOUT_SERVICE.includes(thrown.code))
+      return new ConfdbClient({ cmap, reload, close: () => cmap.close() });
+    cmap.close();
+    throw thrown;
+  }
 }

@@ -7,7 +7,8 @@ import { Guarantee } from '../../base/ring.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { checkValue, VALUE_LIMIT } from '../../protocol/cmap.js';
-import type { KeyUpdate } from '../../services/cmap/shared-keys.js';
+import type { CmapValue } from '../../protocol/cmap.js';
+import type { ChangeDone, KeyUpdate } from '../../services/cmap/shared-keys.js';
 import { Refusals } from '../../services/handlers.js';
 import { Change, Order } from './messages.proto.js';
 import type { MapUpdate } from './shared-map.js';
@@ -27,9 +28,11 @@ export interface Readiness {
 /** A change that a client of this node waits for. */
 interface Waiting {
   readonly update: MapUpdate;
-  readonly done: (error: CsErrorNumber) => void;
+  readonly done: ChangeDone;
   /** The provisional result of a change that was applied while the ring was ending, so that other nodes may have missed it. */
   result: CsErrorNumber | undefined;
+  /** The key's value right after the change. */
+  value?: CmapValue | undefined;
 }
 
 /** The pending changes of local clients in the in-memory copy. Each gets exactly one response. */
@@ -55,7 +58,7 @@ export class ClientChanges {
     return this.waiting.size;
   }
 
-  add(update: MapUpdate, done: (error: CsErrorNumber) => void): void {
+  add(update: MapUpdate, done: ChangeDone): void {
     this.last = nextNumber(this.last, this.waiting);
     this.waiting.set(this.last, { update, done, result: undefined });
     this.unsent.push(this.last);
@@ -96,10 +99,11 @@ export class ClientChanges {
   }
 
   /** All remaining members have applied the change. `isSure` means that no member can have missed it. */
-  made(order: Order, sender: number, result: CsErrorNumber, isSure: boolean): void {
+  made(order: Order, sender: number, result: CsErrorNumber, isSure: boolean, value?: CmapValue): void {
     if (!this.isOwn(order, sender)) return;
     const one = this.waiting.get(order.number)!;
     one.result ??= result;
+    one.value ??= value;
     if (isSure) this.answer(order.number, one.result);
   }
 
@@ -126,9 +130,9 @@ export class ClientChanges {
   }
 
   private answer(number: number, error: CsErrorNumber): void {
-    const { done } = this.waiting.get(number)!;
+    const { done, value } = this.waiting.get(number)!;
     this.waiting.delete(number);
-    done(error);
+    done(error, value);
   }
 }
 

@@ -3,6 +3,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { CsErrorNumber } from '../../base/errors.js';
 import type { CmapChange } from '../../coordination/protocol/map.proto.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
+import type { ChangeDone } from '../../services/cmap/shared-keys.js';
 import { Refusals } from '../../services/handlers.js';
 import type { Copy } from './bridge.js';
 import { CONFIRMATION } from './client-changes.js';
@@ -19,7 +20,7 @@ export type Route = 'durable' | 'copy' | 'wait' | 'refuse';
 
 interface Write {
   readonly update: MapUpdate;
-  readonly done: (error: CsErrorNumber) => void;
+  readonly done: ChangeDone;
   readonly deadline: number;
 }
 
@@ -48,7 +49,7 @@ export class DurableWrites {
     return this.waiting.length + this.sent.size;
   }
 
-  add(update: MapUpdate, done: (error: CsErrorNumber) => void): void {
+  add(update: MapUpdate, done: ChangeDone): void {
     this.dispatch({ update, done, deadline: this.dependencies.clock.now() + TIMEOUT_MS });
     if (!this.timer.running && this.count > 0) this.timer.start(CHECK_INTERVAL_MS);
   }
@@ -67,7 +68,7 @@ export class DurableWrites {
     for (const [own, write] of this.sent) {
       if (own > number) break;
       this.sent.delete(own);
-      if (own === number && result !== undefined) write.done(result);
+      if (own === number && result !== undefined) write.done(result, this.durable.keys.get(write.update.key));
       else this.waiting.push(write);
     }
   }

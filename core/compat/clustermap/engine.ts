@@ -2,7 +2,6 @@ import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, MessageReceiver, RingId } from '../../base/ring.js';
@@ -13,7 +12,7 @@ import { sameValue } from '../../protocol/cmap.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
-import type { KeyUpdate, SharedKeys } from '../../services/cmap/shared-keys.js';
+import type { ChangeDone, KeyUpdate, SharedKeys } from '../../services/cmap/shared-keys.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { Bridge } from './bridge.js';
@@ -163,7 +162,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     return key.startsWith('cluster.') && !this.dependencies.isConfigured(key);
   }
 
-  change(update: KeyUpdate, done: (error: CsErrorNumber) => void): void {
+  change(update: KeyUpdate, done: ChangeDone): void {
     const refusal = this.stopped ? CsErrorCode.ERR_FAILED_OPERATION : refusalOf(update);
     if (refusal !== undefined) done(refusal);
     else if (this.pending >= MAX_PENDING) done(CsErrorCode.ERR_TRY_AGAIN);
@@ -299,7 +298,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     // The sender was allowed to change the map on this ring, so this node may publish it too.
     if (this.open) this.publish(order.key);
     else this.show();
-    changes.made(order, sender, result, !this.ending);
+    changes.made(order, sender, result, !this.ending, map.entries.get(order.key)?.value);
   }
 
   /** Logs this partition's changes that a merge discards. Both sides can have changes only without a quorum provider. */

@@ -24,11 +24,14 @@ export function startReport(inBackground: boolean, variables: NodeJS.ProcessEnv)
 }
 
 /**
- * `cman_tool -z join` passes its caller's standard error to the daemon, so a caller that captures it would wait until the daemon
- * exits. Call this before any file is opened: Node.js has no dup2, so /dev/null must get the lowest free descriptor.
+ * `cman_tool join` passes its caller's standard error to the daemon, so a caller that captures it would wait until the daemon
+ * exits. cman keeps it only for debugging: with `-d`, and without `-z`.
+ *
+ * Call this before any file is opened: Node.js has no dup2, so /dev/null must get the lowest free descriptor.
  */
 export function releaseStandardError(variables: NodeJS.ProcessEnv): void {
-  if (variables['CMAN_PIPE'] === undefined || variables['CMAN_NOSTDERR_DEBUG'] === undefined) return;
+  const isDebugging = variables['CMAN_DEBUG'] !== '0' && variables['CMAN_NOSTDERR_DEBUG'] === undefined;
+  if (variables['CMAN_PIPE'] === undefined || isDebugging) return;
   closeSync(2);
   openSync('/dev/null', 'w');
 }

@@ -19,6 +19,7 @@ import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-reco
 import { importAgain, importServices, markOptional, sameService } from '../../daemon/node-plugins.js';
 import type { ImportedServices } from '../../daemon/node-plugins.js';
 import { changeAccess } from '../../daemon/parts/access.js';
+import { confdbPart } from '../../daemon/parts/confdb.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { maintenancePart } from '../../daemon/parts/maintenance.js';
 import { cfgOf } from '../../daemon/parts/network.js';
@@ -80,9 +81,10 @@ export class ReplayedDaemon {
     this.configured = markOptional(await this.importServices(config.services), config);
     const daemon = (this.daemon = new Composition(config, options.loggerOf(this), this.configured, importContained));
     daemon.bind(recorderPart, { ...NO_RECORDER, isRecording: true, clock: replay.clock });
-    const { asksPeers, hasMaintenance } = this.recording.header.composition as DaemonComposition;
+    const { asksPeers, hasMaintenance, hasConfdb } = this.recording.header.composition as DaemonComposition;
     if (!asksPeers) daemon.bind(peerStatesPart, {});
     if (!hasMaintenance) daemon.bind(maintenancePart, {});
+    if (!hasConfdb) daemon.bind(confdbPart, {});
     daemon.bind(recordedVersionKey, this.recording.header.version);
     daemon.bind(effectsPart, {
       effects: {

@@ -31,7 +31,7 @@ export interface CfgDependencies {
 export const KILLED = 255;
 
 /** corosync-cfgtool 3.1.9 and later takes its exit code from this key alone. */
-const RELOAD_ERROR = 'config.reload_error_message';
+export const RELOAD_ERROR = 'config.reload_error_message';
 const MAX_ERROR_LENGTH = 1000;
 
 /** The result of a reload: a cs_error_t, and the reason if a service performs the reloads. */

@@ -9,6 +9,7 @@ import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { ringMessage, textAt } from '../../protocol/packet.js';
 import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { ClientWrites } from './client-writes.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import { CmapRequests } from './requests.js';
 import type { SharedKeys } from './shared-keys.js';
@@ -53,6 +54,10 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly grantedRequests = 'all';
   readonly sync?: SyncParticipant;
   readonly map: Icmap;
+  /** @internal */
+  readonly statistics: KeyMap;
+  /** @internal */
+  readonly writes: ClientWrites;
   private readonly ring: ServiceRing;
   private readonly outbox: Outbox;
   readonly refusals: Refusals;
@@ -69,7 +74,9 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     this.map = map;
     this.outbox = new Outbox(ring, false);
     this.refusals = new Refusals(logger);
-    this.clients = new CmapRequests(map, statistics, this.refusals, logger, dependencies.daemonUid ?? (() => 0));
+    this.statistics = statistics;
+    this.writes = new ClientWrites(map, this.refusals, logger, dependencies.daemonUid ?? (() => 0));
+    this.clients = new CmapRequests(map, statistics, this.refusals, this.writes);
     this.requests = this.clients.handlers;
     this.messages = ringHandlers(this.refusals, [[MESSAGE, (message, sender) => this.keysReceived(message, sender)]]);
   }
@@ -89,7 +96,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
 
   /** Delegates changes of the keys that `keys` owns. Without it all keys are local. */
   share(keys: SharedKeys): void {
-    this.clients.shared = keys;
+    this.writes.shared = keys;
   }
 
   clientConnected(client: Client): void {

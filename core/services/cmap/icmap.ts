@@ -27,7 +27,7 @@ const ALL_EVENTS = TrackEvent.ADD | TrackEvent.DELETE | TrackEvent.MODIFY | Trac
 /** A map of typed keys as clients see one: the configuration map and the statistics map. */
 export interface KeyMap {
   get(key: string): CmapValue | undefined;
-  set(key: string, value: CmapValue): CsErrorNumber;
+  set(key: string, value: CmapValue, limit?: number): CsErrorNumber;
   delete(key: string): CsErrorNumber;
   adjust(key: string, step: number): CsErrorNumber;
   isReadOnly(key: string): boolean;
@@ -51,6 +51,7 @@ export class Icmap implements KeyMap {
   /** The keys in byte order; rebuilt after a key is added or deleted. */
   private sorted: string[] | undefined = [];
   private readonly trackers = new KeyTrackers();
+  private readonly supplyListeners = new Set<(key: string) => void>();
   private readonly readOnlyKeys = new Set<string>();
   private readonly readOnlyPrefixes = new Set<string>();
   /** The type that clients must use for a key, because its readers would not find a value of another; undefined for any. */
@@ -63,13 +64,24 @@ export class Icmap implements KeyMap {
   /** Adds a number that is computed on each read, such as a counter. Trackers are not notified of its changes. */
   supply(key: string, type: NumericType, read: () => number | bigint): void {
     this.suppliers.set(key, () => numberValue(type, read()));
-    this.sorted = undefined;
+    this.suppliersChanged(key);
   }
 
   /** Removes a supplied key. */
   withdraw(key: string): void {
     this.suppliers.delete(key);
+    this.suppliersChanged(key);
+  }
+
+  /** @internal Reports each key that is supplied or withdrawn, until the function returned is called. */
+  followSupplied(listener: (key: string) => void): () => void {
+    this.supplyListeners.add(listener);
+    return () => void this.supplyListeners.delete(listener);
+  }
+
+  private suppliersChanged(key: string): void {
     this.sorted = undefined;
+    for (const listener of this.supplyListeners) listener(key);
   }
 
   /** The number under a key if it has exactly that type, as a number or, for 64 bits, a bigint. */

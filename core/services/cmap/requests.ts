@@ -1,21 +1,17 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { Logger } from '../../base/logger.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
-import { isMaskedKey, shownText } from '../../base/passwords.js';
-import { printable } from '../../base/printable.js';
-import { describeClient, logAdministrative } from '../../host/request-rights.js';
-import { RequestPostponed } from '../../host/service-engine.js';
+import { isMaskedKey } from '../../base/passwords.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
 import { requestHandlers } from '../handlers.js';
 import type { Refusals } from '../handlers.js';
 import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.js';
-import { ResponseId, VALUE_LIMIT, ValueType, stringValue, textOf, typeName } from '../../protocol/cmap.js';
+import { ADJUST_AND_GET_BYTES, ResponseId, VALUE_LIMIT, ValueType, textOf } from '../../protocol/cmap.js';
+import type { ClientWrites } from './client-writes.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import type { KeyChange, Tracker } from './key-trackers.js';
-import { isLogged, mayRead, mayWrite } from './rights.js';
-import type { KeyUpdate, SharedKeys } from './shared-keys.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { mayRead, shownValue } from './rights.js';
+import type { ChangeDone, KeyUpdate } from './shared-keys.js';
 
 const { OK, ERR_INVALID_PARAM, ERR_BAD_HANDLE, ERR_BUSY, ERR_ACCESS, ERR_NOT_EXIST, ERR_NO_SECTIONS } = CsErrorCode;
 
@@ -40,15 +36,12 @@ export class CmapRequests {
   readonly handlers: readonly RequestHandler[];
   private readonly connections = new Map<Client, CmapConnection>();
   private handle = 0n;
-  /** Handles changes of replicated keys. */
-  shared: SharedKeys | undefined;
 
   constructor(
     private readonly icmap: Icmap,
     private readonly statistics: KeyMap,
-    private readonly refusals: Refusals,
-    private readonly log: Logger,
-    private readonly daemonUid: () => number,
+    refusals: Refusals,
+    private readonly writes: ClientWrites,
   ) {
     const answer =
       (handle: (connection: CmapConnection, request: MessageView, client: Client) => Uint8Array | number | undefined) =>
@@ -57,7 +50,10 @@ export class CmapRequests {
         return connection && handle(connection, request, client);
       };
     const change = (id: number, updateOf: (request: MessageView) => KeyUpdate) =>
-      answer(({ map }, request, client) => this.change(id, updateOf(request), map, client));
+      answer(
+        ({ map }, request, client) =>
+          void writes.change(client, updateOf(request), responder(id, request, client), map),
+      );
     this.handlers = requestHandlers(refusals, [
       [296, ResponseId.SET, change(ResponseId.SET, setUpdateOf)],
       [280, ResponseId.DELETE, change(ResponseId.DELETE, (request) => ({ kind: 'delete', key: keyAt(request) }))],
@@ -87,47 +83,15 @@ export class CmapRequests {
     this.connections.delete(client);
   }
 
-  /** Responds at once for a local key, and for a replicated one when all nodes have the change. */
-  private change(id: number, update: KeyUpdate, map: KeyMap, client: Client): number | undefined {
-    const { key } = update;
-    if (map.isReadOnly(key)) return ERR_ACCESS;
-    if (!mayWrite(client, key, this.daemonUid)) {
-      this.refusals.note(`${describeClient(client)} may not change ${printable(key)}`);
-      return ERR_ACCESS;
-    }
-    if (update.kind === 'set' && map === this.icmap && !this.hasRightType(update, client)) return ERR_INVALID_PARAM;
-    if (isLogged(key)) logAdministrative(this.log, client, 'cmap', `${update.kind} ${printable(key)}`);
-    if (map === this.icmap && this.shared?.owns(key) === true) {
-      this.shared.change(update, (error) => client.respond([response(id, error).bytes]));
-      return undefined;
-    }
-    if (update.kind === 'set') return map.set(key, update);
-    return update.kind === 'delete' ? map.delete(key) : map.adjust(key, update.step);
-  }
-
   private get(map: KeyMap, request: MessageView, client: Client): Uint8Array {
-    this.awaitShared(keyAt(request));
+    this.writes.awaitShared(keyAt(request));
     return get(map, request, client);
-  }
-
-  private awaitShared(key: string): void {
-    const room = this.shared?.readRoom;
-    if (room !== undefined && this.shared!.owns(key)) throw new RequestPostponed(room);
-  }
-
-  private hasRightType({ key, type }: KeyUpdate & { kind: 'set' }, client: Client): boolean {
-    const required = this.icmap.requiredType(key);
-    if (required === undefined || type === required) return true;
-    this.refusals.note(
-      `process ${client.pid} sets ${key} as ${typeName(type)}, and it has to be ${typeName(required)}`,
-    );
-    return false;
   }
 
   private iterate(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const prefix = request.u16(16) === 0 ? '' : keyAt(request);
     if (!mayRead(client, prefix)) return response(ResponseId.ITERATOR_INIT, ERR_ACCESS, 32).bytes;
-    this.awaitShared(prefix);
+    this.writes.awaitShared(prefix);
     const handle = ++this.handle;
     connection.iterators.set(handle, { prefix, last: undefined, ended: false });
     return response(ResponseId.ITERATOR_INIT, OK, 32).u64(24, handle).bytes;
@@ -162,6 +126,18 @@ export class CmapRequests {
   }
 }
 
+function responder(id: number, request: MessageView, client: Client): ChangeDone {
+  const wantsSum = id === ResponseId.ADJUST && request.length === ADJUST_AND_GET_BYTES;
+  return (error, sum) => {
+    if (!wantsSum || error !== OK || sum === undefined) return client.respond([response(id, error).bytes]);
+    client.respond([
+      response(id, OK, 32 + sum.bytes.length)
+        .u8(24, sum.type)
+        .put(32, sum.bytes).bytes,
+    ]);
+  };
+}
+
 function finalize({ iterators }: CmapConnection, request: MessageView): number {
   return iterators.delete(request.u64(16)) ? OK : ERR_BAD_HANDLE;
 }
@@ -182,14 +158,6 @@ function setUpdateOf(request: MessageView): KeyUpdate {
   }
   const type = request.u8(288) as ValueType;
   return { kind: 'set', key: keyAt(request), type, bytes: request.subarray(296, Number(length)) };
-}
-
-/** No client gets a password, not even root: the output of `corosync-cmapctl` goes into bug reports. */
-function shownValue(key: string, value: CmapValue | undefined): CmapValue | undefined {
-  if (value?.type !== ValueType.STRING || !isMaskedKey(key)) return value;
-  const text = textOf(value);
-  const shown = shownText(key, text);
-  return shown === text ? value : stringValue(shown);
 }
 
 /** Undefined if only a password has changed. */

@@ -1,7 +1,9 @@
 import { CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import { allows } from '../../base/grant.js';
-import { isDocumentKey } from '../../base/passwords.js';
+import { isDocumentKey, isMaskedKey, shownText } from '../../base/passwords.js';
 import type { Client } from '../../host/service-engine.js';
+import { ValueType, stringValue, textOf } from '../../protocol/cmap.js';
+import type { CmapValue } from '../../protocol/cmap.js';
 
 /**
  * The keys that name a program that root runs, or a file that root writes: the heuristics of corosync-qdevice, the watchdog device
@@ -38,4 +40,12 @@ export function mayWrite({ uid, grant }: Client, key: string, daemonUid: () => n
   if (grant !== undefined) return !isSetting(key) && allows(grant, 'write', key);
   if (uid === 0) return true;
   return !isDocumentKey(key) && (!ROOT_KEYS.test(key) || uid === daemonUid());
+}
+
+/** No client of cmap gets a password, not even root: the output of `corosync-cmapctl` goes into bug reports. */
+export function shownValue(key: string, value: CmapValue | undefined): CmapValue | undefined {
+  if (value?.type !== ValueType.STRING || !isMaskedKey(key)) return value;
+  const text = textOf(value);
+  const shown = shownText(key, text);
+  return shown === text ? value : stringValue(shown);
 }

@@ -47,6 +47,12 @@ SaAisErrorT wire_send(struct wire *wire, const struct iovec *parts, size_t count
  */
 ssize_t wire_receive(struct wire *wire, void *event, size_t size, int64_t deadline);
 
+/*
+ * Waits for the response to a request, and returns its length, or -1 if the service is gone. The SA Forum services answer with events
+ * instead, so only wire_libqb.c has this function.
+ */
+ssize_t wire_response(struct wire *wire, void *response, size_t size);
+
 /* Makes the current or next wire_receive return 0. */
 void wire_wake(struct wire *wire);
 

@@ -23,6 +23,8 @@
 enum {
     /* The timeout for the daemon to accept a client. */
     CONNECT_MS = 5000,
+    /* A daemon that has died does not end the wait for a response, so that wait checks the connection at this interval. */
+    RESPONSE_CHECK_MS = 500,
     PROCESS_DIGITS = 16,
     /* Requests between two checks of the socket's queue of wake-up bytes, and the maximum size of that queue. */
     WAKEUPS_PER_CHECK = 64,
@@ -214,6 +216,16 @@ ssize_t wire_receive(struct wire *wire, void *event, size_t size, int64_t deadli
     ssize_t length = receive(wire, event, size, deadline, cancel_state);
     pthread_setcancelstate(cancel_state, NULL);
     return length;
+}
+
+ssize_t wire_response(struct wire *wire, void *response, size_t size) {
+    for (;;) {
+        ssize_t length = qb_ipcc_recv(wire->connection, response, size, RESPONSE_CHECK_MS);
+        if (length > 0) return length;
+        if (length != -EAGAIN && length != -EINTR && length != -ETIMEDOUT) return -1;
+        struct pollfd end = {.fd = wire->descriptor};
+        if (poll(&end, 1, 0) > 0) return -1;
+    }
 }
 
 void wire_wake(struct wire *wire) { eventfd_write(wire->woken, 1); }

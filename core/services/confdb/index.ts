@@ -1,0 +1,37 @@
+import { CsErrorCode } from '../../base/errors.js';
+import { SERVICE_IDS } from '../../base/service-table.js';
+import type { Plugin } from '../../host/plugin.js';
+import { turnsOf } from '../../host/turns/scheduler.js';
+import { textOf } from '../../protocol/cmap.js';
+import { RELOAD_ERROR } from '../cfg/engine.js';
+import type { CfgEngine } from '../cfg/engine.js';
+import type { CmapEngine } from '../cmap/engine.js';
+import { corePlugin } from '../core-plugin.js';
+import { ConfdbEngine } from './engine.js';
+import type { Reload } from './handle-session.js';
+import type { ConfdbDefaults } from './sources.js';
+
+export function confdbPlugin(defaults: () => ConfdbDefaults): Plugin {
+  return corePlugin(SERVICE_IDS.confdb, 'confdb', {
+    requires: ['cmap', 'cfg'],
+    create: (context) => {
+      const { map, statistics, writes } = context.capability<CmapEngine>('cmap');
+      const cfg = context.capability<CfgEngine>('cfg');
+      const reload: Reload = (done) =>
+        cfg.reloadHere((error, problem) => {
+          if (error === CsErrorCode.OK) return done();
+          const published = map.get(RELOAD_ERROR);
+          done(problem ?? (published ? textOf(published) : 'the reload has failed: see the log of this node'));
+        });
+      return new ConfdbEngine({
+        logger: context.log,
+        turns: turnsOf(context),
+        map,
+        statistics,
+        writes,
+        reload,
+        defaults,
+      });
+    },
+  });
+}
