@@ -182,6 +182,8 @@ const mayNamePlugins = [
   'core/base/service-table.ts',
   // cluster.conf has a <cman> element, and the daemon reads it before any plugin is loaded.
   'core/config/{cluster-conf,convert}/**',
+  // The files of openais and Corosync 1 switch AMF and cman on with their own directives, and the suite's LDAP schema names cman.
+  'core/config/{openais/**,ldap/assigned-numbers.ts}',
   // `quorum.provider: quorum_cman` is Corosync's directive. It selects that plugin, and is a released JSON value.
   'core/config/{directives/other,model,quorum}.ts',
   'core/cli/commands/quorum/status.ts',

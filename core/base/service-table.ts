@@ -53,8 +53,10 @@ export function remedyForMissing(service: string): string {
   return `add a "service" section with "name: chorale/${service}" to corosync.conf, and run "chorale reload"`;
 }
 
-/** Service names in the configurations of Corosync 1.x that mean a bundled plugin. Those of OpenAIS follow a pattern. */
-export const PLUGIN_ALIASES: ReadonlyMap<string, string> = new Map([['corosync_cman', 'chorale/cman']]);
+/** Resolves the names that Corosync 1 and openais have for bundled plugins: `openais_x` is `chorale/x`. Any other name stays. */
+export function bundledNameOf(name: string): string {
+  return name === 'corosync_cman' ? 'chorale/cman' : name.replace(/^openais_([a-z]+)$/, 'chorale/$1');
+}
 
 /** The bundled plugins that have a durable state, by the service that holds it. A restore onto new hosts loads them. */
 export const DURABLE_PLUGINS: ReadonlyMap<string, string> = new Map([['amf_store', 'chorale/amf']]);

@@ -65,7 +65,9 @@ export async function buildConfig(
     accessOf(collected.access, store, environment, report),
   ]);
   const reading = { store, report, transport, ipVersion, resolver, environment: host, file: whole };
-  const list = satellite ? satelliteNodeList(satellite) : await nodeListOf(reading, collected.nodes);
+  const list = satellite
+    ? satelliteNodeList(satellite)
+    : await nodeListOf(reading, collected.nodes, collected.isNodelistImplied);
   // The system section is needed to find the local node, so it is read again with that node's overrides.
   if (list && applyNodeSettings(store, list.localNode.position) && report.problems.length === 0) {
     logging = loggingOf(store, environment.workingDirectory, report);
@@ -124,7 +126,7 @@ export async function buildConfig(
     ...(satellites && { satellites }),
     ...(satellite && { satellite }),
     ...(rings && { rings }),
-    entries: entriesOf(store, totem, satellite ? undefined : list, uidgid),
+    entries: entriesOf(store, totem, satellite ? undefined : list, uidgid, collected.writtenEntries),
   };
 }
 
@@ -137,8 +139,14 @@ function ipVersionOf(store: ConfigStore, transport: TransportName): IpVersion {
   return (store.string('totem.ip_version') as IpVersion | undefined) ?? (transport === 'udp' ? 'ipv4' : 'ipv6-4');
 }
 
-function serviceOf({ name, version, settings }: ServiceSection, file: string): ServiceConfig {
+function serviceOf({ name, version, settings, isImplied }: ServiceSection, file: string): ServiceConfig {
   const isPath = isAbsolute(name) || /^\.\.?\//.test(name);
   const specifier = isPath ? resolve(dirname(file), name) : name;
-  return { name, specifier, version, ...(Object.keys(settings).length > 0 && { settings }) };
+  return {
+    name,
+    specifier,
+    version,
+    ...(isImplied && { isImplied }),
+    ...(Object.keys(settings).length > 0 && { settings }),
+  };
 }

@@ -7,10 +7,10 @@ import { nodeDirective } from './node-settings.js';
 import { ConfigStore } from './store.js';
 import { bareValue } from './text/decorations.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
-import { HIDDEN } from './errors.js';
+import { HIDDEN, Report } from './errors.js';
 import { readBare, readValue } from './values.js';
 import type { Assignment, Section } from './directive-tree.js';
-import type { Origin, Report } from './errors.js';
+import type { Origin } from './errors.js';
 import type { CmapEntry } from './model.js';
 import type { RawKey } from './values.js';
 
@@ -26,6 +26,7 @@ export interface ServiceSection {
   readonly name: string;
   readonly version: number;
   readonly settings: Readonly<Record<string, string>>;
+  readonly isImplied: boolean;
   readonly origin: Origin;
 }
 
@@ -53,6 +54,11 @@ export function collect(root: Section, report: Report): Collected {
   }
   const collector = new Collector(report, sectionsOfPlugins(root));
   collector.section(root, '');
+  if (root.written !== undefined) {
+    // The translation has reported the mistakes, and has renumbered the sections of services and rings.
+    const entries = collect(root.written, new Report()).store.entries();
+    collector.writtenEntries = entries.filter(({ path }) => !/^service\.|\.ringnumber$/.test(path));
+  }
   return collector;
 }
 
@@ -97,6 +103,10 @@ class Collector {
   readonly fencing: Section[] = [];
   /** Where each `ring` section of `rings` starts, by position. */
   readonly rings: Origin[] = [];
+  /** The file has no nodelist, and `nodes` is only the local node. */
+  isNodelistImplied = false;
+  /** The keys of the file before its translation. They configure nothing. */
+  writtenEntries: readonly CmapEntry[] = [];
   private nodelist: Origin | undefined;
   /** Suppresses warnings for the individual keys of an unknown section. */
   private inUnknown = false;
@@ -327,6 +337,7 @@ class Collector {
       return;
     }
     this.nodelist = section.origin;
+    this.isNodelistImplied = section.isImplied === true;
     for (const item of section.items) {
       if (item.kind === 'assignment') {
         const path = `nodelist.${item.key}`;
@@ -446,7 +457,13 @@ class Collector {
       const text = 'with "no", one call that loops or crashes in native code can stop one node after the other';
       this.report.warn({ origin, key: 'service.worker_thread' }, `${text}; remove it unless the service needs it`);
     }
-    this.services.push({ name: name.value, version, settings, origin: section.origin });
+    this.services.push({
+      name: name.value,
+      version,
+      settings,
+      isImplied: section.isImplied === true,
+      origin: section.origin,
+    });
   }
 }
 

@@ -18,6 +18,10 @@ export interface Section {
   readonly origin: Origin;
   /** The line of its `}`, if it was parsed and has one. */
   lastLine?: number;
+  /** A `service` that is loaded by default, or the `nodelist` of a node that knows only itself. */
+  readonly isImplied?: true;
+  /** Of a whole file that was translated: the original, whose keys programs still expect in cmap. */
+  readonly written?: Section;
   readonly items: (Assignment | Section)[];
 }
 

@@ -11,6 +11,7 @@ export function entriesOf(
   totem: TotemConfig,
   list: NodeList | undefined,
   uidgid: UidGidConfig,
+  written: readonly CmapEntry[] = [],
 ): CmapEntry[] {
   const entries = new Map(store.entries().map((entry) => [entry.path, entry]));
   const set = (entry: CmapEntry): unknown => entries.set(entry.path, entry);
@@ -28,6 +29,12 @@ export function entriesOf(
       setIfAbsent({ path: 'totem.interface.0.mcastport', type: 'u16', value: totem.interface.mcastPort });
     }
   }
+  if (list?.isImplied) {
+    // Services and clients would take a list of this node for the whole cluster.
+    for (const path of entries.keys()) if (path.startsWith('nodelist.')) entries.delete(path);
+    set({ path: 'quorum.votes', type: 'u32', value: list.localNode.votes });
+  }
+  written.forEach(setIfAbsent);
   operatorEntries(uidgid).forEach(set);
   return [...entries.values()];
 }

@@ -34,6 +34,9 @@ const SETTINGS: Readonly<Record<string, Form>> = {
   override_path: PATH,
 };
 
+/** The keys of the section, which are also the attributes of `<fence_daemon>`. */
+export const FENCING_SETTINGS = Object.keys(SETTINGS);
+
 /**
  * Validates the `fencing` sections, and stores them as the equivalent elements of cluster.conf. Without the service they cannot
  * prevent the start, because Corosync ignores them too.

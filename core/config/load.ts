@@ -1,17 +1,13 @@
-import { readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import { buildConfig } from './build.js';
 import { collect, collectUidGid } from './collect.js';
+import { readDropIns } from './drop-ins.js';
 import { encryptionOf } from './encryption.js';
 import type { Encryption } from './encryption.js';
 import { Report } from './errors.js';
 import type { Place } from './errors.js';
 import { thisHost } from './host.js';
-import { parseCorosyncConf } from './parser.js';
 import { sourceOf } from './sources/choose.js';
 import { sectionsOf } from './sources/sections.js';
-import { readTextFile, warnOfEncoding } from './text/read-file.js';
-import type { NamedId } from './collect.js';
 import type { Environment } from './environment.js';
 import type { ClusterConfig, TransportName } from './model.js';
 import type { ConfigSource } from './sources/source.js';
@@ -36,8 +32,8 @@ export async function loadConfig(
   const report = new Report();
   const collected = collect(await sectionsOf(await source.read(report), environment, report), report);
   const { directory } = source;
-  const further = directory === undefined ? [] : await readUidGidDirectory(join(directory, 'uidgid.d'), report);
-  const namedIds = [...collected.namedIds, ...further];
+  const further = directory === undefined ? [] : await readDropIns(directory, 'uidgid', report);
+  const namedIds = [...collected.namedIds, ...further.flatMap((root) => collectUidGid(root, report))];
   const config = await buildConfig({ ...collected, namedIds }, source.name, environment, report);
   return { config, warnings: report.firstWarnings, warningPlaces: report.warningPlaces };
 }
@@ -55,24 +51,4 @@ export async function loadEncryption(name: string, transport: TransportName): Pr
   const encryption = encryptionOf(store, transport, report);
   report.throwIfFailed();
   return encryption;
-}
-
-/** Reads every regular file of the directory, which may be absent. */
-async function readUidGidDirectory(directory: string, report: Report): Promise<NamedId[]> {
-  const skip = (file: string) => (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT')
-      report.warn({ origin: { file, line: 0 }, key: 'uidgid' }, `is skipped: ${error.message}`);
-    return undefined;
-  };
-  const names = (await readdir(directory).catch(skip(directory))) ?? [];
-  const found: NamedId[] = [];
-  for (const name of names.sort()) {
-    const path = join(directory, name);
-    if (!(await stat(path).catch(skip(path)))?.isFile()) continue;
-    const read = await readTextFile(path).catch(skip(path));
-    if (read === undefined) continue;
-    warnOfEncoding(read, path, report);
-    found.push(...collectUidGid(parseCorosyncConf(read.text, path, report, read.byteLines), report));
-  }
-  return found;
 }

@@ -226,6 +226,8 @@ export interface ServiceConfig {
   /** The import specifier: an absolute path for names that start with `./`, `../` or `/`, otherwise a package name. */
   readonly specifier: string;
   readonly version: number;
+  /** @internal The file loads it by default, without a section. */
+  readonly isImplied?: true;
   /** The plugin's own keys, if any. */
   readonly settings?: Readonly<Record<string, string>>;
 }

@@ -4,7 +4,7 @@ import { checkAddresses, checkOwnLinks } from './node-addresses.js';
 import { deriveNodeId, findLocalNode } from './resolve.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report, UnmatchedNodes } from './errors.js';
-import type { IpVersion, NodeConfig, TransportName } from './model.js';
+import type { ClusterConfig, IpVersion, NodeConfig, TransportName } from './model.js';
 import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
 
@@ -21,6 +21,8 @@ export interface NodeList {
   readonly family: 4 | 6;
   /** Numbers of the links that this node is on. */
   readonly links: readonly number[];
+  /** The file has no nodelist, so `nodes` is only the local node, and tells nothing about the cluster's votes. */
+  readonly isImplied?: boolean;
 }
 
 /** The inputs for reading the nodelist and the interface sections. */
@@ -45,7 +47,11 @@ interface NamedNode {
 }
 
 /** Reads, resolves and checks the nodelist. Returns undefined after reporting a problem. */
-export async function nodeListOf(reading: RingReading, origins: readonly Origin[]): Promise<NodeList | undefined> {
+export async function nodeListOf(
+  reading: RingReading,
+  origins: readonly Origin[],
+  isImplied = false,
+): Promise<NodeList | undefined> {
   const { store, report, transport, ipVersion, environment, resolver, file } = reading;
   const named = namedNodes(reading, origins);
   if (named === undefined) return undefined;
@@ -80,11 +86,13 @@ export async function nodeListOf(reading: RingReading, origins: readonly Origin[
       at: store.placeOf(`nodelist.node.${node.position}.ring${link}_addr`),
       isOwn: node === localNode,
     }));
+    // The address comes from this host's interfaces, or stands for a network of another host.
+    if (isImplied) continue;
     await checkAddresses(placed, transport === 'knet', environment, resolver, report);
   }
   if (transport === 'knet') checkOwnLinks(localNode, store, report);
   const family = familyOf(withoutZone(localNode.address)) ?? (ipVersion === 'ipv6' ? 6 : 4);
-  return report.problems.length === before ? { nodes, localNode, family, links } : undefined;
+  return report.problems.length === before ? { nodes, localNode, family, links, isImplied } : undefined;
 }
 
 async function unmatchedOf(
@@ -241,4 +249,9 @@ function checkIdentities(nodes: readonly NodeConfig[], origins: readonly Origin[
       );
     }
   }
+}
+
+/** Whether the node knows only itself, and accepts any node that it hears. */
+export function discoversNodes({ nodes, totem }: Pick<ClusterConfig, 'nodes' | 'totem'>): boolean {
+  return nodes.length === 1 && totem.transport === 'udp' && !totem.blockUnlistedIps;
 }

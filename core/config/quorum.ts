@@ -29,7 +29,7 @@ export function quorumOf(
     const at = store.placeOf(`quorum.${key}`, file);
     // Contradictions are harmless without votequorum.
     if (isContradiction === true && provider === 'corosync_votequorum') report.problem('quorum', at, text);
-    else report.warn(at, text);
+    else if (!list.isImplied || provider !== 'none') report.warn(at, text);
   }
   return { provider, ...options };
 }
@@ -41,8 +41,10 @@ export function withProvider(store: ConfigStore, services: readonly ServiceConfi
 }
 
 function keysOf(store: ConfigStore, list: NodeList): QuorumKeys {
-  const number = (key: string): number | undefined =>
-    key === 'nodelist.local_node_pos' ? list.localNode.position : store.number(key);
+  const number = (key: string): number | undefined => {
+    if (key === 'nodelist.local_node_pos') return list.isImplied ? undefined : list.localNode.position;
+    return key === 'quorum.votes' ? list.localNode.votes : store.number(key);
+  };
   return {
     u8: number,
     u32: number,

@@ -1,5 +1,6 @@
 import { CsErrorCode } from '../base/errors.js';
 import { ipBytes } from '../base/ip-address.js';
+import type { NodeConfig } from '../config/model.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../services/cfg/index.js';
 import type { LinkReadings } from './machine/machine-store.js';
 import { payloadBytesOf } from './node-options.js';
@@ -44,7 +45,7 @@ export class NetworkView implements CfgNetwork {
 
   linksOf(nodeId: number): NodeLinks | undefined {
     const config = this.daemon.config;
-    const node = config.nodes.find((one) => one.nodeId === nodeId);
+    const node = this.nodeOf(nodeId);
     if (node === undefined) return undefined;
     const { address } = node;
     if (!this.isKnet) {
@@ -75,8 +76,14 @@ export class NetworkView implements CfgNetwork {
     return this.daemon.config.totem.transport === 'knet';
   }
 
+  private nodeOf(nodeId: number): Pick<NodeConfig, 'address' | 'addresses'> | undefined {
+    const { nodes, totem } = this.daemon.config;
+    const listed = nodes.find((one) => one.nodeId === nodeId);
+    return listed ?? (totem.blockUnlistedIps ? undefined : this.daemon.node.peer(nodeId));
+  }
+
   private textsOf(nodeId: number): [number, string][] | undefined {
-    const node = this.daemon.config.nodes.find((one) => one.nodeId === nodeId);
+    const node = this.nodeOf(nodeId);
     if (node === undefined) return undefined;
     const { address, addresses = [address] } = node;
     return addresses.flatMap((one, link): [number, string][] => (one ? [[link, one]] : []));

@@ -13,6 +13,7 @@ import type { Plugin } from '../host/plugin.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
+import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
 import { isOptional, leftOut } from './optional-services.js';
 import type { LeftOutService } from './optional-services.js';
@@ -45,7 +46,10 @@ const POLL_MS = 20;
 const CHECKPOINT_MS = 1000;
 
 export function sameService(a: ServiceConfig, b: ServiceConfig): boolean {
-  return isDeepStrictEqual([a.specifier, a.version, a.settings], [b.specifier, b.version, b.settings]);
+  return isDeepStrictEqual(
+    [bundledNameOf(a.specifier), a.version, a.settings],
+    [bundledNameOf(b.specifier), b.version, b.settings],
+  );
 }
 
 /** Imports the plugins of the given `service` sections. Rejects with a StartError. */

@@ -10,7 +10,9 @@ export interface LeftOutService {
 }
 
 /** The bundled plugins are not optional, because quorum, fencing and the supervision of workloads are among them. */
-export function isOptional({ specifier }: ServiceConfig, { file }: ClusterConfig): boolean {
+export function isOptional({ specifier, isImplied }: ServiceConfig, { file }: ClusterConfig): boolean {
+  // A plugin that the file lists may have the name or the id of one that it only implies.
+  if (isImplied) return true;
   return attempt(() => locatePlugin(specifier, { directory: dirname(file) }))?.startsWith('chorale/') !== true;
 }
 

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type * as ImportMetaResolve from 'import-meta-resolve';
-import { PLUGIN_ALIASES } from '../base/service-table.js';
+import { bundledNameOf } from '../base/service-table.js';
 import { PluginError } from './errors.js';
 import { attempt, messageOf } from '../base/errors.js';
 import { findUp, readPackageJson } from './fresh-url.js';
@@ -15,9 +15,6 @@ export interface PluginSearchPaths {
   /** The working directory of the command that named the plugin, if any. It is searched first. */
   readonly typedIn?: string;
 }
-
-/** Service names in openais configurations: `openais_x` means `chorale/x`. */
-const OPENAIS_NAME = /^openais_([a-z]+)$/;
 
 /** The conditions of `exports` that apply to an import by Node.js. */
 const CONDITIONS = ['import', 'node', 'default', 'module-sync'];
@@ -31,7 +28,7 @@ const PATH = /^(\.{1,2}(\/|$)|file:)/;
  * places searched.
  */
 export function locatePlugin(named: string, { directory, typedIn = directory }: PluginSearchPaths): string {
-  const specifier = PLUGIN_ALIASES.get(named) ?? named.replace(OPENAIS_NAME, 'chorale/$1');
+  const specifier = bundledNameOf(named);
   // Bundled plugins come from this installation, not from another Chorale installed near the configuration.
   if (specifier.startsWith('chorale/')) return specifier;
   const isPath = PATH.test(specifier) || isAbsolute(specifier);

@@ -23,6 +23,8 @@ export interface Carrier {
   bind(): Promise<SendingSockets>;
   /** Sets the other nodes. Returns the unicast destination of each, by node id. */
   setPeers(peers: readonly Peer[]): ReadonlyMap<number, number>;
+  /** See FrameBatch. */
+  sourceOf?(index: number): string | undefined;
   /** Checks the local address and repeats any setup that a change requires. Returns false if its interface is down or missing. */
   isUp(): boolean;
   close(): void;

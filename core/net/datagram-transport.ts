@@ -50,7 +50,12 @@ export class DatagramTransport implements Transport {
     if (options.cryptor !== undefined) this.endpoints.setCryptor(options.cryptor);
     this.transmit = this.endpoints.transmit;
     this.maxTransmit = this.transmit.length / TRANSMIT_FIELDS;
-    this.received = { count: 0, frames: this.endpoints.frames, lengths: this.endpoints.lengths };
+    this.received = {
+      count: 0,
+      frames: this.endpoints.frames,
+      lengths: this.endpoints.lengths,
+      sourceOf: (index) => this.carrier.sourceOf?.(index),
+    };
     this.selfLoop = new SelfLoop(this.frames, (batch) => this.receiver!.receive(batch));
     this.watch = new InterfaceWatch(
       nodeClock,

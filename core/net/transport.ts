@@ -7,6 +7,8 @@ export interface FrameBatch {
   readonly frames: Int32Array;
   /** Bytes of each frame. */
   readonly lengths: Int32Array;
+  /** @internal The address that a frame came from. Only `udp` tells it, and not for the first frames of a host that is no peer. */
+  readonly sourceOf?: (index: number) => string | undefined;
 }
 
 /** The consumer of a transport's frames: the ring. */

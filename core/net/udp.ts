@@ -9,6 +9,8 @@ const SEND_BUFFER = 1048576;
 const BROADCAST_ADDRESS = '255.255.255.255';
 /** The group is the first destination; the peers follow. */
 const GROUP = 0;
+/** More than a ring has members. Anybody can send packets, so the list needs a limit. */
+const MAX_SOURCES = 512;
 
 /**
  * Transport `udp`: multicasts go to a group (or are broadcast) and are received on a socket of their own; tokens go to
@@ -19,6 +21,8 @@ export class MulticastCarrier extends UdpCarrier {
   private readonly group = this.options.broadcast === true ? BROADCAST_ADDRESS : this.options.mcastAddress!;
   private groupSocket = 0;
   private sender = 0;
+  /** The peers, and then other hosts that have sent packets. */
+  private sources: string[] = [];
 
   async bind(): Promise<SendingSockets> {
     const { localAddress, port, mcastAddress, broadcast = false } = this.options;
@@ -47,8 +51,20 @@ export class MulticastCarrier extends UdpCarrier {
     const addresses = peers.map(({ address }) => address);
     const destinations = [this.group, ...addresses].map((address) => ({ address, port, inAll: false, scopeOf }));
     this.endpoints.setDestinations(destinations);
+    this.sources = addresses;
     this.endpoints.setSources(addresses, false);
     return new Map(peers.map(({ nodeId }, index) => [nodeId, GROUP + 1 + index]));
+  }
+
+  /** The addon reports a frame's source as an index into a list, so an unknown host is added to that list for its next frame. */
+  sourceOf(index: number): string | undefined {
+    const known = this.sources[this.endpoints.sources[index]!];
+    if (known !== undefined) return known;
+    const suspects = this.endpoints.takeSuspects();
+    const added = suspects.map(({ address }) => address).filter((one) => one !== '' && !this.sources.includes(one));
+    this.sources = [...this.sources, ...added].slice(0, MAX_SOURCES);
+    this.endpoints.setSources(this.sources, false);
+    return undefined;
   }
 
   protected override interfaceReturned(): void {

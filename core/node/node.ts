@@ -212,6 +212,11 @@ export class ChoraleNode {
     );
   }
 
+  /** @internal A node that may take part, whether or not a nodelist names it. */
+  peer(nodeId: number): Peer | undefined {
+    return this.peers.find((peer) => peer.nodeId === nodeId);
+  }
+
   /** Re-forms the ring with the same members, so that all services synchronize again. */
   reform(): void {
     this.ring.reform();

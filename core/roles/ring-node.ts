@@ -1,3 +1,4 @@
+import { discoversNodes } from '../config/nodes.js';
 import { clusterMapServices } from '../compat/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
 import { httpApiPart } from '../coordination/daemon/http/part.js';
@@ -100,7 +101,7 @@ export const ringNode: Role = {
   isLatencyCritical: true,
   isInNodelist: true,
   describe: ({ nodes, totem, localNode }) =>
-    `${nodes.length === 1 ? 'one node' : `${nodes.length} nodes`} over ${totem.transport}; ` +
+    `${discoversNodes({ nodes, totem }) ? 'any nodes' : nodes.length === 1 ? 'one node' : `${nodes.length} nodes`} over ${totem.transport}; ` +
     `this is node ${localNode.nodeId} (${localNode.address})`,
   statusLine: (_config, ring, members, synchronized) =>
     synchronized ? `On ring ${ring} with nodes ${members}` : `Synchronizing ring ${ring}, nodes ${members}`,

@@ -55,13 +55,21 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   }
   for (const { text } of relayBesideDrbd(config)) faults.push({ severity: 'warning', source: 'totem.relay', text });
   // The import of a defined service starts a thread, so both checks share one.
-  const services = importServices(importContained, config, config.services);
+  const services = importServices(importContained, config, config.services).then(withImpliedOptional);
   // A plugin that cannot be imported is reported by the dry run as a start error.
   const imported = await services.catch(() => []);
   if (hasAddon)
     faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
   return installed?.isStartOnly ? faults : [...faults, ...(await pluginFaults(candidate, imported))];
+}
+
+/** A service that the file only implies gives way to a listed plugin with its name or id, which is no fault of the file. */
+function withImpliedOptional(services: ImportedServices): ImportedServices {
+  return services.map((one) => ({
+    ...one,
+    request: { ...one.request, isOptional: one.plugin.section?.isImplied === true },
+  }));
 }
 
 /** Puts the candidate in place of its file, and remembers which files the plugins read from the disk. */

@@ -1,4 +1,4 @@
-/** `npm run generate`: writes the codec of each .proto file, and the messages of the C libraries. The build and the linter run it first. */
+/** `npm run generate`: writes the codec of each .proto file, the messages of the C libraries and the schemas of cluster.conf. The build and the linter run it first. */
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { generateCodec } from '../../core/cli/proto.js';
@@ -31,3 +31,9 @@ const files = new Map((await Promise.all(SERVICES.map(filesOf))).flatMap((ofServ
 for (const [name, text] of files) update(join(messages, name), text);
 // A stale file would still be compiled and packed.
 for (const name of readdirSync(messages)) if (!files.has(name)) rmSync(join(messages, name), { recursive: true });
+
+const { relaxNgSchema } = await import('./relax-ng.js');
+const { slapdSchema, slapdSchemaLdif } = await import('./ldap-schema.js');
+update(join(ROOT, 'packaging/schema/cluster.rng'), relaxNgSchema());
+update(join(ROOT, 'packaging/schema/cluster.schema'), slapdSchema());
+update(join(ROOT, 'packaging/schema/cluster.ldif'), slapdSchemaLdif());

@@ -58,6 +58,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'Compare the configuration with that of another node:',
       ['chorale config /etc/corosync/corosync.conf <(ssh n2 cat /etc/corosync/corosync.conf)'],
     ],
+    ['Write a cluster.conf as LDIF:', ['chorale config convert cluster.conf --to ldif --base dc=example,dc=com']],
   ],
   keygen: [
     [

@@ -58,6 +58,10 @@ describe('choraled --join', () => {
       .to.match(/2130706433 +M .* n1$/m)
       .and.match(/2130706434 +M .* Node2130706434$/m);
 
+    expect((await run(CHORALE, ['-i', 'n1', 'cmap', 'list', 'runtime.members.'], env)).stdout).to.include(
+      'ip(127.0.0.2)',
+    );
+
     // Though no nodelist names it, its end is seen at once, not after the token's timeout.
     await endProcess(daemons[1]!, 'SIGKILL');
     await first.find(/Node 2130706434 is gone: its process has ended/);

@@ -13,7 +13,9 @@ describe(KEY, () => {
   });
 
   it('is recommended where a service needs it and the file is silent', async () => {
-    const { config } = await loadCluster(clusterConf('<ais require_quorum="no"/><service name="openais_lck"/>'));
+    const { config } = await loadCluster(
+      clusterConf('<ais require_quorum="no"/><cman disable_openais="1"/><service name="openais_lck"/>'),
+    );
     const silent = { ...config, entries: config.entries.filter(({ path }) => path !== KEY) };
     expect(aisQuorumFindings(config, [])).to.deep.equal([]);
     expect(aisQuorumFindings({ ...silent, services: [] }, ['cpg'])).to.deep.equal([]);

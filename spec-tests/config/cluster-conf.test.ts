@@ -156,12 +156,24 @@ describe('cluster.conf: the node', () => {
     expect(targets).to.include({ syslogPriority: 'notice', syslogFacility: 'local2', logfile: '/tmp/rm' });
   });
 
+  it('loads the six SA Forum services, each once, unless the file or cman_tool -A leaves them out', async () => {
+    const countWith = async (more: string, variables = {}): Promise<number> =>
+      (await loadCluster(clusterConf(more), { variables })).config.services.length;
+    for (const more of ['', '<service name="chorale/lck"/>', '<cman disable_openais="0"/>'])
+      expect(await countWith(more)).to.equal(7);
+    expect(await countWith('<cman disable_openais="1"/>')).to.equal(1);
+    expect(await countWith('', { COROSYNC_DEFAULT_CONFIG_IFACE: 'xmlconfig:cmanpreconfig' })).to.equal(1);
+  });
+
   it('lets users in, and loads service engines', async () => {
     const more =
       '<uidgid uid="7"/><uidgid gid="9"/><service name="openais_lck" ver="0"/><service name="corosync_quorum"/>';
     const { uidgid, services } = (await loadCluster(clusterConf(more))).config;
     expect(uidgid).to.deep.equal({ uids: [7], gids: [9] });
-    expect(services.map(({ name }) => name)).to.deep.equal(['chorale/cman', 'openais_lck']);
+    expect(services.filter(({ isImplied }) => !isImplied).map(({ name }) => name)).to.deep.equal([
+      'chorale/cman',
+      'openais_lck',
+    ]);
   });
 
   it('has for programs what cman adds to it: its number, and what upgrading means to others', async () => {
@@ -327,11 +339,17 @@ describe('cluster.conf: what is wrong with it', () => {
     });
   }
 
-  it('unknown elements and attributes are none, but for what is nearly a known one', async () => {
+  it('unknown names get a warning, except the elements of other programs', async () => {
     const more = '<cman own="1"/><own a="b"/><uidgid uid="7" own="1"/><rm own="1"/><loging debug="on"/>';
     const { warnings } = await loadCluster(clusterConf(more, { attributes: 'own="1"' }));
-    expect(warnings).to.have.length(1);
-    expect(warnings[0]).to.match(/conf:3:\d+: loging: .*did you mean <logging>/);
+    expect(warnings.map((text) => text.split(': ')[1])).to.deep.equal([
+      'cluster/@own',
+      'cman/@own',
+      'uidgid/@own',
+      'rm/@own',
+      'loging',
+    ]);
+    expect(warnings[4]).to.match(/conf:3:\d+: loging: .*did you mean <logging>/);
   });
 
   it('no version gets a remark', async () => {

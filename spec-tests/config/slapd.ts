@@ -20,31 +20,15 @@ const PROGRAM = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin']
 
 export const hasSlapd = PROGRAM !== undefined;
 
-/** Settings that the tests write; the numbers of their attributes are of this server alone. */
-const SETTINGS = [
-  'Config-version',
-  'Nodeid',
-  'Votes',
-  'Two-node',
-  'Token',
-  'Transport',
-  'Port',
-  'Ring0-addr',
-  'To-stderr',
-]
-  .concat(['To-syslog', 'To-logfile', 'Run-dir', 'State-dir', 'Sched-rr', 'Rehearsal'])
-  .map((name) => `rhcs${name}`);
+export const SCHEMAS = join(import.meta.dirname, '../../packaging/schema');
 
 const configuration = (directory: string): string =>
   [
     `modulepath ${join(dirname(PROGRAM!), '../lib/ldap')}`,
     'moduleload back_mdb',
-    ...SETTINGS.map(
-      (name, number) =>
-        `attributetype ( 1.1.${number + 1} NAME '${name}' EQUALITY caseExactIA5Match ` +
-        'SYNTAX 1.3.6.1.4.1.1466.115.121.1.26 SINGLE-VALUE )',
-    ),
-    "objectclass ( 2.16.840.1.113730.3.2.104 NAME 'nsContainer' SUP top STRUCTURAL MAY cn )",
+    `include "${SCHEMAS}/cluster.schema"`,
+    // A plugin's setting, for which a directory may define its own type.
+    "attributetype ( 1.1.1 NAME 'rhcsRun-dir' SYNTAX 1.3.6.1.4.1.1466.115.121.1.26 )",
     `TLSCertificateFile ${directory}/ca/server.pem`,
     `TLSCertificateKeyFile ${directory}/server.key`,
     'database mdb',

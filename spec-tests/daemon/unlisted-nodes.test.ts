@@ -1,43 +1,56 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
-import type { ClusterConfig } from '../../core/config/model.js';
 import { UnlistedNodes } from '../../core/daemon/unlisted-nodes/unlisted-nodes.js';
 import type { Peer } from '../../core/net/transport.js';
-import { HEADER_BYTES, writeHeader } from '../../core/totem/wire/header.js';
+import { FrameType, HEADER_BYTES, writeHeader } from '../../core/totem/wire/header.js';
 import { conf, load } from '../config/host.js';
 import { ScriptedTransport, WatchedMemory } from '../support/scripted-transport.js';
 
-const OWN: Peer = { nodeId: 0x0a000001, address: '10.0.0.1' };
+const OWN: Peer = { nodeId: 1, address: '10.0.0.1' };
+const OTHER: Peer = { nodeId: 7, address: '10.0.0.2' };
 
-async function configOf(transport: string, blocks: string): Promise<ClusterConfig> {
-  const totem = `transport: ${transport}\ncluster_name: a\nblock_unlisted_ips: ${blocks}`;
-  const text = conf({ totem, node: `nodeid: ${OWN.nodeId}` }).replace('transport: udpu\n', '');
-  return (await load(text)).config;
-}
-
-/** The peers after frames of these nodes, and how often the ring was told of others. */
-async function peersAfter(config: ClusterConfig, ...senders: number[]): Promise<[peers: Peer[], told: number]> {
-  const transport = new ScriptedTransport(WatchedMemory.watched(2048, 16, 1), OWN.nodeId, []);
-  let told = 0;
+async function nodeWith(name: string, blocks: string) {
+  const totem = `transport: ${name}\ncluster_name: a\nblock_unlisted_ips: ${blocks}`;
+  const { config } = await load(conf({ totem }).replace('transport: udpu\n', ''));
+  const inner = new ScriptedTransport(WatchedMemory.watched(2048, 16, 1), OWN.nodeId, []);
+  let peers = [OWN];
+  const unlisted: UnlistedNodes = new UnlistedNodes(() => (peers = unlisted.peersWith(config)));
+  const transport = unlisted.wrap(inner, config);
   let received = 0;
-  const unlisted = new UnlistedNodes(() => told++);
-  unlisted.wrap(transport, config).open({ receive: ({ count }) => (received += count), interfaceChanged: () => {} });
-  const frames = Int32Array.from(senders, () => transport.frames.allocate(HEADER_BYTES));
-  for (const [i, sender] of senders.entries()) {
-    writeHeader(transport.frames.view, transport.frames.offsetOf(frames[i]!), 0, 0, sender, true);
-  }
-  transport.receiver!.receive({ count: senders.length, frames, lengths: frames.map(() => HEADER_BYTES) });
-  expect(received).to.equal(senders.length);
-  await setImmediate();
-  return [unlisted.peersWith(config), told];
+  transport.open({ receive: ({ count }) => (received += count), interfaceChanged: () => {} });
+  /** Resolves to the number of frames that the ring has got. */
+  const hear = async (type: number, ...senders: Peer[]): Promise<number> => {
+    const frames = Int32Array.from(senders, ({ nodeId }) => {
+      const frame = inner.frames.allocate(HEADER_BYTES);
+      writeHeader(inner.frames.view, inner.frames.offsetOf(frame), type, 0, nodeId, true);
+      return frame;
+    });
+    const sourceOf = (index: number): string => senders[index]!.address;
+    received = 0;
+    inner.receiver!.receive({ count: senders.length, frames, lengths: frames.map(() => HEADER_BYTES), sourceOf });
+    await setImmediate();
+    return received;
+  };
+  return { hear, peers: () => peers };
 }
 
 describe('nodes that no nodelist names', () => {
-  const unlistedNode: Peer = { nodeId: 0x0a000002, address: '10.0.0.2' };
+  it('take part with udp, whichever frame tells their address', async () => {
+    for (const type of [FrameType.JOIN, FrameType.MERGE_DETECT, FrameType.MCAST]) {
+      const { hear, peers } = await nodeWith('udp', 'no');
+      expect(await hear(type, OTHER, OWN, OTHER)).to.equal(3);
+      expect(peers()).to.deep.equal([OWN, OTHER]);
+    }
+  });
 
-  it('take part with udp, if their ids are their addresses', async () => {
-    const heard = [unlistedNode.nodeId, 4, unlistedNode.nodeId, OWN.nodeId];
-    expect(await peersAfter(await configOf('udp', 'no'), ...heard)).to.deep.equal([[OWN, unlistedNode], 1]);
+  it('may return with another address, which a retransmitted message does not show', async () => {
+    const { hear, peers } = await nodeWith('udp', 'no');
+    const moved = { ...OTHER, address: '10.0.0.3' };
+    await hear(FrameType.JOIN, OTHER);
+    expect(await hear(FrameType.MCAST, moved)).to.equal(1);
+    expect(peers()).to.deep.equal([OWN, OTHER]);
+    await hear(FrameType.JOIN, moved);
+    expect(peers()).to.deep.equal([OWN, moved]);
   });
 
   for (const [transport, blocks] of [
@@ -45,7 +58,9 @@ describe('nodes that no nodelist names', () => {
     ['udpu', 'no'],
   ] as const) {
     it(`are none with ${transport} and block_unlisted_ips ${blocks}`, async () => {
-      expect(await peersAfter(await configOf(transport, blocks), unlistedNode.nodeId)).to.deep.equal([[OWN], 0]);
+      const { hear, peers } = await nodeWith(transport, blocks);
+      await hear(FrameType.JOIN, OTHER);
+      expect(peers()).to.deep.equal([OWN]);
     });
   }
 });

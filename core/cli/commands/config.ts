@@ -1,9 +1,11 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { usage } from '../../command/context.js';
 import { withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
+import type { ConvertFlags } from './config/convert.js';
 
 /** `chorale config` needs no daemon except to push, and the file may belong to another host. */
 export function addConfigCommand(program: Command, context: CommandContext, pushFamily: CommandFamily): void {
@@ -32,11 +34,22 @@ export function addConfigCommand(program: Command, context: CommandContext, push
   pushFamily(config, context);
   config
     .command('convert')
-    .summary('convert between cluster.conf and corosync.conf')
+    .summary('convert between corosync.conf, cluster.conf and LDIF')
     .description(
-      'Prints a cluster.conf as a corosync.conf, and a corosync.conf as a cluster.conf. Each setting that the other format ' +
-        'cannot express is reported on standard error.',
+      'Prints a cluster.conf as a corosync.conf, a corosync.conf as a cluster.conf, and a file of openais or Corosync 1 as a ' +
+        'current corosync.conf. Each setting that is replaced or left out is reported on standard error.',
     )
-    .argument('<file>', 'the file to convert; its format is detected')
-    .action(async (file: string) => (await import('./config/convert.js')).printConverted(file, context));
+    .argument('<file>', 'the file or LDAP URL to convert; its format is detected')
+    .addOption(
+      new Option('--to <format>', 'print this format instead').choices(['corosync.conf', 'cluster.conf', 'ldif']),
+    )
+    .option('--base <dn>', 'for LDIF: the entry below which the cluster is stored, such as dc=example,dc=com')
+    .option(
+      '--node <name=address>',
+      'for a file without a nodelist: list this node, with a comma before its address on a second ring; repeat it for each node',
+      (node: string, earlier: string[] = []) => [...earlier, node],
+    )
+    .action(async (file: string, flags: ConvertFlags) =>
+      (await import('./config/convert.js')).printConverted(file, flags, context),
+    );
 }

@@ -1,4 +1,5 @@
-import { assignment, section } from '../directive-tree.js';
+import { impliedAisServices, serviceSection } from '../ais-services.js';
+import { section } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
@@ -11,15 +12,11 @@ import { LOG_DIRECTORY, loggingSections } from './logging.js';
 import { nodelistSection } from './nodes.js';
 import { override } from './overrides.js';
 import { quorumSection } from './quorum.js';
-import { warnOfMisspelt } from './schema.js';
+import { warnOfSchemaViolations } from './schema-warnings.js';
 import { totemSection } from './totem.js';
 
 /** Built-in engines, which cman's files list nevertheless. */
 const BUILT_IN = /^corosync_/;
-
-/** cman_tool requests the openais services with this entry in its module chain. */
-const OPENAIS_CHAIN = /(?:^|:)openaisserviceenable/;
-const OPENAIS = ['clm', 'evt', 'ckpt', 'msg', 'lck', 'tmr'].map((name) => `openais_${name}`);
 
 /**
  * Translates a cluster.conf into corosync.conf sections by cman's rules and with this host's overrides, keeping the origin of each value.
@@ -30,7 +27,7 @@ export async function clusterSectionsOn(host: Environment, written: ClusterEleme
   const cluster = withTrimmedValues(written);
   const { origin } = cluster;
   checkRoot(cluster, report);
-  warnOfMisspelt(cluster, report);
+  warnOfSchemaViolations(cluster, report);
   checkClusterId(cluster, report);
   const nodes = clusterNodesOf(cluster);
   if (nodes.length === 0) {
@@ -69,17 +66,21 @@ function aisSection(cluster: ClusterElement): Section {
   return section('ais', origin, assignmentsOf(new Map([['require_quorum', { value: 'yes', origin }], ...written])));
 }
 
-function serviceSections(cluster: ClusterElement, { variables }: Environment): Section[] {
-  const added = OPENAIS_CHAIN.test(variables?.['COROSYNC_DEFAULT_CONFIG_IFACE'] ?? '') ? OPENAIS : [];
+function serviceSections(cluster: ClusterElement, host: Environment): Section[] {
   const { origin } = descendant(cluster, 'cman') ?? cluster;
-  const own = childrenOf(cluster, 'service').filter(
-    ({ attributes }) => !BUILT_IN.test(attributes.get('name')?.value ?? ''),
-  );
-  const named = new Set(own.map(({ attributes }) => attributes.get('name')?.value));
-  const service = (name: string): Section =>
-    section('service', origin, [assignment('name', name, origin), assignment('ver', 0, origin)]);
+  const nameOf = ({ attributes }: ClusterElement): string => attributes.get('name')?.value ?? '';
+  const own = childrenOf(cluster, 'service').filter((element) => !BUILT_IN.test(nameOf(element)));
+  const names = own.map(nameOf);
   return [
-    ...['chorale/cman', ...added].filter((name) => !named.has(name)).map(service),
+    ...(names.includes('chorale/cman') ? [] : [serviceSection('chorale/cman', origin)]),
     ...own.map((element) => copied(element)),
+    ...(loadsOpenais(cluster, host) ? impliedAisServices(names, origin) : []),
   ];
+}
+
+/** cman_tool passes a chain of modules, from which `-A` omits the one that loads the SA Forum services. */
+function loadsOpenais(cluster: ClusterElement, { variables }: Environment): boolean {
+  const chain = variables?.['COROSYNC_DEFAULT_CONFIG_IFACE'];
+  if (chain && !/(?:^|:)openaisserviceenable/.test(chain)) return false;
+  return /^(?:0*|no|off|false)$/i.test(descendant(cluster, 'cman')?.attributes.get('disable_openais')?.value ?? '');
 }

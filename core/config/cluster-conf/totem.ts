@@ -1,5 +1,6 @@
 import { assignment, section } from '../directive-tree.js';
 import type { Assignment, Section } from '../directive-tree.js';
+import { findDirective } from '../directives/index.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
 import { chooseTransport } from './transport.js';
@@ -14,7 +15,9 @@ const TOKEN_MS = 10_000;
 const JOIN_MS = 60;
 
 /** Attributes of `<totem>` that are ignored or translated separately. */
-const NOT_COPIED = /^(?:version|nodeid|vsftype|transport|secauth|keyfile|key|crypto_accept|rrp_.*)$/;
+const NOT_COPIED = /^(?:version|nodeid|vsftype|transport|secauth|keyfile|key|crypto_accept|crypto_type)$/;
+
+const isOfRrp = (key: string): boolean => key.startsWith('rrp_') && findDirective(`totem.${key}`) !== undefined;
 
 /** The totem section: identity, transport and timeouts, as cman sets them. */
 export function totemSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {
@@ -35,7 +38,7 @@ export function totemSection(cluster: ClusterElement, nodes: readonly ClusterEle
     assignment('transport', choice.transport, cman?.attributes.get('transport')?.origin ?? origin),
     ...encryptionOf(cman, written, report),
     ...Object.entries(defaults).flatMap(([key, value]) => (written.has(key) ? [] : [assignment(key, value, origin)])),
-    ...[...written].flatMap(([key, attribute]) => (NOT_COPIED.test(key) ? [] : keyed(key, attribute))),
+    ...[...written].flatMap(([key, attribute]) => (NOT_COPIED.test(key) || isOfRrp(key) ? [] : keyed(key, attribute))),
     ...interfaceSections(cluster, nodes, choice),
   ]);
 }
@@ -71,7 +74,8 @@ function encryptionOf(
   report: Report,
 ): Assignment[] {
   const secauth = totem.get('secauth');
-  if (secauth !== undefined && /^(?:off|no|0|false)$/i.test(secauth.value)) return [];
+  if (secauth !== undefined && /^(?:off|no|0|false)$/i.test(secauth.value))
+    return [assignment('secauth', 'off', secauth.origin)];
   const file = cman?.attributes.get('keyfile') ?? totem.get('keyfile');
   const key = file === undefined ? keyed('key', totem.get('key')) : keyed('keyfile', file);
   const [source] = key;

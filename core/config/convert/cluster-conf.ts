@@ -1,3 +1,4 @@
+import { impliedAisServices } from '../ais-services.js';
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
 import { assignmentsIn, joinPath, sectionsIn } from '../directive-tree.js';
 import type { Section } from '../directive-tree.js';
@@ -66,7 +67,10 @@ class Converter {
     const { transport: name } = this.config.totem;
     const transport = { value: name === 'iba' ? 'rdma' : name, origin };
     const votes = [...this.keys('quorum')].filter(([key]) => VOTE_KEYS.includes(key));
-    return this.element('cman', new Map([['transport', transport], ...votes]));
+    const attributes = new Map([['transport', transport], ...votes]);
+    const services = this.config.services.map((service) => service.name);
+    if (impliedAisServices(services, origin).length > 0) attributes.set('disable_openais', { value: '1', origin });
+    return this.element('cman', attributes);
   }
 
   /** A cluster.conf implies `yes`. */

@@ -2,30 +2,69 @@ import { buildConfig } from '../build.js';
 import { collect } from '../collect.js';
 import type { Environment } from '../environment.js';
 import { Report } from '../errors.js';
+import { isOpenaisFile } from '../openais/detect.js';
+import { convertedOpenaisSections } from '../openais/read.js';
+import type { ListedNode } from '../openais/rings.js';
 import { sourceOf } from '../sources/choose.js';
 import { sectionsOf } from '../sources/sections.js';
 import { clusterOf } from './cluster-conf.js';
 import { corosyncConfText } from './corosync-conf.js';
+import { ldifText } from './ldif.js';
 import { warnOfOmittedElements } from './omitted-elements.js';
 import { clusterConfText } from './xml-text.js';
 
-/** A configuration in the other format, and a warning for each setting that has no equivalent there. */
+export type ConfigFormat = 'corosync.conf' | 'cluster.conf' | 'ldif';
+
+export interface ConvertOptions {
+  /** The default is cluster.conf for a corosync.conf with a nodelist, and otherwise corosync.conf. */
+  readonly to?: ConfigFormat | undefined;
+  /** The distinguished name below which the LDIF puts the cluster. */
+  readonly base?: string | undefined;
+  /** The nodelist for a file of openais or Corosync 1. */
+  readonly nodes?: readonly ListedNode[];
+}
+
+/** A configuration in another format, and a warning for each setting that has no equivalent there. */
 export interface ConvertedConfig {
+  /** A corosync.conf or a cluster.conf. */
   readonly text: string;
+  /** The same cluster.conf as LDIF, if that was asked for. */
+  readonly ldif?: string;
   readonly remarks: readonly string[];
 }
 
-/**
- * Converts a cluster.conf to a corosync.conf, or the reverse.
- * @throws ConfigError if the file has errors or cannot be converted
- */
-export async function convertConfig(name: string, environment: Environment): Promise<ConvertedConfig> {
+/** @throws ConfigError if the file has errors or cannot be converted */
+export async function convertConfig(
+  name: string,
+  environment: Environment,
+  { to, base = '', nodes = [] }: ConvertOptions = {},
+): Promise<ConvertedConfig> {
   const source = sourceOf(name, environment);
   const report = new Report();
-  const content = await source.read(report);
+  const refuse = (text: string): void =>
+    report.problem('parse', { origin: { file: source.name, line: 0 }, key: '' }, text);
+  let content = await source.read(report);
+  let format = to ?? 'corosync.conf';
+  if ('root' in content && isOpenaisFile(content.root)) {
+    content = { root: await convertedOpenaisSections(environment, content.root, nodes, report) };
+    if (format !== 'corosync.conf' && isOpenaisFile(content.root))
+      refuse('a cluster.conf lists its nodes; name each with --node NAME=ADDRESS');
+    report.throwIfFailed();
+  } else {
+    if (nodes.length > 0)
+      refuse('--node is only for the files of openais and Corosync 1, which have no nodelist; omit it');
+    if ('root' in content) format = to ?? 'cluster.conf';
+  }
   const root = await sectionsOf(content, environment, report);
   const config = await buildConfig(collect(root, report), source.name, environment, report);
-  if ('cluster' in content) warnOfOmittedElements(content.cluster, report);
-  const text = 'cluster' in content ? corosyncConfText(root, report) : clusterConfText(clusterOf(root, config, report));
-  return { text, remarks: report.warnings };
+  if (format === 'corosync.conf') {
+    if ('cluster' in content) warnOfOmittedElements(content.cluster, report);
+    return { text: corosyncConfText('root' in content ? content.root : root, report), remarks: report.warnings };
+  }
+  const cluster = 'cluster' in content ? content.cluster : clusterOf(root, config, report);
+  return {
+    text: clusterConfText(cluster),
+    ...(format === 'ldif' && { ldif: ldifText(cluster, base) }),
+    remarks: report.warnings,
+  };
 }

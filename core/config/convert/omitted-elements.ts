@@ -7,7 +7,7 @@ const FENCING = /^(?:fence_daemon|fencedevices|clusternodes\/clusternode\/(?:un)
 /** The cluster.conf attributes that have an equivalent in corosync.conf, by element path. */
 const CONVERTED: ReadonlyMap<string, readonly string[] | undefined> = new Map([
   ['cluster', ['name', 'config_version']],
-  ['cluster/cman', ['transport', 'broadcast', 'port', 'keyfile', 'expected_votes', 'two_node']],
+  ['cluster/cman', ['transport', 'broadcast', 'port', 'keyfile', 'expected_votes', 'two_node', 'disable_openais']],
   ['cluster/cman/multicast', ['addr', 'ttl', 'port']],
   ['cluster/cman/altmulticast', ['port']],
   ['cluster/clusternodes', []],

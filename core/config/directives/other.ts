@@ -73,7 +73,7 @@ export const OTHER_DIRECTIVES = tableOf([
       default: '1',
       meaning: "Votes of this node without a nodelist; the nodelist's quorum_votes are used.",
       status: 'ignored',
-      note: 'Votes come from the nodelist, which is required; set "quorum_votes" there.',
+      note: 'Votes come from the nodelist; set "quorum_votes" there.',
     },
     two_node: {
       ...flag,

@@ -331,7 +331,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
   nodeid: {
     type: 'u32',
     default: '-',
-    meaning: 'Obsolete location of the node id.',
+    meaning: 'The node id, in a [file without a nodelist](../operating/openais.md).',
     status: 'ignored',
     note: 'The node id comes from the nodelist; set "nodeid" there.',
   },

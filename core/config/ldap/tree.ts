@@ -1,6 +1,7 @@
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
 import { partsOf, sameNameKey } from './distinguished-name.js';
 import type { NamePart } from './distinguished-name.js';
+import { ATTRIBUTE, ELEMENT, POSITION, settingOf } from './names.js';
 
 export interface DirectoryEntry {
   readonly dn: string;
@@ -26,9 +27,12 @@ export function clusterOfEntries(
     others.filter(({ parts }) => parts[0]!.attribute === 'name').map(({ parts }) => sameNameKey(parts.slice(1))),
   );
   const elements = new Map<string, ClusterElement>();
-  const add = (entry: PlacedEntry, name: string, parent: readonly NamePart[]): ClusterElement => {
+  const positions = new Map<ClusterElement, number>();
+  const add = (entry: PlacedEntry, label: string, parent: readonly NamePart[]): ClusterElement => {
     const origin = { file: place(entry.dn), line: 0 };
+    const name = entry.attributes.get(ELEMENT)?.[0] ?? label;
     const element = { name, origin, attributes: attributesOf(entry, origin.file), children: [] };
+    positions.set(element, Number(entry.attributes.get(POSITION)?.[0] ?? Number.MAX_SAFE_INTEGER));
     elements.set(sameNameKey(entry.parts), element);
     elements.get(sameNameKey(parent))?.children.push(element);
     return element;
@@ -39,6 +43,7 @@ export function clusterOfEntries(
     if (own!.attribute === 'name') add(entry, kind!.value, entry.parts.slice(2));
     else if (!kinds.has(sameNameKey(entry.parts))) add(entry, own!.value, entry.parts.slice(1));
   }
+  for (const { children } of elements.values()) children.sort((a, b) => positions.get(a)! - positions.get(b)!);
   return cluster;
 }
 
@@ -46,15 +51,14 @@ function attributesOf({ attributes, parts: [own] }: PlacedEntry, file: string): 
   const found = new Map<string, Attribute>();
   for (const [written, values] of attributes) {
     const name = settingOf(written);
-    if (name === 'objectClass' || name === 'cn') continue;
+    if (['objectClass', 'cn', POSITION, ELEMENT, ATTRIBUTE].includes(name)) continue;
     // An entry named `name=cluster` has the real cluster name as a second value.
     const value = values.find((one) => name !== own!.attribute || one !== own!.value) ?? values[0];
     if (value !== undefined) found.set(name, { value, origin: { file, line: 0 } });
   }
+  for (const pair of attributes.get(ATTRIBUTE) ?? []) {
+    const [name, ...value] = pair.split('=');
+    found.set(name!, { value: value.join('='), origin: { file, line: 0 } });
+  }
   return found;
-}
-
-/** `rhcsConfig-version` is `config_version`. */
-function settingOf(attribute: string): string {
-  return attribute.replace(/^rhcs(.)/i, (_all, first: string) => first.toLowerCase()).replaceAll('-', '_');
 }

@@ -1,8 +1,10 @@
 import { basename, dirname } from 'node:path';
 import type { DecodedText } from '../../base/text-encoding.js';
+import { readDropIns } from '../drop-ins.js';
 import type { Environment } from '../environment.js';
 import { ConfigError } from '../errors.js';
 import type { Report } from '../errors.js';
+import { isOpenaisFile } from '../openais/detect.js';
 import { parseCorosyncConf } from '../parser.js';
 import { MAX_FILE_BYTES, readTextFile, warnOfEncoding, tooLarge } from '../text/read-file.js';
 import type { ConfigSource, SourceContent } from './source.js';
@@ -29,7 +31,10 @@ export class FileSource implements ConfigSource {
       return { cluster: parseClusterXml(found.text, this.name, report) };
     }
     warnOfEncoding(found, this.name, report);
-    return { root: parseCorosyncConf(found.text, this.name, report, found.byteLines) };
+    const root = parseCorosyncConf(found.text, this.name, report, found.byteLines);
+    // Corosync 3 ignores service.d, so beside a file with a nodelist it may be a leftover.
+    const dropIns = isOpenaisFile(root) ? await readDropIns(this.directory, 'service', report) : [];
+    return { root: { ...root, items: [root, ...dropIns].flatMap(({ items }) => items) } };
   }
 
   private async text(isCalledXml: boolean): Promise<DecodedText> {

@@ -3,6 +3,7 @@ import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import { overlapOf } from '../../base/quorum-overlap.js';
 import type { Overlap } from '../../base/quorum-overlap.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { discoversNodes } from '../../config/nodes.js';
 import { isWarning, textsOf } from '../../config/validation/faults.js';
 import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
@@ -97,7 +98,8 @@ export class Validation implements Part {
 /** The file alone cannot tell this: Pacemaker may fence, and most clusters with `two_node` have no durable state. */
 function unfencedTwoNode(daemon: Composition): Condition[] {
   const { config, node } = daemon;
-  if (!config.quorum.twoNode || config.nodes.length === 1 || node.host.service('fence') !== undefined) return [];
+  const isAlone = config.nodes.length === 1 && !discoversNodes(config);
+  if (!config.quorum.twoNode || isAlone || node.host.service('fence') !== undefined) return [];
   if ([KNOWN_GROUPS.pacemakerFencer, KNOWN_GROUPS.fenced].some((group) => nodesIn(group, daemon).length > 0)) return [];
   const used = node.host.services.filter(({ running, durability }) => running && durability?.status.isUsed);
   const names = used.map(({ name }) => name).join(', ');

@@ -1,7 +1,9 @@
 import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isLoopback } from '../../config/http.js';
+import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { discoversNodes } from '../../config/nodes.js';
 import { StartError } from '../../host/errors.js';
 import { messageOf } from '../../base/errors.js';
 import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
@@ -83,15 +85,24 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
   if (partition !== undefined) warnings.push(partition);
   // Nodes that all share one machine cannot be partitioned.
-  if (config.quorum.provider === 'none' && config.nodes.slice(1).some(({ address }) => !isLoopback(address))) {
+  const isUnlisted = discoversNodes(config);
+  if (
+    config.quorum.provider === 'none' &&
+    config.nodes.slice(isUnlisted ? 0 : 1).some(({ address }) => !isLoopback(address))
+  ) {
     warnings.push(
-      'there is no quorum provider, so each side of a partition counts as quorate: add "quorum { provider: corosync_votequorum }"',
+      'there is no quorum provider, so each side of a partition counts as quorate: add "quorum { provider: corosync_votequorum }"' +
+        (isUnlisted ? ' with "expected_votes"' : ''),
     );
   }
   if (reliesOnDefaultOfSecauth(config)) {
+    const isClusterConf = config.entries.some(({ path }) => path === CLUSTER_DOCUMENT_KEY);
     warnings.push(
-      "packets are not encrypted, because totem.secauth is not set, but Corosync's development version encrypts by default: " +
-        'write "secauth: on" or "secauth: off" before such a node joins',
+      isClusterConf
+        ? 'packets are not encrypted, because the cluster has no key: create one with "chorale keygen" and write ' +
+            '<totem keyfile="FILE"/>, or confirm this with <totem secauth="off"/>'
+        : "packets are not encrypted, because totem.secauth is not set, but Corosync's development version encrypts by default: " +
+            'write "secauth: on" or "secauth: off" before such a node joins',
     );
   }
   if (system.schedRr && call.role.isLatencyCritical && !mayHaveRealTimePriority()) {

@@ -1,14 +1,18 @@
 import { ForwardingTransport } from '../../net/forwarding-transport.js';
-import type { FrameBatch, Transport } from '../../net/transport.js';
-import { byteOrderOf, senderOf } from '../../totem/wire/header.js';
+import type { FrameBatch, Peer, Transport } from '../../net/transport.js';
+import { FrameType, byteOrderOf, frameTypeOf, senderOf } from '../../totem/wire/header.js';
 
-/** A transport that reports each sender of frames once. */
+/**
+ * A transport that reports the senders of frames with their addresses. The ring ignores unknown nodes, and a busy ring sends only
+ * messages, so any frame introduces its sender. Another node may have retransmitted that frame, so each JOIN, which precedes every
+ * token, reports the sender again.
+ */
 export class ListeningTransport extends ForwardingTransport {
   private readonly senders = new Set<number>();
 
   constructor(
     inner: Transport,
-    private readonly onSender: (nodeId: number) => void,
+    private readonly onSender: (sender: Peer) => void,
   ) {
     super(inner);
   }
@@ -20,9 +24,11 @@ export class ListeningTransport extends ForwardingTransport {
       const littleEndian = byteOrderOf(view, offset, batch.lengths[i]!);
       if (littleEndian === undefined) continue;
       const sender = senderOf(view, offset, littleEndian);
-      if (this.senders.has(sender)) continue;
+      if (this.senders.has(sender) && frameTypeOf(view, offset) !== FrameType.JOIN) continue;
+      const address = batch.sourceOf?.(i);
+      if (address === undefined) continue;
       this.senders.add(sender);
-      this.onSender(sender);
+      this.onSender({ nodeId: sender, address });
     }
     super.receive(batch);
   }

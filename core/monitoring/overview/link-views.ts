@@ -14,8 +14,9 @@ export function linkViews(
   const others = nodes.filter(({ nodeId }) => nodeId !== localNode.nodeId);
   if (knet === undefined) {
     const { bindAddress: address, mcastPort: port } = totem.interface;
-    const reached = others.filter(({ nodeId }) => members.includes(nodeId)).length;
-    return [{ link: 0, transport, address, port, reached, others: others.length, sealing, hosts: [] }];
+    const reached = members.filter((nodeId) => nodeId !== localNode.nodeId).length;
+    const absent = others.filter(({ nodeId }) => !members.includes(nodeId)).length;
+    return [{ link: 0, transport, address, port, reached, others: reached + absent, sealing, hosts: [] }];
   }
   return knet.map(({ link, address, hosts }) => ({
     link,

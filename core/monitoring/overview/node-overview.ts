@@ -1,6 +1,7 @@
 import { FEATURE_LEVEL } from '../../base/features.js';
 import type { Machine } from '../../base/machine.js';
 import type { ClusterConfig } from '../../config/model.js';
+import { discoversNodes } from '../../config/nodes.js';
 import type { LinkChange, LinkStatus } from '../../knet/status.js';
 import type { Peer } from '../../net/transport.js';
 import type { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detector.js';
@@ -237,10 +238,12 @@ export class NodeOverview {
 function changeView(
   { timeMs, joined, left }: RingChange,
   count: number,
-  { nodes, entries }: ClusterConfig,
+  { nodes, entries, totem }: ClusterConfig,
 ): ChangeView {
   const isRemoved = (id: number): boolean =>
-    !nodes.some(({ nodeId }) => nodeId === id) && entries.some(({ path }) => path.startsWith('nodelist.node.'));
+    !discoversNodes({ nodes, totem }) &&
+    !nodes.some(({ nodeId }) => nodeId === id) &&
+    entries.some(({ path }) => path.startsWith('nodelist.node.'));
   const departures = left.map((one) => (isRemoved(one.nodeId) ? { ...one, removed: true } : one));
   return { timeMs, joined: [...joined], left: left.map(({ nodeId }) => nodeId), count, departures };
 }

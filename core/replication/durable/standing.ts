@@ -26,11 +26,13 @@ export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Sta
   const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = cluster!.rules();
   // A majority goes on without a disk. Only unanimous voters have to be replaced.
   const lagging = copy.isStoring || (disjoint && copy.log.health.state !== 'ok');
+  // A node expects one vote so that it can start alone. As the size of the cluster, that would retire every absent voter.
+  const total = votes.size === 0 && expectedVotes > 1 ? expectedVotes : 0;
   return {
     loading: copy.isLoading,
     ...(copy.abstains && { abstains: true }),
     quorate: quorum.quorate,
-    configured: votersOf(votes, votes.size === 0 ? expectedVotes : 0),
+    configured: votersOf(votes, total),
     ownVotes,
     disjointQuorums: disjoint,
     tieRule: TieRule[tieBreaker.by],

@@ -7,7 +7,7 @@ import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
-import { withoutOtherSections } from '../configuration/text.js';
+import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
 import { AdminOperation, configurationSchema } from '../index.js';
 import type { Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
@@ -150,7 +150,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .option('--force', 'go on although a new resource is active on a node that is not configured to run it'),
   ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
-    const text = decodeConfig(await readFile(file));
+    const text = withHostsOfNodes(decodeConfig(await readFile(file)));
     const plan = await withService(daemon(), openAmf, async (amf) => {
       const source = await sourceOf(amf, text, file, options, context);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
@@ -165,7 +165,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .description('Validates a configuration and reports an error with its line number.')
       .argument('<file>', 'openais\'s amf.conf, JSON, or a corosync.conf with a section "amf"'),
   ).action(async (file: string, json: JsonOption) => {
-    const { applications, nodes } = checkConfiguration(decodeConfig(await readFile(file)), file);
+    const { applications, nodes } = checkConfiguration(withHostsOfNodes(decodeConfig(await readFile(file))), file);
     const groups = applications.flatMap((one) => one.groups);
     const units = groups.flatMap((one) => one.units);
     const counts = {

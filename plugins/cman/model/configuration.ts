@@ -14,6 +14,8 @@ export interface CmanConfiguration {
   readonly clusterId: number;
   readonly version: number;
   readonly nodes: readonly ConfiguredNode[];
+  /** `nodes` has only this node, which accepts any other, as after a join without a configuration. */
+  readonly discoversNodes?: boolean;
   readonly expectedVotes: number;
   readonly twoNode: boolean;
   /** Nodes that may have diverged state (dirty nodes) are disallowed. */
@@ -49,11 +51,13 @@ export function readConfiguration(view: Pick<ConfigurationView, 'get' | 'keys'>,
   }));
   const disk = childrenOf([document], 'quorumd')[0]?.[1];
   const name = cluster['name'] ?? '';
+  const acceptsUnlisted = view.get('totem.transport') === 'udp' && view.get('totem.block_unlisted_ips') === 'no';
   const configuration = {
     clusterName: name,
     clusterId: number(cman, 'cluster_id', 'cman', 0),
     version: number(cluster, 'config_version', 'cluster', 0),
     nodes,
+    ...(nodes.length === 1 && acceptsUnlisted && { discoversNodes: true }),
     expectedVotes: number(cman, 'expected_votes', 'cman', 0) || nodes.reduce((sum, { votes }) => sum + votes, 0),
     twoNode: number(cman, 'two_node', 'cman', 0) !== 0,
     refusesDirty: cman['disallowed'] === '1',

@@ -229,8 +229,8 @@ export class Membership {
   }
 
   get quorumRules(): QuorumRules {
-    const { nodes, expectedVotes, twoNode } = this.configuration;
-    const votes = new Map(nodes.map(({ id, votes }) => [id, votes]));
+    const { nodes, expectedVotes, twoNode, discoversNodes } = this.configuration;
+    const votes = new Map(discoversNodes ? [] : nodes.map(({ id, votes }) => [id, votes]));
     const { device } = this;
     const { diskVotes, devicePollMs } = this.configuration;
     // Other nodes may count a configured disk that this one has not registered yet.

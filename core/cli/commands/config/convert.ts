@@ -2,28 +2,48 @@ import { fchmodSync, fstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/errors.js';
 import { convertConfig } from '../../../config/convert/convert.js';
+import type { ConfigFormat } from '../../../config/convert/convert.js';
 import { modeFor } from '../../../config/file-mode.js';
 import { thisHost } from '../../../config/host.js';
 import { parseClusterXml } from '../../../config/cluster-conf/xml.js';
 import type { Environment } from '../../../config/environment.js';
 import { ConfigError, formatProblem } from '../../../config/errors.js';
 import { loadConfig } from '../../../config/load.js';
+import type { ListedNode } from '../../../config/openais/rings.js';
 import { parseCorosyncConf } from '../../../config/parser.js';
 import type { ConfigSource } from '../../../config/sources/source.js';
 import { Source, isWarning, textsOf } from '../../../config/validation/faults.js';
 import { runValidator } from '../../../config/validation/validator-process.js';
 import type { CommandContext } from '../../../command/command-io.js';
+import { usage } from '../../../command/context.js';
 import { usable } from './usable.js';
 
-/** Prints a configuration in the other format. */
-export async function printConverted(file: string, { io, daemon }: CommandContext): Promise<void> {
+export interface ConvertFlags {
+  readonly to?: ConfigFormat;
+  readonly base?: string;
+  readonly node?: readonly string[];
+}
+
+/** Prints a configuration in another format. */
+export async function printConverted(file: string, flags: ConvertFlags, { io, daemon }: CommandContext): Promise<void> {
   const host = { ...thisHost(daemon().instance), anyHost: true };
-  const { text, remarks } = await usable(convertConfig(file, host));
+  const { base, to = base === undefined ? undefined : 'ldif', node = [] } = flags;
+  if (to === 'ldif' && !/^[\w.-]+ *=.*[^,]$/.test(base ?? ''))
+    throw usage('LDIF needs the distinguished name of an existing entry, such as --base dc=example,dc=com');
+  if (to !== 'ldif' && base !== undefined) throw usage('--base is only for --to ldif');
+  const { text, ldif, remarks } = await usable(convertConfig(file, host, { to, base, nodes: node.map(nodeOf) }));
   for (const remark of remarks) io.err(remark);
   for (const fault of await faultsOf(text, file, host))
     io.err(`on this host, the converted file has a fault: ${fault}`);
   attempt(() => restrictOutput(text));
-  io.out(text.trimEnd());
+  io.out((ldif ?? text).trimEnd());
+}
+
+function nodeOf(text: string): ListedNode {
+  const [, name, addresses] = /^(?:([\w.-]+)=)?([\w.:%-]+(?:,[\w.:%-]+)*)$/.exec(text) ?? [];
+  if (addresses === undefined)
+    throw usage(`--node is "${text}": give NAME=ADDRESS, or NAME=ADDRESS0,ADDRESS1 for two rings`);
+  return { name, addresses: addresses.split(',').map((value) => ({ value, origin: { file: '--node', line: 0 } })) };
 }
 
 /** The file may be meant for another host, so this one's directories and keys do not count. */

@@ -1,0 +1,26 @@
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Section } from './directive-tree.js';
+import type { Report } from './errors.js';
+import { parseCorosyncConf } from './parser.js';
+import { readTextFile, warnOfEncoding } from './text/read-file.js';
+
+/** Parses every regular file of `uidgid.d` or `service.d` in `parent`. The directory may be absent. */
+export async function readDropIns(parent: string, key: 'uidgid' | 'service', report: Report): Promise<Section[]> {
+  const directory = join(parent, `${key}.d`);
+  const skip = (file: string) => (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT') report.warn({ origin: { file, line: 0 }, key }, `is skipped: ${error.message}`);
+    return undefined;
+  };
+  const names = (await readdir(directory).catch(skip(directory))) ?? [];
+  const found: Section[] = [];
+  for (const name of names.sort()) {
+    const path = join(directory, name);
+    if (!(await stat(path).catch(skip(path)))?.isFile()) continue;
+    const read = await readTextFile(path).catch(skip(path));
+    if (read === undefined) continue;
+    warnOfEncoding(read, path, report);
+    found.push(parseCorosyncConf(read.text, path, report, read.byteLines));
+  }
+  return found;
+}
