@@ -7,7 +7,7 @@ import { OutputLines } from './output-lines.js';
 export interface SupervisedProgram {
   /** Unique in its plugin. The program's output is logged under it. */
   readonly name: string;
-  /** Runs in the foreground. If it is empty, `startCommand` starts the program and exits with 0. */
+  /** Runs in the foreground. If it is empty, `startCommand` exits with 0, and the processes that it leaves are the program. */
   readonly command: readonly string[];
   readonly startCommand: readonly string[];
   /** If it is empty, the program gets SIGTERM. */
@@ -27,6 +27,8 @@ export type ActionDone = (ok: boolean, cause?: string) => boolean;
 
 /** The least time that the process helper gets to start or kill a program. It may have to start first, or be busy with others. */
 const HELPER_TIMEOUT_MS = 10_000;
+/** A detached process that lasts longer than this is a daemon, and not a brief job such as the delivery of a mail. */
+const DAEMON_MS = 2500;
 
 interface Deadline {
   /** Reports the outcome, unless that has been done. */
@@ -42,6 +44,8 @@ interface Run {
   /** The process of `command` or `startCommand`, while it runs. */
   main: RunningProcess | undefined;
   readonly ends: (() => void)[];
+  /** The time at which `startCommand` has succeeded, while the processes that it has left are expected to run. */
+  backgroundSince?: number | undefined;
 }
 
 /** Starts, stops and cleans up the programs of one node, with timeouts. Use it behind a `QuorumGate`. */
@@ -69,20 +73,34 @@ export class ProgramSupervisor {
     const { finish, begin } = this.within(program.startTimeoutMs, done);
     const words = isForeground ? program.command : program.startCommand;
     if (words.length === 0) return begin();
-    run.main = this.spawn(program, words, (event) => {
+    const listener = (event: ProcessEvent): void => {
       if (event.kind === 'started') begin();
       if (event.kind === 'started' && isForeground && !reportsReady) finish(true);
       if (event.kind !== 'ended') return;
+      if (event.last !== undefined) return this.lastExited(run, runId, event);
       run.main = undefined;
       // The exit is expected if the program is being stopped or killed.
       const isExpected = run.ends.length > 0 || this.runs.get(name) !== run;
       for (const end of run.ends.splice(0)) end();
       const isStarted = !isForeground && event.exitCode === 0;
+      if (isStarted && !isExpected) run.backgroundSince = this.clock.now();
       if (isStarted && !reportsReady) finish(true);
       if (isStarted) return;
       const wasStarting = finish(false, processEndText(event));
       if (!wasStarting && !isExpected) this.exited(name, runId, `its program ${processEndText(event)}`);
-    });
+    };
+    run.main = this.spawn(program, words, listener, !isForeground && !reportsReady);
+  }
+
+  /** A start without a daemon, such as that of an address, may leave a brief job in the background. Its success is no failure. */
+  private lastExited(run: Run, runId: number, end: ProcessEnd): void {
+    const { name, startTimeoutMs } = run.program;
+    if (run.backgroundSince === undefined || this.runs.get(name) !== run) return;
+    const isBrief = this.clock.now() - run.backgroundSince < (end.last === 'detached' ? DAEMON_MS : startTimeoutMs);
+    run.backgroundSince = undefined;
+    if (isBrief && end.exitCode === 0)
+      this.log.log('notice', `${name} is not monitored: its start has left no lasting process`);
+    else this.exited(name, runId, `its last process ${processEndText(end)}`);
   }
 
   /** Stops a program gracefully, then kills the processes that it has left. */
@@ -150,9 +168,10 @@ export class ProgramSupervisor {
     });
   }
 
-  /** Calls `then` when the main process has exited; at once if there is none. */
+  /** Calls `then` when the main process has exited; at once if there is none. No later exit is a failure. */
   private whenEnded(program: SupervisedProgram, then: () => void): void {
     const run = this.runs.get(program.name);
+    if (run !== undefined) run.backgroundSince = undefined;
     if (run?.main === undefined) then();
     else run.ends.push(then);
   }
@@ -223,6 +242,7 @@ export class ProgramSupervisor {
     { name, options }: SupervisedProgram,
     [executable, ...words]: readonly string[],
     listener: (event: ProcessEvent) => void,
+    reportsLastExit = false,
   ): RunningProcess {
     const lines = new OutputLines((line) => this.log.log('info', `${name}: ${line}`));
     const command: ProcessCommand = {
@@ -233,6 +253,7 @@ export class ProgramSupervisor {
       name,
       output: true,
       outputAfterEnd: true,
+      ...(reportsLastExit && { reportsLastExit }),
     };
     this.started.set(name, ++this.starts);
     return this.processes.start(command, (event) => {

@@ -13,6 +13,7 @@ import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { Exemptions } from '../../core/daemon/process-helper/exemptions.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
+import type { ProgramEvent } from '../../core/daemon/process-helper/messages.js';
 import { Programs } from '../../core/daemon/process-helper/programs.js';
 import { execFileSync } from '../support/commands.js';
 import { EngineUser } from './engine-user.js';
@@ -183,7 +184,7 @@ describe('tracking of programs that engines start', () => {
   it('kills all programs on request, and starts others afterwards', async () => {
     const programs = new Programs({ socket, daemon: socket });
     const start = async (): Promise<number[]> => {
-      const { listener, next } = user.follow<ProcessEvent | { kind: 'closed' }>();
+      const { listener, next } = user.follow<ProgramEvent>();
       programs.start(SERVER, `${socket}/one/`, listener);
       return pidsIn(new TextDecoder().decode((await next('output')).bytes));
     };
@@ -198,7 +199,7 @@ describe('tracking of programs that engines start', () => {
   it('spares an exempt program and its guard when the lease expires, unless the daemon hangs', async () => {
     const programs = new Programs({ socket, daemon: socket });
     const start = async (name: string, command: ProcessCommand, guarded?: string): Promise<number> => {
-      const { listener, next } = user.follow<ProcessEvent | { kind: 'closed' }>();
+      const { listener, next } = user.follow<ProgramEvent>();
       programs.start(command, `${socket}/${name}/`, listener, guarded);
       return pidsIn(new TextDecoder().decode((await next('output')).bytes))[0];
     };

@@ -15,8 +15,11 @@ export type HelperRequest =
   | { readonly kind: 'exempt'; readonly id: number; readonly marks: readonly string[]; readonly limitMs: number }
   | { readonly kind: 'forget'; readonly id: number };
 
-/** `closed` comes last: the program has ended, and nothing holds its output open. */
-export type ProgramEvent = ProcessEvent | { readonly kind: 'closed' };
+/** `last`: see `ProcessCommand.reportsLastExit`. `closed` comes last: the program has ended, and nothing holds its output open. */
+export type ProgramEvent =
+  | ProcessEvent
+  | { readonly kind: 'last'; readonly end: ProcessEnd }
+  | { readonly kind: 'closed' };
 
 /** `denied`: a process may not be killed. `gone` comes last: nothing is left. */
 export type EndEvent = { readonly kind: 'denied'; readonly pid: number } | { readonly kind: 'gone' };

@@ -140,6 +140,8 @@ export class Subreaper {
     const when = (emitter: NodeJS.EventEmitter, ...events: string[]): Promise<unknown> =>
       new Promise<void>((resolve) => events.forEach((event) => emitter.once(event, () => afterNextPoll(resolve))));
     const exited = Promise.all([when(control, 'close'), when(child, 'exit', 'error')]).then(() => {
+      // The helper kills the processes that a dead subreaper has left.
+      if (this.hasEnded && child.exitCode !== 0) this.endLast({ signal: 'SIGKILL', last: 'detached' });
       // A request to kill that comes after the subreaper's exit breaks the socket, and its last report is lost.
       this.end(this.isKilled ? { signal: 'SIGKILL' } : { failure: 'the subreaper of the program has died' });
       listener.exited(child.exitCode === 0 || child.pid === undefined);
@@ -165,7 +167,13 @@ export class Subreaper {
       this.listener.released();
     } else if (kind === 'failed') {
       this.end({ failure: [...rest, ...(number > 0 ? [getSystemErrorName(-number)] : [])].join(' ') });
-    } else this.end(kind === 'exited' ? { exitCode: number } : { signal: signalName(number) });
+    } else if (kind === 'last') {
+      this.endLast({ ...processEndOf(word, Number(rest[0])), last: rest[1] === 'detached' ? 'detached' : 'attached' });
+    } else this.end(processEndOf(kind, number));
+  }
+
+  private endLast(end: ProcessEnd): void {
+    if (this.launch.command.reportsLastExit) this.listener.event({ kind: 'last', end });
   }
 
   private end(how: ProcessEnd): void {
@@ -210,6 +218,10 @@ function environmentOf({ command, socket, mark }: Launch): NodeJS.ProcessEnv {
     ...command.environment,
     ...(!command.outlives && { [PROGRAM_MARK]: mark }),
   };
+}
+
+function processEndOf(how: string | undefined, number: number): ProcessEnd {
+  return how === 'exited' ? { exitCode: number } : { signal: signalName(number) };
 }
 
 function signalName(number: number): string {

@@ -7,6 +7,7 @@
  *
  *   in:  a 32-bit length, then NUL-terminated fields (read_command); after that any byte, or the end of the stream, means "kill all"
  *   out: lines: "started PID", "failed ERRNO TEXT", "exited CODE", "signaled NUMBER", "denied PID", "released"
+ *        and, if processes have outlasted the program, "last exited|signaled NUMBER attached|detached" for the last of them
  *
  * File descriptor 4, if it is open, keeps the input of a guard from ending until the tree has been killed.
  */
@@ -42,6 +43,12 @@ enum {
 };
 
 static bool has_guard, has_record;
+
+/** The latest process that has ended after the program. A detached one has left the program's session, as a daemon does. */
+static struct {
+  bool exists, is_detached;
+  int status;
+} last;
 
 static bool read_exactly(void* into, size_t length) {
   for (size_t done = 0; done < length;) {
@@ -87,11 +94,22 @@ static void report_launch(struct pollfd* errors, pid_t program) {
 
 /** Sets `program` to 0 when it has ended. Returns false when no child is left. */
 static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
+  static pid_t program_session;
   for (;;) {
-    int status;
-    const pid_t pid = waitpid(-1, &status, WNOHANG | __WALL);
-    if (pid <= 0) return pid == 0;
+    // A process has a session only until it is reaped.
+    siginfo_t info = {0};
+    if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0) return false;
+    if (info.si_pid == 0) return true;
+    const pid_t pid = info.si_pid, session = getsid(pid);
+    int status = 0;
+    waitpid(pid, &status, __WALL);
+    if (*program == 0) {
+      last.exists = true;
+      last.is_detached = session != program_session;
+      last.status = status;
+    }
     if (pid != *program) continue;
+    program_session = session;
     report_launch(errors, pid);
     *program_status = status;
     *program = 0;
@@ -101,6 +119,13 @@ static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
 static void report_end(int status) {
   if (WIFEXITED(status)) dprintf(HELPER, "exited %d\n", WEXITSTATUS(status));
   else dprintf(HELPER, "signaled %d\n", WTERMSIG(status));
+}
+
+static void report_last(void) {
+  if (!last.exists) return;
+  const char* place = last.is_detached ? "detached" : "attached";
+  if (WIFEXITED(last.status)) dprintf(HELPER, "last exited %d %s\n", WEXITSTATUS(last.status), place);
+  else dprintf(HELPER, "last signaled %d %s\n", WTERMSIG(last.status), place);
 }
 
 static void release_guard(void) {
@@ -197,6 +222,7 @@ int main(void) {
   close(STDOUT_FILENO);
   close(STDERR_FILENO);
   supervise(&command, program, signals, errors[0]);
+  if (!command.foreground) report_last();
   remove_record();
   return 0;
 }
