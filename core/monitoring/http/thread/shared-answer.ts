@@ -1,7 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Snapshots take at most this fraction of the daemon's event loop. */
+/** Snapshots take at most this fraction of the daemon's event loop, unless they would then be too old. */
 const MAX_LOOP_SHARE = 0.01;
+/** A cost is elapsed time, so it includes any pause of the daemon. Without this limit, a brief pause would freeze the page for minutes. */
+const MAX_DELAY_MS = 2000;
 const AFTER_FAILURE_MS = 250;
 
 /**
@@ -17,7 +19,8 @@ export function sharedAnswer<T>(keepMs: number, make: () => Promise<{ answer: T;
       until = Infinity;
       made = make();
       made.then(
-        ({ costMs = 0 }) => (until = performance.now() + Math.max(keepMs, costMs / MAX_LOOP_SHARE)),
+        ({ costMs = 0 }) =>
+          (until = performance.now() + Math.max(keepMs, Math.min(costMs / MAX_LOOP_SHARE, MAX_DELAY_MS))),
         () => (until = performance.now() + AFTER_FAILURE_MS),
       );
     }
@@ -38,7 +41,7 @@ export function sharedSearches<T>(keepMs: number, search: (text: string) => Prom
     if (waiting >= MAX_CACHED_SEARCHES) throw new Error('too many searches are waiting: retry in a second');
     waiting++;
     const result = free.then(() => search(text)).finally(() => waiting--);
-    free = result.then(({ costMs }) => delay(costMs / MAX_SEARCH_SHARE)).catch(() => undefined);
+    free = result.then(({ costMs }) => delay(Math.min(costMs / MAX_SEARCH_SHARE, MAX_DELAY_MS))).catch(() => undefined);
     return { answer: (await result).answer };
   };
   return (text: string): Promise<T> => {
