@@ -212,9 +212,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     return this.guarded('handoverStep', () => this.engine.handoverStep);
   }
 
-  /** @internal */
+  /** @internal A quorum provider that has failed cannot rule the need out. */
   needsDeviceVotes(departure: Departure): boolean {
-    return this.ready && this.guarded('needsDeviceVotes', () => this.engine.needsDeviceVotes?.(departure)) === true;
+    if (this.engine.needsDeviceVotes === undefined) return false;
+    const answer = this.ready && this.guarded('needsDeviceVotes', () => this.engine.needsDeviceVotes!(departure));
+    return answer === true || this.state === 'failed';
   }
 
   /** Lets a durable engine store what the next one needs to check its replay. */

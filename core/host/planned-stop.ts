@@ -11,8 +11,8 @@ const POLL_MS = 25;
 const STEP_MS = 3000;
 /** Nodes that are stopped at once get their signals within this time. */
 const SIGNAL_SKEW_MS = 750;
-/** A quorum disk that has just started needs more than `tko` cycles before it votes. */
-const DEVICE_VOTE_MS = 30_000;
+/** The shortest limit of the wait for a quorum disk, whose program may have yet to start. */
+const MIN_DEVICE_WAIT_MS = 30_000;
 const QUERY_MS = 250;
 const MAX_STEP_MS = 86_400_000;
 const PROGRESS_MS = 1000;
@@ -30,6 +30,8 @@ export interface StopPeers {
   readonly gone: readonly number[];
   /** The members whose stop has not been delivered, at first including this node. */
   readonly running: readonly number[];
+  /** `token` + `consensus`. */
+  readonly ringTimeoutMs: number;
   /** False while a ring forms or synchronizes. */
   readonly isStable: boolean;
   /** An obstacle may end within seconds: a ring is forming, an absent node runs, or none is absent and one stays. */
@@ -59,6 +61,8 @@ export class PlannedStop {
   private readonly timer: Timer;
   private progressAt: number;
   private logAt: number;
+  /** All waits for the quorum disks share one limit. */
+  private deviceWaitedMs = 0;
 
   constructor(
     private readonly node: StoppingNode,
@@ -154,7 +158,10 @@ export class PlannedStop {
   /** Waits until the remaining members have the votes of their quorum disks, which only they can tell. */
   private *awaitDeviceVotes(): Steps {
     const { clock, log, nodeId } = this.node;
-    const end = clock.now() + DEVICE_VOTE_MS;
+    // A disk that has just started votes after its initialization and an election. Its settings fit each into one token timeout.
+    const limitMs = Math.max(MIN_DEVICE_WAIT_MS, 2 * (this.peers?.ringTimeoutMs ?? 0));
+    if (this.deviceWaitedMs >= limitMs) return;
+    const beganAt = clock.now() - this.deviceWaitedMs;
     let obstacles = 'the other members are asked for their votes';
     let askAt = 0;
     const answered = (answers: readonly ServiceAnswer[]): void => {
@@ -167,8 +174,9 @@ export class PlannedStop {
       const provider = this.node.services().find((service) => service.needsDeviceVotes(departure));
       const { peers } = this;
       if (provider === undefined || peers === undefined) return;
-      if (clock.now() >= end) {
-        const waited = `after waiting ${DEVICE_VOTE_MS / 1000} s for the quorum disk`;
+      this.deviceWaitedMs = clock.now() - beganAt;
+      if (this.deviceWaitedMs >= limitMs) {
+        const waited = `after waiting ${Math.round(limitMs / 1000)} s for the quorum disk`;
         return log.log('warning', `Node ${nodeId} stops ${waited}: ${obstacles}. Check that disk on the other members`);
       }
       if (clock.now() >= askAt) {

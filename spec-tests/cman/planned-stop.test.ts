@@ -3,13 +3,14 @@ import { expect } from 'chai';
 import { maintenanceOf } from '../../core/services/maintenance/contract.js';
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { CmanCluster } from './cluster.js';
+import { runSlowDisk } from './slow-disk-run.js';
 
 describe('cman: the planned stop of node 1, when node 2 needs a third vote', () => {
   let cluster: CmanCluster;
   const hostOf = (nodeId: number) => cluster.simulated.node(nodeId).host;
-  const vote = async (nodeId: number): Promise<void> => {
+  const vote = async (nodeId: number, votes = 1): Promise<void> => {
     const client = cluster.client(nodeId);
-    await cluster.settled(client.registerQuorumDevice('disk', 1).then(() => client.pollQuorumDevice(true)));
+    await cluster.settled(client.registerQuorumDevice('disk', votes).then(() => client.pollQuorumDevice(true)));
   };
   const durationOf = async (work: Promise<unknown>): Promise<number> => {
     const { now } = cluster.simulated;
@@ -41,6 +42,33 @@ describe('cman: the planned stop of node 1, when node 2 needs a third vote', () 
     await vote(1);
     expect(await durationOf(hostOf(1).prepareStop())).to.be.within(30_000, 31_000);
     expect(cluster.warnings.join()).to.include('Node 1 stops after waiting 30 s for the quorum disk');
+  });
+
+  it('waits longer for a disk with long cycles', async () => {
+    expect((await runSlowDisk(1)).violations).to.deep.equal([]);
+  });
+
+  it('does not wait again for a node that joins meanwhile', async () => {
+    cluster.simulated.close();
+    const keys = { 'quorum.expected_votes': 5, 'runtime.config.totem.token': 100_000 };
+    cluster = new CmanCluster([1, 2, 3], keys, {}, (nodeId) => [maintenancePlugin(() => hostOf(nodeId))]);
+    cluster.simulated.start(1, 2);
+    await cluster.simulated.formed(1, 2);
+    await vote(1, 2);
+    const stop = hostOf(1).prepareStop();
+    await cluster.simulated.run(10_000);
+    cluster.simulated.start(3);
+    expect(await durationOf(stop)).to.be.within(20_000, 25_000);
+  });
+
+  it('waits although its own quorum provider has failed', async () => {
+    await vote(1);
+    Object.assign(hostOf(1).service('cman')!, { state: 'failed' });
+    expect(
+      hostOf(1)
+        .service('cman')!
+        .needsDeviceVotes({ nodes: [1], kind: 'stop' }),
+    ).to.equal(true);
   });
 
   it('treats an exception of the quorum provider as a bug of that plugin', async () => {

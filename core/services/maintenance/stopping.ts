@@ -38,6 +38,10 @@ export class Stopping implements StopPeers {
     return this.members.stopping.filter((node) => node !== this.context.nodeId);
   }
 
+  get ringTimeoutMs(): number {
+    return this.context.ring.extensions?.contact?.timeoutMs ?? 0;
+  }
+
   get gone(): number[] {
     return this.members.gone;
   }
