@@ -12,6 +12,7 @@ export type { Failure, FaultRecord } from '../supervision/faults.js';
 export { History } from '../supervision/history.js';
 export { deadLinkOf, floatingAddressOf, readLinks } from '../supervision/links.js';
 export type { FloatingAddress } from '../supervision/links.js';
+export { FailureAges } from '../supervision/failure-ages.js';
 export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
 export type { Supervised } from '../supervision/warnings.js';
 export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervision/recovery.js';

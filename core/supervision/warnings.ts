@@ -1,5 +1,6 @@
 import type { Condition } from '../base/conditions.js';
 import { SUPERVISION } from './conditions.js';
+import type { FailureAges } from './failure-ages.js';
 import type { Fault } from './faults.js';
 
 /** The times for which the status reports a first failure on a node, and a repeated one. */
@@ -22,8 +23,8 @@ export interface Supervised {
   }[];
 }
 
-/** @internal The warnings of workloads other than an outage. `nowMs` counts from 1970. */
-export function supervisionWarnings(workloads: readonly Supervised[], nowMs: number): Condition[] {
+/** @internal The warnings of workloads other than an outage. */
+export function supervisionWarnings(workloads: readonly Supervised[], ages: FailureAges): Condition[] {
   const warnings: Condition[] = [];
   for (const { manager, name, isFrozen, nodes } of workloads) {
     if (isFrozen) warnings.push(SUPERVISION.raise('workload-frozen', { name, manager }));
@@ -35,8 +36,7 @@ export function supervisionWarnings(workloads: readonly Supervised[], nowMs: num
       // A semicolon would begin the remedy.
       const values = { name, node, cause: fault.cause.replaceAll(';', ',') };
       const times = count === 1 ? 'once' : `${count} times`;
-      // A clock that was far ahead must not keep the warning until its time has come.
-      const isRecent = Math.abs(nowMs - timeMs) < (count === 1 ? FIRST_FAILURE_MS : REPEATED_FAILURE_MS);
+      const isRecent = ages.ageOf(timeMs) < (count === 1 ? FIRST_FAILURE_MS : REPEATED_FAILURE_MS);
       if (cannot !== undefined) warnings.push(SUPERVISION.raise('workload-cannot-start', values));
       else if (isRecent) warnings.push(SUPERVISION.raise('workload-failing', { ...values, times, manager }));
     }

@@ -1,4 +1,4 @@
-import { History, StopFailureFencing } from 'chorale/sdk/agents';
+import { FailureAges, History, StopFailureFencing } from 'chorale/sdk/agents';
 import type { CarrierReport } from 'chorale/sdk/agents';
 import {
   LATER,
@@ -107,6 +107,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     absentFailures: () => this.absentFailedStops,
   });
   private readonly followers = new Set<OwnerId>();
+  private readonly failureAges = new FailureAges(this.clock, this.machine);
   private readonly callers = new Map<number, (result: RequestResult) => void>();
   private lastCall = 0;
   private cluster = new Cluster(this.state, this.effects);
@@ -197,7 +198,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   }
 
   dump(): unknown {
-    return { ...this.status, history: this.past.events, degraded: degradationsOf(this.cluster, this.view.nowMs) };
+    return { ...this.status, history: this.past.events, degraded: degradationsOf(this.cluster, this.failureAges) };
   }
 
   // ServiceEngine
@@ -475,6 +476,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private get effects(): Effects {
     return {
       changed: (record, severity) => {
+        if (record.faults !== undefined) this.failureAges.delivered(this.cluster.timeMs);
         const [service, text] = [serviceStatusOf(this.cluster, record), eventTextOf(this.cluster, record)];
         this.publish({ timeMs: this.cluster.timeMs, kind: 'state', service, severity, text });
       },
@@ -525,7 +527,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       doesWithoutFencing,
       hasFencing: fencing !== undefined,
       isRetried,
-      nowMs: Number(this.context.machine.epochNs() / 1_000_000n),
+      failureAges: this.failureAges,
       fencingWarnings: this.stopFailures.warnings,
       overdueChecks: this.executor.runner.overdueChecks,
     };

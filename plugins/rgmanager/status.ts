@@ -1,3 +1,4 @@
+import type { FailureAges } from 'chorale/sdk/agents';
 import type { Condition, WorkloadOutage } from 'chorale/sdk/engine';
 import { withWarnings } from 'chorale/sdk/engine';
 import { changesOf } from './configuration/diff.js';
@@ -27,8 +28,7 @@ export interface LocalView {
   readonly quorumWarning?: Condition | undefined;
   readonly fencingWarnings: readonly Condition[];
   readonly overdueChecks: readonly string[];
-  /** Milliseconds since 1970. */
-  readonly nowMs: number;
+  readonly failureAges: FailureAges;
   readonly members: readonly number[];
   readonly hasFencing: boolean;
   readonly doesWithoutFencing: boolean;

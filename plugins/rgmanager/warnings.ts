@@ -1,5 +1,5 @@
 import { faultOn, supervisionWarnings } from 'chorale/sdk/agents';
-import type { Supervised } from 'chorale/sdk/agents';
+import type { FailureAges, Supervised } from 'chorale/sdk/agents';
 import type { Condition } from 'chorale/sdk/engine';
 import { RGMANAGER } from './conditions.js';
 import type { Cluster } from './model/cluster.js';
@@ -49,14 +49,14 @@ export function conditionsOf(cluster: Cluster, view: LocalView): Condition[] {
   if (state.isLocked) warnings.push(RGMANAGER.raise('rgmanager-locked'));
   for (const resource of view.overdueChecks.slice(0, MAX_NAMES))
     warnings.push(RGMANAGER.raise('rgmanager-check-overdue', { resource }));
-  return [...warnings, ...view.fencingWarnings, ...supervisionWarnings(supervisedOf(cluster), view.nowMs)];
+  return [...warnings, ...view.fencingWarnings, ...supervisionWarnings(supervisedOf(cluster), view.failureAges)];
 }
 
 /** By service: the first warning of a recent failure, a lost carrier or a node that cannot start it. */
-export function degradationsOf(cluster: Cluster, nowMs: number): Record<string, string> {
+export function degradationsOf(cluster: Cluster, ages: FailureAges): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const service of supervisedOf(cluster)) {
-    const [warning] = supervisionWarnings([{ ...service, isFrozen: false }], nowMs);
+    const [warning] = supervisionWarnings([{ ...service, isFrozen: false }], ages);
     if (warning !== undefined) texts[service.name] = warning.text;
   }
   return texts;

@@ -1,4 +1,4 @@
-import { supervisionWarnings } from 'chorale/sdk/agents';
+import { FailureAges, supervisionWarnings } from 'chorale/sdk/agents';
 import type { CarrierReport } from 'chorale/sdk/agents';
 import { LATER } from 'chorale/sdk/engine';
 import type { Condition, ReplyTo, Steps } from 'chorale/sdk/engine';
@@ -24,11 +24,16 @@ export class Supervision {
   /** The time of the message that is being applied, in nanoseconds. Other changes are dated by this node's clock. */
   messageTime: bigint | undefined;
   readonly effects: Pick<Effects, 'timeMs' | 'recordFailure' | 'explain'> = {
-    timeMs: () => this.timeMs,
+    timeMs: () => {
+      const { timeMs } = this;
+      this.ages.delivered(timeMs);
+      return timeMs;
+    },
     recordFailure: (...failure) => this.history.failed(...failure),
     explain: (unit, reason) => this.history.explain(unit, reason),
   };
   private readonly carriers: UnitCarriers;
+  private readonly ages: FailureAges;
 
   constructor(
     private readonly replica: Replica,
@@ -42,6 +47,7 @@ export class Supervision {
       () => this.timeMs,
       () => this.messageTime !== undefined,
     );
+    this.ages = new FailureAges(replica.context.clock, replica.context.machine);
     this.carriers = new UnitCarriers(replica);
     replica.serve(Operations.freeze, (request, context) => {
       this.setFrozen(request, replica.hostOf(context.node));
@@ -52,14 +58,14 @@ export class Supervision {
   }
 
   get warnings(): Condition[] {
-    return supervisionWarnings(this.replica.state().model?.cluster.applications.map(supervisedOf) ?? [], this.nowMs);
+    return supervisionWarnings(this.replica.state().model?.cluster.applications.map(supervisedOf) ?? [], this.ages);
   }
 
   summaryOf(application: Application, circumstances: Circumstances): ApplicationSummary {
     const name = shortNameOf(application);
     const units = application.groups.flatMap((group) => group.units);
     return summaryOf(application, circumstances, {
-      nowMs: this.nowMs,
+      ages: this.ages,
       isLooping: units.some(({ components }) => components.some((one) => this.crashLoops.isLooping(one))),
       last: (...kinds) => this.history.stored.latest((one) => one.application === name && kinds.includes(one.kind)),
     });

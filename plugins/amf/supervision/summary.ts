@@ -1,5 +1,5 @@
 import { supervisionWarnings } from 'chorale/sdk/agents';
-import type { Supervised } from 'chorale/sdk/agents';
+import type { FailureAges, Supervised } from 'chorale/sdk/agents';
 import { workloadOf } from '../health.js';
 import type { Application } from '../model/entities.js';
 import { faultOf } from '../model/policy.js';
@@ -26,10 +26,14 @@ export function summaryOf(
   application: Application,
   circumstances: Circumstances,
   {
-    nowMs,
+    ages,
     isLooping,
     last,
-  }: { nowMs: number; isLooping: boolean; last(...kinds: ApplicationEvent['kind'][]): ApplicationEvent | undefined },
+  }: {
+    ages: FailureAges;
+    isLooping: boolean;
+    last(...kinds: ApplicationEvent['kind'][]): ApplicationEvent | undefined;
+  },
 ): ApplicationSummary {
   const nodes = [...new Set(application.instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
   const summary = (state: ApplicationSummary['state'], event?: ApplicationEvent, reason = event?.reason ?? '') => ({
@@ -43,6 +47,6 @@ export function summaryOf(
     return summary('down', stop, outage.cause + (outage.lastError ? `. Last error: ${outage.lastError}` : ''));
   if (application.isFrozen) return summary('frozen', last('frozen'));
   if (nodes.length === 0) return summary(application.instances.some(isWanted) ? 'down' : 'locked', stop);
-  const [warning] = supervisionWarnings([supervisedOf(application)], nowMs);
+  const [warning] = supervisionWarnings([supervisedOf(application)], ages);
   return summary(warning || isLooping ? 'degraded' : 'running', last('started'), warning?.text);
 }

@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import { FailureAges } from '../../../core/supervision/failure-ages.js';
 import { countFailure, faultOn, noteInability, penaltyOf } from '../../../core/supervision/faults.js';
 import { supervisionWarnings } from '../../../core/supervision/warnings.js';
 import { ManagedByAmf, ManagedByRgmanager } from '../../sim/mutations/policy-managers.js';
@@ -45,6 +46,28 @@ describe('the history with a wrong clock on one node', () => {
     });
 });
 
+describe('the warning of a failure on a node with a wrong clock', () => {
+  for (const [Manager, skewMs] of [
+    [ManagedByAmf, -90_000],
+    [ManagedByRgmanager, YEAR_MS],
+  ] as const)
+    it(`lasts a minute on all nodes: ${Manager.name}, ${skewMs} ms`, async () => {
+      const world: Managed = new Manager(1);
+      world.start(1, 2, 3);
+      const machine = world.engine(1)['machine'];
+      const epochNs = machine.epochNs.bind(machine);
+      machine.epochNs = () => epochNs() + BigInt(skewMs) * 1_000_000n;
+      const warning = () =>
+        [1, 2, 3].filter((id) => world.warnings(id).some(({ code }) => code === 'workload-failing'));
+      await world.run(15_000);
+      world.setActive(1, false);
+      await world.run(55_000);
+      expect(warning()).to.deep.equal([1, 2, 3]);
+      await world.run(10_000);
+      expect(warning()).to.deep.equal([]);
+    });
+});
+
 describe('a failure that was reported with a time in the future', () => {
   const early = { node: 'n1', timeMs: 2 * YEAR_MS, cause: 'exit code 7' };
   const later = { ...early, node: 'n2', timeMs: YEAR_MS };
@@ -53,8 +76,11 @@ describe('a failure that was reported with a time in the future', () => {
     const record = {};
     for (const failure of [early, later]) countFailure(record, failure, true);
     const nodes = ['n1', 'n2'].map((node) => ({ node, fault: faultOn(record, node), deadLink: undefined }));
+    const agesAt = (nowMs: number) => new FailureAges({ now: () => 0 }, { epochNs: () => BigInt(nowMs) * 1_000_000n });
     const warningsAt = (nowMs: number): string[] =>
-      supervisionWarnings([{ manager: 'amf', name: 'web', isFrozen: false, nodes }], nowMs).map(({ text }) => text);
+      supervisionWarnings([{ manager: 'amf', name: 'web', isFrozen: false, nodes }], agesAt(nowMs)).map(
+        ({ text }) => text,
+      );
     expect(warningsAt(YEAR_MS + 1000).join()).to.include('n2');
     expect(warningsAt(YEAR_MS + 61_000)).to.deep.equal([]);
   });
