@@ -8,6 +8,13 @@ export interface Workload {
   readonly state: string;
   /** It is wanted, but running nowhere. That becomes the node's first warning, a metric and a notification. */
   readonly outage?: WorkloadOutage;
+  /** @internal For `chorale status --json`. It is called only for the workloads that the status has room for. */
+  summarize?(): {
+    readonly state: string;
+    readonly nodes: readonly string[];
+    readonly sinceMs?: number;
+    readonly reason: string;
+  };
 }
 
 export interface WorkloadOutage {

@@ -29,6 +29,12 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
       name: one.name,
       state: placeText(one, status),
       ...(one.outage && { outage: one.outage }),
+      summarize: () => ({
+        state: one.state,
+        nodes: one.owner === undefined ? [] : [nodeNameOf(status, one.owner)],
+        ...(one.lastTransitionMs > 0 && { sinceMs: one.lastTransitionMs }),
+        reason: one.outage?.cause ?? one.reason,
+      }),
     })),
     events: history.flatMap((event) => notificationOf(event, status)).slice(-MAX_EVENTS),
   }),

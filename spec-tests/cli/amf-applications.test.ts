@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
 import { CHORALE, TestCluster, run, start } from './processes.js';
 
@@ -55,11 +56,36 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect((await amf('history', 'shop')).stdout).to.match(/shop runs on .*has frozen it.*has unfrozen it/s);
   });
 
+  it("shows its state, node, time and reason, and the specification's names only on request", async () => {
+    expect((await amf()).stdout).to.match(
+      /^application +state +node +since +why\nshop +running +n1 +[\d-]+ [\d:]+ +\S.*\n$/,
+    );
+    expect((await amf('--all')).stdout).to.match(/shop\/n1 +n1 +in service/);
+    expect((await amf('lock', 'shop')).stdout).to.match(/^application .*\nshop +locked +- .*\nshop is locked\n$/);
+    expect(JSON.parse((await amf('unlock', 'shop', '--json')).stdout)).to.include({ name: 'safApp=shop' });
+    const { workloads } = JSON.parse((await cluster.command(1, 'status', '--json')).stdout) as { workloads: object[] };
+    expect(workloads[0])
+      .to.deep.include({ name: 'shop', state: 'running', nodes: ['n1'] })
+      .and.include.keys('sinceMs', 'reason');
+  });
+
   it('changes a parameter, and removes the application', async () => {
     expect((await amf('set', 'shop', `state=${path('b')}`)).code).to.equal(0);
     expect([path('a'), path('b')].map(existsSync)).to.deep.equal([false, true]);
     expect((await amf('remove', 'shop')).code).to.equal(0);
     expect(existsSync(path('b'))).to.equal(false);
+  });
+
+  it('says that a stop still fails after a repair', async () => {
+    const stop = `test ! -e ${path('busy')}`;
+    const components = { mount: { instantiate: 'true', terminate: stop, cleanup: stop } };
+    writeFileSync(path('in.json'), JSON.stringify({ applications: { stuck: { nodes: ['n1'], components } } }));
+    await amf('load', path('in.json'));
+    await eventually('its start', async () => /stuck +running/.test((await amf()).stdout));
+    writeFileSync(path('busy'), '');
+    expect((await amf('lock', 'safApp=stuck', '--timeout', '5')).stderr).to.include('has failed to stop on n1');
+    expect((await amf('repaired', 'safApp=stuck')).stderr).to.include('stuck has failed to stop on n1');
+    rmSync(path('busy'));
   });
 });
 
@@ -102,7 +128,7 @@ describe('cli: the checks before a change of AMF, on two nodes', function () {
       expect(stderr).to.match(
         /n1, n2: \S+ needs the program \/none\/env, which is missing: give it pgctl=\/usr\/bin\/env/,
       );
-    expect(stderr).to.include('the data must be on shared storage');
+    expect(stderr).not.to.include('replicate');
     expect(stderr).to.match(/pgsql on n1: .*\/none\/env\nThe change is rolled back. db has stopped, and is removed/);
     expect(code).to.equal(1);
   });

@@ -66,12 +66,14 @@ describe('cli: chorale status', () => {
     expect(statusText(overview({ clients }), plainStyle, { all: true }).match(/^cpg +\d+ +app/gm)).to.have.length(50);
   });
 
-  it('leaves out the sections of many services, and keeps the nodes and the failure tolerance', () => {
+  it('leaves out the sections of many services, and keeps the nodes, a fencing and the failure tolerance', () => {
     const fields = [{ name: 'keys', value: '0' }];
     const plugins = Array.from({ length: 50 }, (_, i) => ({ service: `s${i}`, fields, commands: [], warnings: [] }));
     const tolerance = [{ name: 'failure tolerance', value: '1 more node may fail' }];
     plugins.push({ service: 'maintenance', fields: tolerance, commands: [], warnings: [] });
+    plugins.push({ service: 'fence', fields: [{ name: 'n1', value: 'fenced' }], commands: [], warnings: [] });
     const text = statusText(overview({ plugins }), plainStyle);
+    expect(text).to.match(/^ +n1 +fenced$/m);
     expect(text.split('\n')).to.have.length.below(24);
     expect(text).to.match(/^ +2 +n2 +10\.0\.0\.2 +1 +member, this node$/m);
     expect(text).to.match(/^ +failure tolerance +1 more node may fail$/m);
@@ -82,11 +84,12 @@ describe('cli: chorale status', () => {
     expect(statusText(overview({ clients }), plainStyle, { all: true })).to.contain('a\\x1b[2Jb');
   });
 
-  it('says where applications run, puts an outage first, and adds nothing to the JSON', () => {
+  it('says where applications run, also in the JSON, and puts an outage first', () => {
     const outage = 'mail is wanted, but running nowhere: it is being started on n1; see chorale amf';
+    const summary = { state: 'running', nodes: ['n2'], sinceMs: 5, reason: 'n1 has failed' };
     const shown = [
       { name: 'mail', state: 'not running', outage, lastError: '' },
-      { name: 'shop', state: 'running on n2', outage: '', lastError: '' },
+      { name: 'shop', state: 'running on n2', outage: '', lastError: '', summary },
     ];
     const view = { service: 'amf', fields: [], commands: [], warnings: [outage] };
     const seen = { ...withQuorum({ quorate: false }), plugins: [{ ...view, workloads: { shown, omitted: 0 } }] };
@@ -94,7 +97,11 @@ describe('cli: chorale status', () => {
     expect(statusText(seen, plainStyle))
       .to.match(/^ +shop +running on n2$/m)
       .and.match(/\n! not quorate.*$/);
-    expect(statusData(seen)).to.deep.include({ plugins: [view] });
+    const workloads = [
+      { service: 'amf', name: 'mail', state: 'not running', reason: outage },
+      { service: 'amf', name: 'shop', ...summary },
+    ];
+    expect(statusData(seen)).to.deep.include({ plugins: [view], workloads });
   });
 
   it('gives programs the status flat, with everything else and the warnings', () => {

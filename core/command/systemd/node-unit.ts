@@ -17,7 +17,7 @@ export async function enableAndStartNode(say: Say): Promise<void> {
   const corosync = runningCorosync();
   if (corosync !== undefined) throw failed(corosyncIsRunning(corosync));
   const files = new UnitFiles('/', say);
-  if (files.hasCorosync) await new EngineSwitch(say).replaceCorosync();
+  if (files.hasCorosync) await new EngineSwitch(say).replaceCorosync(false);
   else {
     files.installOwnUnit(ownUnit());
     await systemctl('daemon-reload');

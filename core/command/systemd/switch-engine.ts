@@ -30,9 +30,10 @@ export class EngineSwitch {
     });
   }
 
-  async replaceCorosync(): Promise<void> {
+  /** @param mentionsBoot false if the caller is about to enable the unit */
+  async replaceCorosync(mentionsBoot = true): Promise<void> {
     await this.replace();
-    this.summarize('Chorale');
+    this.summarize('Chorale', mentionsBoot);
     const ignored = this.files.corosyncOptions();
     if (ignored !== undefined) {
       this.say(
@@ -90,10 +91,10 @@ export class EngineSwitch {
     if (this.isLive && (this.hasChanged || process.getuid?.() === 0)) await systemctl('daemon-reload');
   }
 
-  private summarize(engine: string): void {
+  private summarize(engine: string, mentionsBoot = true): void {
     const boot = this.files.startsAtBoot ? 'It starts at boot' : 'It does not start at boot';
     this.say(
-      `${this.hasChanged ? `${COROSYNC} now` : `Nothing to change: ${COROSYNC} already`} starts ${engine}. ${boot}.`,
+      `${this.hasChanged ? `${COROSYNC} now` : `Nothing to change: ${COROSYNC} already`} starts ${engine}.${mentionsBoot ? ` ${boot}.` : ''}`,
     );
   }
 }

@@ -39,7 +39,9 @@ export function parameterDoubts(
 /** Warnings about the features of this agent that need Pacemaker. */
 export function agentDoubts(resource: Resource, findings: readonly AgentFindings[]): string[] {
   const { agent } = resource;
-  if (findings.some(({ canPromote }) => canPromote))
+  // pgsql replicates only with rep_mode. Other agents replicate whenever Pacemaker clones them, so their parameters do not tell.
+  const isStandalone = typeOf(resource) === 'pgsql' && (resource.parameters['rep_mode'] ?? 'none') === 'none';
+  if (!isStandalone && findings.some(({ canPromote }) => canPromote))
     return [
       `${agent} can promote a replica, but AMF does not promote or replicate: the data must be on shared storage. ${REPLICATION}`,
     ];

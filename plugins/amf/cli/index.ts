@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { countOption, decodeConfig, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
 import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { SaError } from 'chorale/sdk/library';
@@ -8,13 +7,13 @@ import { Document } from '../configuration/document.js';
 import { checkConfiguration, readConfiguration } from '../configuration/index.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
-import { AdminOperation, configurationSchema } from '../index.js';
+import { configurationSchema } from '../index.js';
 import type { Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
+import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
 import { assertInactiveElsewhere, notStored } from './edit.js';
 import { recordingHazard, takeoverHazard } from './hazards.js';
-import { entityOf } from './names.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
 import { addSupervisionCommands } from './supervision.js';
@@ -27,33 +26,9 @@ interface LoadOptions extends JsonOption {
   readonly force?: true;
 }
 
-const POLL_MS = 50;
 /** The time that a starting AMF gets to read its stored configuration. */
 const STORE_MS = 5000;
 const UNKNOWN_CONFIGURATION = ['SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_BAD_OPERATION', 'SA_AIS_ERR_NOT_SUPPORTED'];
-const NAME = 'as "safSu=a,safSg=web,safApp=shop", or the end of its path: "web/a" or "a"';
-
-const OPERATIONS = [
-  ['lock', AdminOperation.LOCK, 'remove all assignments at once', 'is locked'],
-  ['unlock', AdminOperation.UNLOCK, 'allow assignments again', 'is unlocked'],
-  ['shutdown', AdminOperation.SHUTDOWN, 'quiesce gracefully, then lock', 'is shut down'],
-  ['lock-instantiation', AdminOperation.LOCK_INSTANTIATION, 'terminate the components of a locked entity', 'has ended'],
-  [
-    'unlock-instantiation',
-    AdminOperation.UNLOCK_INSTANTIATION,
-    'start the components of a locked entity again',
-    'runs again',
-  ],
-  ['restart', AdminOperation.RESTART, 'restart a component, or all components of an SU', 'is restarted'],
-  ['swap', AdminOperation.SI_SWAP, 'swap the active and standby SUs of an SI', 'is swapped', 'safSi='],
-  ['adjust', AdminOperation.SG_ADJUST, 'reassign the SIs of an SG to its best-ranked SUs', 'is adjusted', 'safSg='],
-  [
-    'repaired',
-    AdminOperation.REPAIRED,
-    're-enable a failed application, SU or node, and forget its failures',
-    'is used again',
-  ],
-] as const;
 
 const amfFamily: CommandFamily = (program, context) => {
   const amf = program
@@ -97,13 +72,12 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
     amf
       .command('status', { isDefault: true })
-      .summary('applications, SUs and SI assignments (the default)')
-      .description(
-        'Shows the applications, their service units (SU) and the assignments of their service instances (SI).',
-      ),
-  ).action(async (json: JsonOption) => {
+      .summary('the state of each application (the default)')
+      .description("Shows each application's state, its node, since when, and why.")
+      .option('--all', 'also show the service units (SU) and service instances (SI) of every application'),
+  ).action(async (options: JsonOption & { readonly all?: true }) => {
     const tree = await withService(daemon(), openAmf, (amf) => amf.tree());
-    show(io, json, tree, () => treeLines(tree, io.style).join('\n'));
+    show(io, options, tree, () => treeLines(tree, io.style, options.all).join('\n'));
   });
   withJson(amf.command('watch'), 'one JSON object a change')
     .summary('live status, or each change as it happens')
@@ -113,25 +87,6 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
     .option('--plain', 'a line for each change, also on a terminal')
     .addOption(countOption('exit after this many changes'))
     .action((options: JsonOption & CountOption & { readonly plain?: true }) => watchAmf(daemon(), options, io));
-}
-
-function addOperations(amf: Command, { io, daemon }: CommandContext): void {
-  for (const [name, operation, summary, result, kind] of OPERATIONS) {
-    withJson(amf.command(name).description(summary).argument('<name>', NAME)).action(
-      async (text: string, json: JsonOption) => {
-        const open: typeof openAmf = (where) =>
-          openAmf(where, (_severity, line) => json.json || io.out(io.style.dim(line)));
-        const entity = await withService(daemon(), open, async (amf) => {
-          const found = entityOf(await amf.tree(), text, kind);
-          await amf.follow();
-          warn(io, await retried(() => amf.perform(Operations.administer, { operation, name: found })));
-          while (!(await amf.isDone(operation, found))) await sleep(POLL_MS);
-          return found;
-        });
-        done(io, json, `${entity} ${result}`, { name: entity });
-      },
-    );
-  }
 }
 
 function addConfiguration(amf: Command, context: CommandContext): void {
@@ -155,7 +110,7 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       const source = await sourceOf(amf, text, file, options, context);
       return amf.perform(preview ? Operations.preview : Operations.configure, source);
     });
-    warn(io, plan);
+    for (const warning of notStored(plan)) io.err(`Warning: ${warning}`);
     show(io, options, { done: !preview, changes: plan.lines }, () => plan.lines.join('\n'));
   });
   withJson(
@@ -234,8 +189,4 @@ async function probeElsewhere(
   if (isDryRun && !current.canTry) return 'a dry run probes nothing while a member runs an earlier release';
   await retried(() => assertInactiveElsewhere(amf, current, text, file, isDryRun));
   return undefined;
-}
-
-function warn(io: CommandContext['io'], reply: Parameters<typeof notStored>[0]): void {
-  for (const warning of notStored(reply)) io.err(`Warning: ${warning}`);
 }

@@ -156,6 +156,8 @@ export function stateOf(tree: Partial<AmfTree>, applicationName: string): string
           `${shortOf(name)} is ${presence === 'TERMINATING' ? 'stopping' : 'starting'} on ${shortOf(node)}`,
       ),
   );
+  const stuck = units.find(({ presence }) => presence === 'TERMINATION_FAILED');
+  const failure = stuck && `${applicationName} has failed to stop on ${shortOf(stuck.node)}`;
   const outage = application?.instances.map((one) => one.outage).find(Boolean);
-  return printable(changing.join(', ') || (outage ?? 'other changes are in progress'));
+  return printable(changing.join(', ') || (outage ?? failure ?? 'other changes are in progress'));
 }

@@ -2,28 +2,37 @@ import { printable, tableLines } from 'chorale/sdk/cli';
 import type { Style } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import { shortOf } from './names.js';
+import { isPlain, summaryLines } from './summary-lines.js';
 
 type Application = AmfTree['applications'][number];
 type Unit = Application['groups'][number]['units'][number];
 type Instance = Application['instances'][number];
 
-/** Formats the AMF tree for a terminal, highlighting abnormal states. */
+/** Formats the AMF tree for a terminal, highlighting abnormal states. `all` adds the SUs and SIs of plain applications. */
 export function treeLines(
   { applications = [], nodes = [], leftovers = [], started }: Partial<AmfTree>,
   style: Style,
+  all = false,
 ): string[] {
   if (applications.length === 0) {
     return ['AMF has no applications: add one with "chorale amf add", or give a file with "chorale amf load FILE"'];
   }
   const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
+  const locked = nodes.filter(({ admin }) => admin !== 'UNLOCKED').map(({ name }) => shortOf(name));
+  const detailed = applications.filter((one) => all || !isPlain(one) || hasLockedUnit(one));
   const waits = started
     ? []
-    : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
+    : [style.yellow('applications start when all nodes have joined, or the startup timeout expires')];
   return [
     ...(down.length === nodes.length && leftovers.length === 0
-      ? [style.red('nothing runs: the nodes wait for quorum or fencing, or are drained, see "chorale status"')]
+      ? [
+          style.red(
+            'nothing runs: the nodes wait for quorum, fencing or an absent node, or are drained, see "chorale status"',
+          ),
+        ]
       : []),
     ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
+    ...(locked.length > 0 ? [style.yellow(`nodes locked: ${locked.join(', ')}`)] : []),
     ...nodes
       .filter(({ awaitsFencing }) => awaitsFencing)
       .map(({ name }) =>
@@ -33,8 +42,14 @@ export function treeLines(
       components.map((name) => style.red(`${name} may still be active on ${host}, see "chorale status"`)),
     ),
     ...waits,
-    ...applications.flatMap((one) => applicationLines(one, style)),
+    ...summaryLines(applications, style),
+    ...detailed.flatMap((one) => ['', ...applicationLines(one, style)]),
   ];
+}
+
+/** An operator has locked a single SU, which the application's row cannot show. */
+function hasLockedUnit({ groups }: Application): boolean {
+  return groups.some(({ units }) => units.some(({ admin }) => admin !== 'UNLOCKED'));
 }
 
 function applicationLines({ name, admin, groups, instances, summary }: Application, style: Style): string[] {

@@ -5,7 +5,7 @@ import { sum } from '../../../base/sum.js';
 import { printedRings } from '../../../protocol/condition-views.js';
 import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
 import type { NodeState } from '../../../protocol/node-status.js';
-import { quorumPluginOf } from '../../../protocol/overview.js';
+import { quorumPluginOf, workloadsOf } from '../../../protocol/overview.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
 import { ringsField } from '../../../command/rings-field.js';
@@ -58,7 +58,7 @@ const DETAILS = [
     'change',
     'failover',
   ],
-  ...['ring', 'clients', 'services', 'versions', 'daemon', 'encryption', 'links', 'members', 'node table'],
+  ...['ring', 'clients', 'services', 'versions', 'daemon', 'encryption', 'relay', 'links', 'members', 'node table'],
   ...['sections', 'workload lines'],
 ];
 
@@ -79,11 +79,18 @@ export function statusData(overview: Overview): unknown {
       ...(notifications && { notifications }),
     }))
     .filter((view) => view.fields.length + view.warnings.length + view.commands.length > 0 || view.notifications);
+  const workloadsOmitted = sum(views.map(({ workloads }) => workloads?.omitted ?? 0));
   return {
     ...status,
     ...rest,
     ...(rings && { rings: printedRings(rings) }),
     plugins,
+    workloads: workloadsOf(overview).map(({ service, name, state, outage, summary }) => ({
+      service,
+      name,
+      ...(summary ?? { state, reason: outage }),
+    })),
+    ...(workloadsOmitted > 0 && { workloadsOmitted }),
     waitingFeatures: waitingFeaturesOf(overview),
     ...printedConditions(conditionsOf(overview)),
   };
@@ -109,13 +116,14 @@ function partsToHide(overview: Overview, order: readonly string[]): Set<string> 
   return hidden;
 }
 
-function faultyParts({ nodes, links, status, failover, keys }: Overview): string[] {
+function faultyParts({ nodes, links, status, failover, keys, health }: Overview): string[] {
   const isFaulty = {
     'node table': nodes.some(({ member }) => !member),
     'link table': links.some(({ hosts }) => hosts.some(({ up, nodeId }) => !up && status.members.includes(nodeId))),
     services: status.services.some(({ state, transferring }) => state !== 'running' || transferring),
     versions: new Set(nodes.flatMap(({ version }) => version ?? [])).size > 1,
     failover: failover?.refusal !== undefined,
+    relay: (health?.paths.length ?? 0) > 0,
     encryption: keys !== undefined && keys.accepted.length > 1,
   };
   return Object.entries(isFaulty).flatMap(([part, holds]) => (holds ? part : []));
@@ -137,7 +145,7 @@ function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<strin
     unless('group table', () => groupTable(overview, style, limit)),
     [
       ...unless('services', () => fieldLines([['services', servicesText(overview, style)]], style)),
-      ...overview.plugins.flatMap((plugin) => pluginSection(plugin, style, hidden)),
+      ...overview.plugins.flatMap((plugin) => pluginSection(plugin, overview, style, hidden)),
       ...hint,
     ],
     conditionsOf(overview).map(
@@ -147,11 +155,13 @@ function statusLines(overview: Overview, style: Style, hidden: ReadonlySet<strin
   return blocks.filter((block) => block.length > 0).flatMap((block, at) => (at === 0 ? block : ['', ...block]));
 }
 
-function pluginSection(plugin: PluginView, style: Style, hidden: ReadonlySet<string>): string[] {
+function pluginSection(plugin: PluginView, { nodes }: Overview, style: Style, hidden: ReadonlySet<string>): string[] {
   const names = new Set(plugin.workloads?.shown.map(({ name }) => name));
   // The failure tolerance is about the whole cluster, and operators check it before they stop a node.
   const isHidden = hidden.has('sections') && plugin.service !== 'maintenance';
-  const others = isHidden ? [] : plugin.fields.filter(({ name }) => !names.has(name));
+  // A service names a node only if something has happened to it, such as a fencing.
+  const isAboutNode = (name: string): boolean => nodes.some((node) => node.name === name);
+  const others = plugin.fields.filter(({ name }) => !names.has(name) && (!isHidden || isAboutNode(name)));
   const pairs = [
     ...(hidden.has('workload lines') ? groupedWorkloadFields : workloadFields)(plugin, style),
     ...others.map(({ name, value }) => [name, value] as const),
