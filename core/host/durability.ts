@@ -67,6 +67,8 @@ export interface ClusterView {
   rules(): QuorumRules;
   /** Calls `listener` at each report of the quorum provider, until the engine stops. */
   followQuorum(listener: () => void): void;
+  /** @internal The members that have not announced a planned stop. Undefined without the maintenance service. */
+  runningMembers?(): readonly number[] | undefined;
   /** Missing on a node without a network. */
   readonly peerStates?: PeerStates | undefined;
   /** @internal See `ClusterIdentity` in sessions.proto. Missing on a node without a configuration. */

@@ -20,6 +20,8 @@ import type { MessageView } from '../base/message-view.js';
 import type { Store } from '../base/store.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import { HostedService } from './hosted-service.js';
+import { STOP_PEERS } from './planned-stop.js';
+import type { StopPeers } from './planned-stop.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
@@ -237,8 +239,10 @@ function scopedStore(store: Store, name: string): Store {
 
 function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, user: CapabilityUser): ClusterView {
   const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
+  const maintenance = capability<{ [STOP_PEERS]?: StopPeers }>('maintenance');
   return {
     rules,
+    runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {

@@ -193,7 +193,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   get workloads(): Workload[] {
     const { circumstances } = this;
-    return this.state.model?.cluster.applications.map((one) => workloadOf(one, circumstances)) ?? [];
+    return (this.state.model?.cluster.applications ?? []).map((one) => ({
+      ...workloadOf(one, circumstances),
+      summarize: () => this.supervision.summaryOf(one, circumstances),
+    }));
   }
 
   get workloadWarnings(): Condition[] {
@@ -403,6 +406,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return {
       quorate: quorum.quorate,
       awaitingFence,
+      outdatedCause: this.configurator.storage.outdatedCause,
       isHeldByFencing: this.lostNodes.fencing?.mayStartWork === false,
       hasLeftovers: ({ group }) => state.leftovers.blocks(group),
     };

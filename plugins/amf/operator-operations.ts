@@ -149,6 +149,7 @@ function editable(dependencies: Dependencies): Editable {
     unfenced: [...unfenced],
     hasQuorum,
     canTry: dependencies.canTry(),
+    ...(storage.outdatedCause !== undefined && { outdated: storage.outdatedCause }),
   };
 }
 

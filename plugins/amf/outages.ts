@@ -12,6 +12,8 @@ export interface Circumstances {
   readonly awaitingFence: readonly number[];
   /** The fence service lets this node take no work yet, as during startup fencing. */
   readonly isHeldByFencing: boolean;
+  /** See `Storage.outdatedCause`. */
+  readonly outdatedCause?: string | undefined;
   hasLeftovers(instance: Instance): boolean;
 }
 
@@ -36,8 +38,9 @@ export function outageOf(instance: Instance, circumstances: Circumstances): stri
   const { units } = instance.group;
   const lost = units.find(({ node }) => circumstances.awaitingFence.includes(node.state.member!));
   if (lost !== undefined) return `it waits until ${hostOf(lost)} is fenced`;
-  if (circumstances.isHeldByFencing && !units.some(({ node }) => node.isUp))
-    return 'it waits for fencing, see "chorale fence status"';
+  const hasNoNode = !units.some(({ node }) => node.isUp);
+  if (circumstances.outdatedCause !== undefined && hasNoNode) return circumstances.outdatedCause;
+  if (circumstances.isHeldByFencing && hasNoNode) return 'it waits for fencing, see "chorale fence status"';
   const stuck = units.find(({ components }) => components.some(hasFailedToStop));
   if (stuck !== undefined)
     return `it has failed to stop on ${hostOf(stuck)}, and waits for a stop or for chorale fence node ${hostOf(stuck)}`;

@@ -22,6 +22,8 @@ export interface Availability {
   readonly reason?: UnavailableReason;
   /** @internal It waits only for changes that this ring may lack, which a recovery gives up. */
   readonly awaitsChanges?: true;
+  /** @internal With `awaitsChanges`: the announcements of the members that have this ring's latest log. */
+  readonly latestAnnouncements?: readonly Uint8Array[];
   /** The cause and the remedy. Empty while the service is serving. */
   readonly text: string;
 }

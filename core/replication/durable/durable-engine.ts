@@ -1,3 +1,4 @@
+import type { DurabilityStatus } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { Operation } from '../../protocol/operations.js';
@@ -42,6 +43,11 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
 
   protected get availability(): Availability {
     return this.#mode.replica.requests.availability;
+  }
+
+  /** @internal */
+  protected get durabilityStatus(): DurabilityStatus {
+    return this.#mode.replica.status;
   }
 
   /** False from the start, and from the moment that the service is unavailable, until it serves. A recovery alone does not end it. */

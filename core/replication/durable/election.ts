@@ -69,7 +69,9 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   if (holder.voters.length === 0) return found(service, ring, holder);
   if (isElectable(holder, reports.map(withDeviceVote))) return AWAITING_DEVICE;
   const lost = reports.filter(({ metadata }) => !metadata.intact);
-  return waitingFor(service, ring, holder.voters, lost);
+  const latest = kept.filter(({ last }) => comparePositions(last, holder.last) === 0);
+  const latestAnnouncements = latest.map(({ member }) => member.announcement);
+  return { ...waitingFor(service, ring, holder.voters, lost), latestAnnouncements };
 }
 
 /**

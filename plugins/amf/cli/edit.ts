@@ -121,6 +121,7 @@ async function submit(
 async function currentOf(amf: OpenAmf, members: Pick<Members, 'inspect' | 'runChecks'>): Promise<Current> {
   const editable = await amf.perform(Operations.editable, {});
   if (!editable.hasQuorum) throw failed('this node has no quorum: see "chorale status"');
+  if (editable.outdated !== undefined) throw failed(editable.outdated);
   const document = Document.of(editable.text, editable.file);
   const configuration = readForNodes(document.text, FILE, editable.candidates);
   const { trials = [] } = editable.canTry ? await amf.perform(Operations.trials, {}) : {};

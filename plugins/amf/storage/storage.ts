@@ -18,6 +18,9 @@ const TAKEOVER_MS = 1000;
 const REPLY_MS = 5000;
 /** The store regains quorum a moment after the node. After this time, another member keeps it from serving. */
 const QUORUM_MS = 10_000;
+const OUTDATED =
+  'the definitions and locks may have changed while this node was away: start the absent nodes, ' +
+  `or run "chorale accept-loss ${STORE.name}"`;
 
 interface Dependencies {
   state(): AmfState;
@@ -77,7 +80,12 @@ export class Storage {
 
   /** Whether this node may begin to serve. */
   get isReady(): boolean {
-    return this.store === undefined || this.isCurrent;
+    return this.store === undefined || (this.isCurrent && !this.store.isLeftBehind);
+  }
+
+  /** Why this node does not begin to serve, although it is quorate. The store's own warning names the absent nodes. */
+  get outdatedCause(): string | undefined {
+    return this.store?.isLeftBehind === true ? OUTDATED : undefined;
   }
 
   /** Whether the definition in memory is the latest that this ring can know. */
@@ -148,7 +156,7 @@ export class Storage {
     const { version } = this.definition;
     if (step?.kind === 'restore') this.once(`restore ${version}`, () => dependencies.restore(version, step.record));
     if (step?.kind === 'load') this.propose(step.source);
-    if (step !== undefined || this.awaitsStore) return;
+    if (step !== undefined || this.awaitsStore || store?.isLeftBehind === true) return;
     this.finishStart();
     this.save();
   }

@@ -1,6 +1,7 @@
 import type { Plugin } from 'chorale/sdk';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { FenceCluster } from '../../fence/cluster.js';
+import type { FenceClusterOptions } from '../../fence/cluster.js';
 import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
 import { AgentMachine } from './agent-machine.js';
@@ -29,12 +30,13 @@ export class FencedAgents {
   pluginOf: (nodeId: number) => Plugin = () => amfPlugin;
   otherPlugins: Plugin[] = [];
 
-  constructor(file = fileOf('a'), seed = 1) {
+  constructor(file = fileOf('a'), seed = 1, options: FenceClusterOptions = {}) {
     this.world = new FenceCluster({
       seed,
       parameters: QUICK_RING,
       daemon: { post_fail_delay: '4', post_join_delay: '6' },
-      plugins: (id) => [withOwnMachine(this.pluginOf(id)), ...this.otherPlugins],
+      ...options,
+      plugins: (id) => [...(options.plugins?.(id) ?? []), withOwnMachine(this.pluginOf(id)), ...this.otherPlugins],
       capabilities: (id) => {
         const { files, processes } = this.machine(id).capabilities;
         return { 'amf files': files, 'amf processes': processes };

@@ -58,6 +58,8 @@ export interface Mutation {
     | 'lck-leases'
     | 'full-link'
     | 'amf-store'
+    | 'amf-absence'
+    | 'slow-quorum-disk'
     | 'amf-trial'
     | 'durable'
     | 'direct'

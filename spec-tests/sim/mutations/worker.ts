@@ -61,6 +61,8 @@ const SCENARIOS: Record<
   fills: async (seed) => (await import('./fill-run.js')).runFills(seed),
   checkpoints: async (seed) => (await import('./ckpt-run.js')).runCheckpoints(seed),
   'amf-trial': async (seed) => (await import('./trial-run.js')).runTrials(seed),
+  'amf-absence': async (seed) => (await import('../../ais/amf/absence-run.js')).runAbsence(seed),
+  'slow-quorum-disk': async (seed) => (await import('../../cman/slow-disk-run.js')).runSlowDisk(seed),
   'amf-store': async (seed) => (await import('./amf-store-run.js')).runAmfStore(seed),
   turns: async (seed) => (await import('./turns-run.js')).runTurns(seed),
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),

@@ -65,4 +65,13 @@ export const cmanMutations: readonly Mutation[] = [
     properties: ['cman: a device ends with its program'],
     runs: 'cman',
   },
+  {
+    id: 'cman-stops-before-a-slow-disk-votes',
+    breaks: "a planned stop waits for as long as the others' quorum disks may need",
+    file: 'core/host/planned-stop.ts',
+    find: '2 * (this.peers?.ringTimeoutMs ?? 0)',
+    replace: '0',
+    properties: ['cman: a planned stop'],
+    runs: 'slow-quorum-disk',
+  },
 ];
