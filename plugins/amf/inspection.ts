@@ -179,7 +179,7 @@ function agentOf(name: string): ResourceAgent {
 
 function findingsOf(metadata: AgentMetadata | Error): AgentFindings {
   if (metadata instanceof Error) {
-    const isInstalled = !metadata.message.includes('could not be started');
+    const isInstalled = (metadata.cause as ActionResult).cannotRun !== true;
     return { problem: metadata.message, isInstalled, parameters: [], canValidate: false };
   }
   return {

@@ -89,7 +89,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
     });
 
     it('restarts a unit when its main process exits, long before the next check', async () => {
-      await hosts.untilShown(1, 'chorale amf --all', 'fully assigned');
+      await hosts.untilShown(1, 'chorale amf', 'fully assigned');
       await hosts.exec(1, 'systemctl kill --signal=KILL web');
       await hosts.untilShown(1, 'journalctl -t choraled', 'found the unit failed');
       await runsWeb(1);
@@ -110,7 +110,7 @@ describe("Debian's resource agents under the shipped systemd unit", function () 
     });
 
     it("starts a killed daemon's resources elsewhere only when its node is fenced", async () => {
-      await hosts.untilShown(1, 'chorale amf --all', 'fully assigned');
+      await hosts.untilShown(1, 'chorale amf', 'fully assigned');
       await onAll('touch /run/broken');
       await hosts.exec(1, 'kill -9 $(systemctl show choraled -p MainPID --value)');
       await hosts.untilShown(1, WEB, '0 inactive');

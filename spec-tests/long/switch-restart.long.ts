@@ -53,7 +53,7 @@ describe("a fenced application, with init's leases on real daemons", function ()
     await setLinks('down');
     await until('! pgrep -x program');
     await setLinks('up');
-    await until("pgrep -x program && chorale amf --all | grep 'assigned'");
+    await until("pgrep -x program && chorale amf | grep 'assigned'");
     expect(await events()).to.equal('start stop start');
   });
 

@@ -21,7 +21,7 @@ export interface AdvisedTimeouts {
 /** @internal systemd's own limit for a job is 90 s. */
 export const SYSTEMD_TIMEOUTS: AdvisedTimeouts = { startMs: 100_000, stopMs: 100_000, monitorMs: DEFAULT_TIMEOUT_MS };
 
-/** @internal Runs the action `meta-data` of an OCF agent. The Error names the cause. */
+/** @internal Runs the action `meta-data` of an OCF agent. The Error names the fault, and its `cause` is the `ActionResult`. */
 export function readAgentMetadata(
   runner: AgentRunner,
   agent: ResourceAgent,
@@ -32,7 +32,9 @@ export function readAgentMetadata(
     try {
       metadata = parseAgentMetadata(result.output);
     } catch (error) {
-      metadata = new Error(result.code === 0 ? `${agentName(agent)}: ${messageOf(error)}` : result.text);
+      metadata = new Error(result.code === 0 ? `${agentName(agent)}: ${messageOf(error)}` : result.text, {
+        cause: result,
+      });
     }
     done(metadata);
   });

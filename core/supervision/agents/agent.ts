@@ -85,6 +85,8 @@ export interface ActionResult {
   /** @internal A script has said that its resource runs, but is not known ever to say anything else. */
   readonly isUnproven?: boolean;
   readonly hasTimedOut: boolean;
+  /** @internal The agent's program could not be started. */
+  readonly cannotRun?: true;
   /** Standard output and error, without credentials; at most 256 KiB. */
   readonly output: string;
   /** For a log or a warning: `nginx start exited with code 1 (error): the agent's reason`. */

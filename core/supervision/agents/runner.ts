@@ -171,7 +171,7 @@ class Run implements RunningAction {
       // Only the agent's own absence proves that nothing runs. The process helper can fail in other ways.
       const isMissing = /^spawn .* ENOENT$/.test(failure);
       const outcome = `could not be started (${failure})${isMissing ? '; install it on this node' : ''}`;
-      return this.finish({ code: isMissing ? OcfCode.NotInstalled : OcfCode.Error, outcome });
+      return this.finish({ code: isMissing ? OcfCode.NotInstalled : OcfCode.Error, outcome, cannotRun: true });
     }
     const how = this.hasTimedOut ? `timed out after ${this.call.timeoutMs / 1000} s` : `was killed by ${signal}`;
     this.finish({ code: OcfCode.Error, outcome: `${how}${reasonIn(output)}` });

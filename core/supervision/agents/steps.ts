@@ -15,7 +15,9 @@ export interface StepResult {
 }
 
 /** `outcome` continues a sentence that begins with the agent's and the action's name. */
-export type Outcome = Pick<ActionResult, 'code' | 'remains' | 'isUnproven' | 'pid'> & { readonly outcome: string };
+export type Outcome = Pick<ActionResult, 'code' | 'remains' | 'isUnproven' | 'pid' | 'cannotRun'> & {
+  readonly outcome: string;
+};
 
 /** The programs of one action, in turn. The runner ends the action itself if one cannot start, is killed or times out. */
 export type Steps<T = Outcome> = Generator<Step | Wait, T, StepResult>;
