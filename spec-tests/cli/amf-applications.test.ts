@@ -58,7 +58,7 @@ describe("cli: chorale amf add, with Debian's agent", function () {
 
   it("shows its state, node, time and reason, and the specification's names only on request", async () => {
     expect((await amf()).stdout).to.match(
-      /^application +state +node +since +why\nshop +running +n1 +[\d-]+ [\d:]+ +\S.*\n$/,
+      /^application +state +node +since +why\nshop +running +n1 +[\d-]+ [\d:]+ +\S.*\n1 \w+ assigned; .*\n$/,
     );
     expect((await amf('--all')).stdout).to.match(/shop\/n1 +n1 +in service/);
     expect((await amf('lock', 'shop')).stdout).to.match(/^application .*\nshop +locked +- .*\nshop is locked\n$/);

@@ -19,7 +19,7 @@ export function treeLines(
   }
   const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
   const locked = nodes.filter(({ admin }) => admin !== 'UNLOCKED').map(({ name }) => shortOf(name));
-  const detailed = applications.filter((one) => all || !isPlain(one) || hasLockedUnit(one));
+  const isBrief = (one: Application): boolean => !all && isPlain(one) && !hasLockedUnit(one);
   const waits = started
     ? []
     : [style.yellow('applications start when all nodes have joined, or the startup timeout expires')];
@@ -43,8 +43,16 @@ export function treeLines(
     ),
     ...waits,
     ...summaryLines(applications, style),
-    ...detailed.flatMap((one) => ['', ...applicationLines(one, style)]),
+    ...hintLines(applications.filter(isBrief), style),
+    ...applications.flatMap((one) => (isBrief(one) ? [] : ['', ...applicationLines(one, style)])),
   ];
+}
+
+/** It counts the assignment states, because scripts wait for the words "fully assigned". */
+function hintLines(brief: readonly Application[], style: Style): string[] {
+  const states = brief.flatMap(({ instances }) => instances.map(({ assignment }) => wordsOf(assignment)));
+  const counts = [...new Set(states)].map((state) => `${states.filter((one) => one === state).length} ${state}`);
+  return counts.length === 0 ? [] : [style.dim(`${counts.join(', ')}; chorale amf --all shows more`)];
 }
 
 /** An operator has locked a single SU, which the application's row cannot show. */
