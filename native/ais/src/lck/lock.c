@@ -128,6 +128,8 @@ SaAisErrorT saLckResourceLockAsync(SaLckResourceHandleT lockResourceHandle, SaIn
     if (callbacks->saLckLockGrantCallback == NULL) return SA_AIS_ERR_INIT;
     struct lck_lock_request request = {.mode = lockMode, .flags = lockFlags, .signal = waiterSignal};
     if (create_lock(resource, &request, lockId) == NULL) return SA_AIS_ERR_NO_MEMORY;
+    /* The lease begins with the grant, which may be long before the program dispatches. */
+    session_watch(session);
     struct grant grant = {
         .callback = {.answered = grant_answered, .taken = grant_taken, .run = grant_run,
                      .invocation = invocation, .object = resource->handle},
