@@ -101,6 +101,8 @@ export interface DurabilityStatus {
   readonly diverged?: boolean;
   /** The revision of this node's last stored digest. */
   readonly checkedRevision?: number;
+  /** @internal The member that orders the changes, or 0 for the ring, and the `DirectCounters`. */
+  readonly direct?: Readonly<Record<'leader' | 'leaderChanges' | 'repairs' | 'multicasts', number>>;
   /** While the service is unavailable: the code of that condition. */
   readonly code?: string;
   readonly conditions?: readonly Condition[];

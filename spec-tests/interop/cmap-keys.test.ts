@@ -41,7 +41,7 @@ const VARIES = [
 
 /** What only Chorale has: services whose ids are none of Corosync's, a message of cpg, and a statistic. */
 const OWN =
-  /^(internal_configuration\.service\.(8|9|[1-9]\d)|runtime\.services\.(evs|confdb|counter|tuning|clustermap|coordination|maintenance|cpg\.7)|runtime\.cluster_map|stats\.tuning)\./;
+  /^(internal_configuration\.service\.(8|9|[1-9]\d)|runtime\.services\.(evs|confdb|counter|tuning|clustermap|coordination|maintenance|cpg\.7)|runtime\.cluster_map|stats\.(tuning|sequencer|leader))\./;
 
 /** The whole key space of cmap, on a Chorale and a Corosync node of the same ring with the same configuration file. */
 describe('cmap on a Chorale and on a Corosync node', function () {

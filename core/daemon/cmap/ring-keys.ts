@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.js';
+import { durableStatusOf } from '../../monitoring/overview/durable-views.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { NumericType } from '../../protocol/cmap.js';
 import { MAX_CONTINUOUS_GATHER } from '../../protocol/node-status.js';
@@ -35,7 +36,9 @@ const COUNTERS: Readonly<Record<string, readonly (keyof RingStatistics)[]>> = {
 
 const SEND_FAILURES = ['sendErrors', 'sendUnreachable', 'sendForbidden'];
 
-/** Publishes `stats.srp.*`, `stats.pg.*`, and `stats.tuning.*`, which Corosync does not have. The function returned resets the counters. */
+const LEADER_COUNTERS = { changes: 'leaderChanges', repairs: 'repairs', ring_repairs: 'multicasts' } as const;
+
+/** Publishes Corosync's `stats.srp.*` and `stats.pg.*`, and Chorale's own keys. The function returned resets the ring's counters. */
 export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNode, clock: Clock): () => void {
   const { U8, U32, U64 } = ValueType;
   const ring = (): Readonly<RingStatistics> => node.ringCounters.ring;
@@ -61,6 +64,16 @@ export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNo
   supply('srp.avg_backlog_calc', () => ring().backlog);
   supply('pg.msg_queue_avail', () => node.ringCounters.available);
   supply('pg.msg_reserved', () => node.ringCounters.waiting);
+  supply('sequencer.nodeid', () => ring().sequencer);
+  supply('sequencer.changes', () => ring().sequencerChanges - (base.sequencerChanges ?? 0), U64);
+  supply('sequencer.repairs', () => ring().sequencerRepairs - (base.sequencerRepairs ?? 0), U64);
+  const direct = () => {
+    const service = node.host.service('coordination');
+    return service && durableStatusOf(service)?.direct;
+  };
+  supply('leader.nodeid', () => direct()?.leader ?? 0);
+  for (const [name, counter] of Object.entries(LEADER_COUNTERS))
+    supply(`leader.${name}`, () => direct()?.[counter] ?? 0, U64);
   supply('tuning.agreed', () => Number(node.tuning !== undefined));
   supply('tuning.window_size', () => node.window.windowSize);
   supply('tuning.max_messages', () => node.window.maxMessages);

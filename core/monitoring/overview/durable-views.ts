@@ -11,6 +11,8 @@ const gauge = (name: string, help: string, of: (status: DurabilityStatus) => num
   of,
 });
 
+const counter = (...row: Parameters<typeof gauge>) => ({ ...gauge(...row), type: 'counter' as const });
+
 /** Each has a sample for every durable service, with the label `service`. */
 export const DURABLE_METRICS = [
   gauge('serving', 'Whether a durable service answers requests on this node', ({ state }) =>
@@ -34,6 +36,22 @@ export const DURABLE_METRICS = [
   gauge('unsynced_entries', "Log entries that are not on this node's disk yet", ({ unsynced }) => unsynced),
   gauge('log_bytes', 'Size of the log entries in memory', ({ logBytes }) => logBytes),
   gauge('snapshot_bytes', 'Size of the latest snapshot on disk', ({ snapshotBytes }) => snapshotBytes),
+  gauge(
+    'leader',
+    'The id of the node that orders the changes; 0 while the ring does',
+    ({ direct }) => direct?.leader ?? 0,
+  ),
+  counter(
+    'leader_changes_total',
+    'Changes of the leader, including those from and to the ring',
+    ({ direct }) => direct?.leaderChanges ?? 0,
+  ),
+  counter('repairs_total', 'Datagrams that this node repeated to one member', ({ direct }) => direct?.repairs ?? 0),
+  counter(
+    'ring_repairs_total',
+    'Datagrams that this node passed to the ring, for a silent member or at a change of the leader',
+    ({ direct }) => direct?.multicasts ?? 0,
+  ),
 ];
 
 export function durableStatusOf(service: HostedService): DurabilityStatus | undefined {

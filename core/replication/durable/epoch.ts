@@ -10,6 +10,7 @@ import type { DurableLog } from '../storage/durable-log.js';
 import { CatchUpSource } from './catch-up-source.js';
 import { CatchUpTarget } from './catch-up-target.js';
 import { CommitCollector } from './commit-collector.js';
+import type { DirectCounters } from './direct/counters.js';
 import { DirectPath } from './direct/direct-path.js';
 import type { Plan } from './election.js';
 import { EpochStart, Part, Promised } from './messages.proto.js';
@@ -43,6 +44,7 @@ export interface EpochContext<S> {
   readonly ring: Pick<ServiceRing, 'unicast' | 'multicast' | 'whenRoom'>;
   /** All members offer the direct path. */
   readonly isDirect: boolean;
+  readonly counters: DirectCounters;
   /** See `Reads`. */
   readonly reads: { request(): void; restart(): void; confirmed(barrier: number, index: number): void };
   readonly service: DurableService<S>;

@@ -25,6 +25,7 @@ import { CatchUpProgress } from './catch-up-progress.js';
 import { isAbandoned, withoutRemovedStates } from './charter.js';
 import type { LocalCharter } from './charter.js';
 import { Departures } from './departures.js';
+import { DirectCounters } from './direct/counters.js';
 import { Divergence } from './divergence.js';
 import { elect } from './election.js';
 import type { Plan } from './election.js';
@@ -68,6 +69,7 @@ export class Replica<S> implements Durability {
   private readonly cluster: ClusterView;
   private readonly outbox: Outbox;
   private readonly rounds = new Rounds();
+  private readonly counters = new DirectCounters();
   private readonly candidacy: Candidacy<S>;
   private readonly deadlineImport: DeadlineImport;
   private readonly transfers: Transfers<S>;
@@ -292,6 +294,7 @@ export class Replica<S> implements Durability {
       isUsed,
       isTwoNode,
       faultsOfOthers,
+      counters: this.counters,
       availability: requests.availability,
     });
   }
@@ -534,6 +537,7 @@ export class Replica<S> implements Durability {
       {
         ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
         ring: context.ring,
+        counters: this.counters,
         isDirect: plan.start.members.length > 1 && reports.every(({ direct }) => direct),
         reads: {
           request: () => this.requests.reads.request(),

@@ -4,6 +4,7 @@ import { nodeList } from '../../base/node-list.js';
 import type { DurabilityStatus } from '../../host/durability.js';
 import { REPLICATION } from '../conditions.js';
 import type { Availability } from './availability.js';
+import type { DirectCounters } from './direct/counters.js';
 import type { Divergence } from './divergence.js';
 import type { Epoch } from './epoch.js';
 import type { LocalCopy } from './local-copy.js';
@@ -18,6 +19,7 @@ export interface StatusSources<S> {
   readonly isTwoNode: boolean;
   /** Empty if the other members count. */
   readonly faultsOfOthers: string;
+  readonly counters: DirectCounters;
 }
 
 /** Whether the operator has to act. The loss of quorum has its own warning, and a service that nobody has used is not missed. */
@@ -79,6 +81,7 @@ export function statusOf<S>(
     snapshotBytes: sizes.snapshot,
     diverged: divergence.isSuspect,
     checkedRevision: copy.metadata.checkpoint?.revision ?? 0,
+    direct: { leader: epoch?.direct?.leader ?? 0, ...sources.counters },
     ...(code !== undefined && { code }),
     ...withWarnings(warnings),
   };

@@ -27,7 +27,7 @@ interface ExcludedNode {
  */
 const BACKOFF = [0, 2, 10, 20, 40, 80];
 /** The backoff for a node that failed to receive. A Chorale node returns only when it receives again; Corosync retries at once. */
-const RECEIVE_FAILURE_BACKOFF = [0, 1, 2, 4, 4, 4];
+const RECEIVE_FAILURE_BACKOFF = [0, 3, 4, 4, 4, 4];
 /** The first index into BACKOFF on a node that failed to receive: it does not merge before a full-size frame arrives. */
 const FIRST_BACKOFF_AFTER_RECEIVE_FAILURE = 2;
 /** A failure that comes this many multiples of `token` + `consensus` after the backoff ended counts as a first failure. */
@@ -62,6 +62,8 @@ export class ExcludedNodes {
   private readonly receiveFailures = new Set<number>();
   /** This node failed to receive. It rejoins when a full-size frame arrives; until then it would only stall the ring. */
   hasReceiveFailure = false;
+  /** The member that failed to receive according to the token, or 0. Its JOIN, which says so, may reach only some members. */
+  stalledNode = 0;
   private probes = 0;
   private readonly known = new Map<number, ExcludedNode>();
   /** The number of consecutive exclusions of each node, and the time of the last. */
@@ -159,6 +161,11 @@ export class ExcludedNodes {
     return this.receiveFailures.has(node) || this.failedLists.get(node)!.some((other) => members.includes(other));
   }
 
+  /** An earlier release multicasts old messages while it recovers alone, which is no request to merge. */
+  ignoresMessagesOf(node: number): boolean {
+    return this.receiveFailures.has(node) && !this.ring.members.includes(node);
+  }
+
   /** A full-size frame has arrived: the next foreign frame starts a merge. */
   receivesAgain(): void {
     this.hasReceiveFailure = false;
@@ -179,8 +186,13 @@ export class ExcludedNodes {
     this.hasSilentNode = [...ring.procList].some((node) => node !== ring.nodeId && !joinSenders.has(node));
     for (const node of ring.members) this.failedHere.delete(node);
     if (ring.members.length > 1) this.hasReceiveFailure = false;
-    for (const node of joinSenders.keys())
-      if (this.hasReceiveFailure || (failed.has(node) && this.rejectsRing(node))) this.exclude(node);
+    if (failed.has(this.stalledNode) && !joinSenders.has(this.stalledNode) && !ring.leavers.has(this.stalledNode)) {
+      this.receiveFailures.add(this.stalledNode);
+      this.exclude(this.stalledNode);
+    }
+    this.stalledNode = 0;
+    for (const node of joinSenders.keys()) if (failed.has(node) && this.rejectsRing(node)) this.exclude(node);
+    if (this.hasReceiveFailure) this.excludeAll();
     this.noteUnanswered();
     ring.isSilenced = ring.isWaiting || (known.size > 0 && ring.members.length === 1);
     if (ring.members.length < ring.nodes.size) this.timer.start(PROBE_MS);
@@ -197,6 +209,12 @@ export class ExcludedNodes {
     if (this.ignores(node) || this.ring.clock.now() < (this.unanswered.get(node)?.until ?? -Infinity)) return false;
     this.announced.add(node);
     return true;
+  }
+
+  /** A node that fails to receive may have missed the JOINs of the others, so their silence shows no change of connectivity. */
+  private excludeAll(): void {
+    this.failedHere.clear();
+    for (const node of this.ring.nodes) this.exclude(node);
   }
 
   /** Only a majority backs off, so two rings never wait for each other's JOIN. */
@@ -229,8 +247,17 @@ export class ExcludedNodes {
   ignoresJoin({ from, procList, failedList }: Join): boolean {
     const { nodeId } = this.ring;
     if (!this.ignores(from)) return false;
-    if (this.ring.isWaiting) return true;
+    if (this.ring.isWaiting || this.keepsFailingToReceive(from)) return true;
     return !procList.includes(nodeId) || (failedList.includes(nodeId) && !this.known.get(from)!.accuses);
+  }
+
+  /** Such a node has returned too early once, as Corosync and earlier releases do. A ring that serves without it lets it wait. */
+  private keepsFailingToReceive(node: number): boolean {
+    const { members, nodes } = this.ring;
+    const failure = this.failures.get(node);
+    if (failure?.hasReceiveFailure !== true || failure.count === 0 || 2 * members.length <= nodes.size) return false;
+    const state = this.options.servingState?.();
+    return state !== 'inquorate' && state !== 'blocked';
   }
 
   /** A node that this node itself failed is not excluded: any frame from it shows that connectivity has changed. */

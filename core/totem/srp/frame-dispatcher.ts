@@ -132,6 +132,7 @@ export class FrameDispatcher {
     const from = mcastOriginator(ring.view, offset, littleEndian);
     const ringSeq = mcastRingSeq(ring.view, offset, littleEndian);
     if (Number.isNaN(ringSeq)) ring.statistics.malformed++;
+    else if (this.phases.excluded.ignoresMessagesOf(from)) ring.statistics.outsiders++;
     else this.foreign(from, ringSeq, 'a message');
     this.longFrame(length);
   }

@@ -218,6 +218,10 @@ export class Membership {
       ring.statistics.outsiders++;
       return;
     }
+    if (this.isFromDepartedNode(join)) {
+      ring.statistics.stale++;
+      return;
+    }
     this.survivors.joinReceived(join);
     this.leases?.joinReceived(join.from);
     switch (ring.phase) {
@@ -252,6 +256,14 @@ export class Membership {
     this.process(join);
     // Entering GATHER cleared the record of this JOIN.
     if (wasOperational) this.excluded.joinReceived(join);
+  }
+
+  /**
+   * A node that fails to receive lists itself as failed. If it misses the others' JOINs, it repeats its own until its consensus
+   * timeout, long after they have formed their ring. It is about to form a ring alone, so it has nothing to merge.
+   */
+  private isFromDepartedNode({ sender, from, failedList }: Join): boolean {
+    return sender !== 0 && failedList.includes(from) && !this.ring.procList.has(from);
   }
 
   private process(join: Join): void {
@@ -379,6 +391,7 @@ export class Membership {
     }
     if (ring.failedToReceive) {
       ring.failedToReceive = false;
+      ring.isSilenced = true;
       ring.procList.clear();
       ring.procList.add(ring.nodeId);
       ring.failedList.clear();

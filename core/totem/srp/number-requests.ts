@@ -68,6 +68,7 @@ export class NumberRequests {
 
   private readonly repeat = (): void => {
     if (this.waiting === 0) return this.reset();
+    this.ring.statistics.sequencerRepairs++;
     this.repeats++;
     this.send();
     this.awaitGrant();

@@ -21,7 +21,7 @@ export class Numbering {
 
   reset(): void {
     this.term = this.ring.firstTokenSeq;
-    this.sequencer = 0;
+    this.sequencer = this.ring.statistics.sequencer = 0;
     this.numbered = this.ring.firstSeq;
   }
 

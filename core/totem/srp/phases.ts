@@ -72,6 +72,7 @@ export class RingPhases {
       abandonForming: () => this.abandonForming(),
       gathering: () => {
         this.timers.stop();
+        this.excluded.stalledNode ||= this.stall.failingNode;
         this.health?.suspect(ring.clock.now());
       },
       formRing: (members: readonly number[], ringSeq: number) =>

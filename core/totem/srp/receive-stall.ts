@@ -37,9 +37,12 @@ export class ReceiveStall {
 
   /** Whether the stall has lasted `fail_recv_const` visits, as in Corosync, or longer than the consensus timeout. */
   get hasTimedOut(): boolean {
-    const { visits, since, ring } = this;
-    const { failRecvConst, consensusMs } = ring.parameters;
-    return visits > failRecvConst || (visits > MIN_VISITS && ring.statistics.lastTokenAt - since > consensusMs);
+    return this.hasLasted(1);
+  }
+
+  /** The member whose stall is more than half way to its timeout, or 0. */
+  get failingNode(): number {
+    return this.hasLasted(0.5) ? this.who : 0;
   }
 
   /** This node leaves the ring because of the stall. Returns the diagnosis. */
@@ -59,6 +62,13 @@ export class ReceiveStall {
     if (ring.phase !== 'operational' || !isStuck) return left || undefined;
     if (this.who === ring.nodeId) return this.describe(ring.order);
     return `node ${this.who} does not receive retransmitted messages: see the log and the status of that node`;
+  }
+
+  private hasLasted(share: number): boolean {
+    const { visits, since, ring } = this;
+    const { failRecvConst, consensusMs } = ring.parameters;
+    const lastedMs = ring.statistics.lastTokenAt - since;
+    return visits > share * failRecvConst || (visits > share * MIN_VISITS && lastedMs > share * consensusMs);
   }
 
   private describe(order: RingOrder): string {

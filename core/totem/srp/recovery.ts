@@ -127,7 +127,8 @@ export class Recovery {
       const source = queue.offsetAt(old);
       ring.frames.bytes.copyWithin(offset + MCAST_HEADER_BYTES, source, source + bytes);
       ring.forming.insertOwn(token.seq, frame, bytes + MCAST_HEADER_BYTES);
-      if (!ring.isWaiting) ring.transport.multicast(frame, bytes + MCAST_HEADER_BYTES, false);
+      const isQuiet = ring.isWaiting || (ring.isSilenced && ring.formingMembers.length === 1);
+      if (!isQuiet) ring.transport.multicast(frame, bytes + MCAST_HEADER_BYTES, false);
       this.originated = old;
       this.waitingCount--;
       sent++;

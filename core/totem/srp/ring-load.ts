@@ -1,3 +1,4 @@
+import { PACKET_BYTES } from './byte-window.js';
 import { awaitsSafety } from './delivery.js';
 import type { RingState } from './ring-state.js';
 import { ACKNOWLEDGE_MS } from './token-demand.js';
@@ -6,8 +7,6 @@ import { ACKNOWLEDGE_MS } from './token-demand.js';
 const FRAME_MS = 1;
 /** A safe frame takes this many packets for each member: itself, the acknowledgement and the announcement. */
 const SAFE_PACKETS = 3;
-/** A longer frame, as on knet, counts as several. */
-const PACKET_BYTES = 1500;
 /** The ring is loaded beyond a burst of this many frames, and one of each member. */
 const BURST_FRAMES = 64;
 /** With the token, frames count double, so that a steady rate does not switch back and forth. */

@@ -2,12 +2,14 @@ import { Fifo } from '../../base/fifo.js';
 import { invariant } from '../../base/invariant.js';
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { RingId } from '../../base/ring.js';
+import { ByteWindow } from './byte-window.js';
 import { later, next, notAfter } from './sequence.js';
 import { SortQueue } from './sort-queue.js';
 
 /** This node's part of the total order of one ring's messages. */
 export class RingOrder {
   readonly queue: SortQueue;
+  readonly byteWindow = new ByteWindow();
   ringId: RingId = { representative: 0, seq: 0 };
   /** All messages up to this one have been received (my_aru). */
   aru = 0;
@@ -34,6 +36,7 @@ export class RingOrder {
   reset(ringId: RingId, seq: number): void {
     this.ringId = ringId;
     this.queue.reset(seq);
+    this.byteWindow.reset();
     this.aru = this.highSeq = this.highDelivered = this.numbered = this.lastAru = this.safeThrough = seq;
     this.lastUsed = seq;
   }
@@ -52,6 +55,7 @@ export class RingOrder {
   insert(seq: number, frame: number, start: number, bytes: number): boolean {
     if (!this.lacks(seq)) return false;
     this.queue.add(seq, frame, start, bytes);
+    this.byteWindow.add(bytes);
     this.highSeq = later(this.highSeq, seq);
     return true;
   }

@@ -122,6 +122,7 @@ export class Sequencer {
     const { order } = ring;
     this.learn(token.term, token.sequencer, token.seq, now);
     if (!ring.isSequenced) this.load.rotated(distance(order.numbered, token.seq), now - gapMs, now);
+    order.byteWindow.rotated(token.rotationUs / 1000, ring.isSequenced);
     if (token.grantee === ring.nodeId) {
       this.fill(token.grantFirst, token.grantCount, now);
       token.grantee = 0;
@@ -158,6 +159,7 @@ export class Sequencer {
 
   private isLight(now: number): boolean {
     const { ring, token } = this;
+    if (ring.order.byteWindow.wasFull) return false;
     const isSettled = ring.installedEverywhere && !ring.waitingTransitionalAck;
     return now >= this.load.emptyAt && isSettled && ring.queueInUse.length === 0 && token.backlog <= token.fcc;
   }
@@ -207,7 +209,7 @@ export class Sequencer {
     const { windowSize, maxMessages } = flow.tuning ?? parameters;
     const overlaps = order.highDelivered !== numbering.numbered;
     const isSafe = this.acks.isLatestSafe;
-    const fitsWindow = count <= maxMessages && this.spent + count <= windowSize;
+    const fitsWindow = count <= maxMessages && this.spent + count <= windowSize && !order.byteWindow.isFull;
     const fitsMemory =
       distance(order.queue.lastReleased, numbering.numbered) + count < WINDOW / 2 && !this.grants.isFull;
     this.isYielding ||=
@@ -275,8 +277,9 @@ export class Sequencer {
 
   private enterTerm(term: number, sequencer: number, now: number): void {
     const { numbering } = this.ring;
+    this.ring.statistics.sequencerChanges++;
     numbering.term = term;
-    numbering.sequencer = sequencer;
+    numbering.sequencer = this.ring.statistics.sequencer = sequencer;
     this.isYielding = false;
     this.confirmedAt = now;
     if (sequencer === 0 || numbering.isHere) this.requests.reset();

@@ -11,6 +11,12 @@ export class RingStatistics {
   messagesDelivered = 0;
   retransmitted = 0;
   retransmitRequests = 0;
+  /** The member that numbers frames; 0 while the token does. */
+  sequencer = 0;
+  /** Moves of the right to number frames, including those from and to the token. */
+  sequencerChanges = 0;
+  /** Requests for numbers that were repeated. */
+  sequencerRepairs = 0;
   joinsSent = 0;
   joinsReceived = 0;
   mergesSent = 0;

@@ -4,6 +4,8 @@ const PACKET_OVERHEAD = 74;
 /** A line with a rate and a drop-tail queue. All links from a node of `from` to one of `to` share it; nodes are positions. */
 export class Bottleneck {
   packets = 0;
+  /** Including those that are dropped. */
+  bytes = 0;
   dropped = 0;
   private busyUntil = 0;
 
@@ -17,6 +19,7 @@ export class Bottleneck {
   /** The time until a packet has passed the line; Infinity if the queue is full. */
   delayOf(bytes: number, now: number): number {
     this.packets++;
+    this.bytes += bytes + PACKET_OVERHEAD;
     if (this.busyUntil - now > this.queueMs) {
       this.dropped++;
       return Infinity;

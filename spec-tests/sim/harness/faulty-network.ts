@@ -39,6 +39,8 @@ export interface NetworkObserver {
 export class FaultyNetwork extends VirtualNetwork {
   /** Links without one have no rate limit. */
   readonly bottlenecks: Bottleneck[] = [];
+  /** A longer frame travels in fragments, and is lost with any of them. */
+  packetBytes = Infinity;
   /** Of the bursts being filled, by destination. */
   private readonly extraDelay: Float64Array;
 
@@ -87,12 +89,19 @@ export class FaultyNetwork extends VirtualNetwork {
   }
 
   protected override route(packet: Packet, to: number): void {
-    const { from, length } = packet;
+    const { from } = packet;
+    let { length } = packet;
+    let lacksFragment = false;
+    for (; length > this.packetBytes; length -= this.packetBytes) {
+      const isLost = this.conditions.fateOf(from, to, packet.type, this.packetBytes).lost !== '';
+      if (isLost || this.queueingMs(from, to, this.packetBytes) === Infinity) lacksFragment = true;
+    }
     const { lost, corrupt, twice, delayMs, overtakenMs } = this.conditions.fateOf(from, to, packet.type, length);
     if (lost !== '') return this.lose(packet.copy(), to, lost);
     if (corrupt !== '' && this.traits.isSealed === true) return this.lose(packet.copy(), to, 'damaged');
     const queueingMs = this.queueingMs(from, to, length);
     if (queueingMs === Infinity) return this.lose(packet.copy(), to, 'queueOverflow');
+    if (lacksFragment) return this.lose(packet.copy(), to, 'loss');
     const sent = corrupt === '' ? packet.copy() : this.damaged(packet, corrupt);
     if (queueingMs === 0 && delayMs > this.extraDelay[to]!) this.extraDelay[to] = delayMs;
     if (overtakenMs > 0) this.sendAlone(sent, to, overtakenMs + delayMs + queueingMs);

@@ -66,6 +66,8 @@ export interface Mutation {
     | 'durable-hops'
     | 'causal'
     | 'causal-episodes'
+    | 'lossy-node'
+    | 'full-line'
     | 'sole-writer'
     | 'executor'
     | 'mistakes'

@@ -52,7 +52,7 @@ class SoleWriterRun extends ClusterRun {
 
   private get sent(): number {
     const { direct } = this.cluster.node(1).host.service('coordination')!.durability as Replica<unknown>;
-    return direct!.links['links'].get(3)!.sent;
+    return direct!.links['links'].get(3)!.window['lastNumber'];
   }
 
   private sleep(ms: number): Promise<void> {

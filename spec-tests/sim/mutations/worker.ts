@@ -68,6 +68,8 @@ const SCENARIOS: Record<
   durable: async (seed) => (await import('./durable-run.js')).runDurable(seed),
   direct: async (seed) => (await import('./direct-run.js')).runDirect(seed),
   executor: async (seed) => (await import('./executor-run.js')).runExecutor(seed),
+  'lossy-node': async (seed) => (await import('./lossy-node-run.js')).runLossyNode(seed),
+  'full-line': async (seed) => (await import('./full-line-run.js')).runFullLine(seed),
   'sole-writer': async (seed) => (await import('./sole-writer-run.js')).runSoleWriter(seed),
   causal: async (seed) => (await import('./causal-run.js')).runCausal(seed),
   'causal-episodes': async (seed) => (await import('./causal-episodes.js')).runCausalEpisode(seed),

@@ -59,6 +59,21 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
     'Frames whose retransmission this node requested',
     ({ totals }) => totals.retransmitRequests,
   ),
+  gauge(
+    'sequencer',
+    'The id of the node that numbers frames; 0 while the token does',
+    ({ totals }) => totals.sequencer ?? 0,
+  ),
+  counter(
+    'sequencer_changes_total',
+    'Changes of the sequencer, including those from and to the token',
+    ({ totals }) => totals.sequencerChanges ?? 0,
+  ),
+  counter(
+    'sequencer_repairs_total',
+    'Requests to the sequencer that this node repeated',
+    ({ totals }) => totals.sequencerRepairs ?? 0,
+  ),
   counter('frames_dropped_total', 'Received datagrams that were dropped', ({ totals }) => totals.dropped),
   counter(
     'packets_rejected_total',

@@ -200,8 +200,8 @@ export class DirectPath<S> {
 
   private endTerm(successor: number, lastIndex: number): void {
     this.isEnding = true;
-    this.links.flushToRing();
-    this.context.outbox.send(Fn.LEAD, pair(this.epoch.plan.epoch, lastIndex, u32Bytes(successor)));
+    const lead = pair(this.epoch.plan.epoch, lastIndex, u32Bytes(successor));
+    this.links.drain(() => this.context.outbox.send(Fn.LEAD, lead), lastIndex !== STOPS);
   }
 
   private onStop(node: number): void {
@@ -211,6 +211,7 @@ export class DirectPath<S> {
   }
 
   private beginTerm(leader: number): void {
+    this.context.counters.leaderChanges++;
     this.leader = leader;
     this.isEnding = false;
     this.term++;

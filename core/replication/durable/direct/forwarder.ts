@@ -6,7 +6,7 @@ import { NO_LEADER } from './leader-choice.js';
 import { Kind, encode } from './messages.js';
 import type { StampedLinks } from './stamped-links.js';
 
-/** The links have no flow control, so a node with more than this outstanding uses the ring. */
+/** The links do not slow a sender down, so a node with more than this outstanding uses the ring. */
 export const MAX_DIRECT_BYTES = 32 * 1024;
 
 /** Brings this node's entries into its log, through the leader or the ring. Either way gets all that are missing, in order. */

@@ -1,12 +1,12 @@
 import { viewOf } from '../../../base/bytes.js';
 import type { Timer } from '../../../base/clock.js';
-import { Fifo } from '../../../base/fifo.js';
 import { MalformedMessage } from '../../../base/message-view.js';
 import type { EpochContext } from '../epoch.js';
 import { Fn } from '../wire.js';
 import { NO_BYTES, copyOf, decode, joined, lengthAt } from './messages.js';
 import type { Message } from './messages.js';
 import { RoundTrips } from './round-trips.js';
+import { SendWindow } from './send-window.js';
 
 /**
  * A datagram. `TO` is 0 in a unicast. With `NUMBER` 0 the payload is one message or none, and otherwise a part of the stream. `ECHO` is
@@ -17,19 +17,14 @@ const Field = { EPOCH: 0, TO: 8, NUMBER: 12, ACK: 20, SENT_AT: 28, ECHO: 36, QUO
 const DATAGRAM_BYTES = [8192, 1344, 1280, 1152, 1024, 512, 256];
 /** Over a longer time, the clocks' rates would distort a sample. */
 const MAX_ECHO_MS = 250;
-/** A link is impaired beyond this backlog, or when an acknowledgement is this late after two timeouts. */
-const MAX_BACKLOG_BYTES = 512 * 1024;
-const MAX_SILENCE_MS = 100;
+/** The sender's window waits for acknowledgements, so that of more bytes is urgent. */
+const URGENT_ACK_BYTES = 1500;
+/** A multicast crosses every member's line, so it is the faster way only for a backlog of about one packet. */
+const MAX_FLUSH_BYTES = 1500;
 
 /** A copy is cheaper to read than a new DataView. */
 const receivedHeader = new Uint8Array(Field.PAYLOAD);
 const receivedView = viewOf(receivedHeader);
-
-interface Segment {
-  readonly number: number;
-  readonly payload: Uint8Array;
-  readonly sentAt: number;
-}
 
 export interface Peer {
   readonly node: number;
@@ -42,35 +37,23 @@ class Link implements Peer {
   readonly roundTrips = new RoundTrips();
   quorumMs = Infinity;
   queued: Uint8Array[] = [];
-  readonly unacknowledged = new Fifo<Segment>();
-  backlogBytes = 0;
-  /** The numbers of the last segments that were sent, multicast, and received in order. */
-  sent = 0;
-  multicast = 0;
+  readonly window = new SendWindow(this.roundTrips);
+  /** The number of the last segment that was received in order. */
   received = 0;
   readonly outOfOrder = new Map<number, Uint8Array>();
   /** The beginning of a message, and the bytes that it lacks. */
   readonly partial: Uint8Array[] = [];
   missingBytes = 0;
   ackDueAt = Infinity;
+  bytesSinceAck = 0;
   /** The latest datagram's time on the peer's clock, and that of its arrival until it is echoed. */
   stamp = -Infinity;
   arrivedAt = -Infinity;
 
   constructor(readonly node: number) {}
-
-  /** The oldest segment that may be lost. */
-  get atRisk(): Segment | undefined {
-    const { unacknowledged, multicast, sent } = this;
-    return unacknowledged.at(Math.max(0, unacknowledged.length - (sent - multicast)));
-  }
-
-  get timesOutAt(): number {
-    return (this.atRisk?.sentAt ?? Infinity) + this.roundTrips.timeoutMs;
-  }
 }
 
-/** A reliable, ordered stream of messages to each member of an epoch. The ring carries the datagrams that are not acknowledged in time. */
+/** A reliable, ordered stream of messages to each member of an epoch. The ring carries it to a member that has fallen silent. */
 export class Links {
   /** This node's quorum time, which each datagram announces. */
   quorumMs = Infinity;
@@ -82,11 +65,12 @@ export class Links {
   /** A flush follows. */
   private isDeliveringOwn = false;
   private dueAt = Infinity;
+  private drained: (() => void) | undefined;
   private readonly timer: Timer;
   private readonly nextTurn: Timer;
 
   constructor(
-    private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock' | 'ring' | 'outbox'>,
+    private readonly context: Pick<EpochContext<unknown>, 'nodeId' | 'clock' | 'ring' | 'outbox' | 'counters'>,
     epoch: number,
     members: readonly number[],
     private readonly deliver: (message: Message, sender: number) => void,
@@ -113,10 +97,7 @@ export class Links {
 
   get isImpaired(): boolean {
     const now = this.context.clock.now();
-    for (const { unacknowledged, backlogBytes, roundTrips } of this.links.values()) {
-      const silentMs = now - (unacknowledged.at(0)?.sentAt ?? now);
-      if (backlogBytes > MAX_BACKLOG_BYTES || silentMs > MAX_SILENCE_MS + 2 * roundTrips.timeoutMs) return true;
-    }
+    for (const { window } of this.links.values()) if (window.isBehind(now)) return true;
     return !this.hasUnicasts;
   }
 
@@ -163,7 +144,15 @@ export class Links {
   /** Each member gets all messages so far before this node's next ordered message. */
   flushToRing(): void {
     this.flush();
-    for (const link of this.links.values()) this.multicastAtRisk(link);
+    for (const link of this.links.values()) this.multicastBacklog(link);
+  }
+
+  /** Like `flushToRing`, but waits until the links have carried all but a short rest. It replaces an earlier call. */
+  drain(done: () => void, mayWait: boolean): void {
+    this.drained = done;
+    if (mayWait) this.flush();
+    else this.flushToRing();
+    this.finishDrain();
   }
 
   receive(datagram: Uint8Array, sender: number): void {
@@ -174,29 +163,36 @@ export class Links {
     if (link === undefined || (to !== 0 && to !== this.context.nodeId)) return;
     const now = this.context.clock.now();
     this.readHeader(link, receivedView, now, to === 0);
+    this.finishDrain();
     const number = receivedView.getFloat64(Field.NUMBER, true);
     if (number === 0) {
       if (datagram.length > Field.PAYLOAD) this.deliver(decode(datagram, Field.PAYLOAD), sender);
       return;
     }
-    link.ackDueAt = Math.min(link.ackDueAt, now + link.roundTrips.ackDelayMs);
+    link.bytesSinceAck += datagram.length;
+    const isUrgent = link.bytesSinceAck > URGENT_ACK_BYTES || link.outOfOrder.size > 0;
+    link.ackDueAt = Math.min(
+      link.ackDueAt,
+      now + (isUrgent ? link.roundTrips.urgentAckDelayMs : link.roundTrips.ackDelayMs),
+    );
     if (number > link.received) this.accept(link, number, copyOf(datagram.subarray(Field.PAYLOAD)));
     this.wakeAt(link.ackDueAt);
   }
 
   remove(node: number): void {
     this.links.delete(node);
+    this.finishDrain();
   }
 
   close(): void {
     this.links.clear();
     this.own = [];
+    this.drained = undefined;
     this.timer.stop();
     this.nextTurn.stop();
   }
 
   private readHeader(link: Link, header: DataView, now: number, isUnicast: boolean): void {
-    const { unacknowledged } = link;
     const quorumMs = header.getFloat64(Field.QUORUM_MS, true);
     const stamp = header.getFloat64(Field.SENT_AT, true);
     if (stamp >= link.stamp) {
@@ -208,9 +204,9 @@ export class Links {
     if (!isUnicast) return;
     const echo = header.getFloat64(Field.ECHO, true);
     if (!Number.isNaN(echo)) link.roundTrips.measured(Math.max(0, now - echo), now);
-    const ack = header.getFloat64(Field.ACK, true);
-    while (unacknowledged.length > 0 && unacknowledged.at(0)!.number <= ack)
-      link.backlogBytes -= unacknowledged.shift()!.payload.length;
+    link.window.acknowledged(header.getFloat64(Field.ACK, true), now);
+    if (link.window.showsLoss(echo)) this.repair(link, now);
+    this.sendWaiting(link, now);
   }
 
   private accept(link: Link, number: number, payload: Uint8Array): void {
@@ -243,17 +239,35 @@ export class Links {
 
   private transmit(link: Link): void {
     const bytes = joined(link.queued);
-    const sentAt = this.context.clock.now();
+    const now = this.context.clock.now();
     this.payloadBytes ||=
       (DATAGRAM_BYTES.find((size) => this.fits(new Uint8Array(size))) ?? DATAGRAM_BYTES.at(-1)!) - Field.PAYLOAD;
     link.queued = [];
-    link.backlogBytes += bytes.length;
-    for (let at = 0; at < bytes.length; at += this.payloadBytes) {
-      const payload = bytes.length <= this.payloadBytes ? bytes : bytes.subarray(at, at + this.payloadBytes);
-      link.unacknowledged.push({ number: ++link.sent, payload, sentAt });
-      this.unicast(link, link.sent, payload);
+    for (let at = 0; at < bytes.length; at += this.payloadBytes)
+      link.window.add(bytes.length <= this.payloadBytes ? bytes : bytes.subarray(at, at + this.payloadBytes), now);
+    this.sendWaiting(link, now);
+  }
+
+  private sendWaiting(link: Link, now: number): void {
+    for (let segment; (segment = link.window.next(now)) !== undefined;)
+      this.unicast(link, segment.number, segment.payload);
+    this.wakeAt(link.window.timesOutAt);
+  }
+
+  private repair(link: Link, now: number): void {
+    for (const { number, payload } of link.window.repeat(now)) {
+      this.context.counters.repairs++;
+      this.unicast(link, number, payload);
     }
-    this.wakeAt(link.timesOutAt);
+  }
+
+  private finishDrain(): void {
+    const { drained } = this;
+    if (drained === undefined) return;
+    for (const { window } of this.links.values()) if (window.backlogBytes > MAX_FLUSH_BYTES) return;
+    this.drained = undefined;
+    this.flushToRing();
+    drained();
   }
 
   /** The ring checks a unicast to this node, and drops it. */
@@ -265,13 +279,14 @@ export class Links {
   private unicast(link: Link, number: number, payload: Uint8Array): void {
     this.context.ring.unicast?.(link.node, Fn.DATAGRAM, this.fill(link, 0, number, payload));
     if (link.queued.length === 0) link.ackDueAt = Infinity;
+    link.bytesSinceAck = 0;
     link.arrivedAt = -Infinity;
   }
 
-  private multicastAtRisk(link: Link): void {
-    for (let segment; (segment = link.atRisk) !== undefined;) {
-      link.multicast = segment.number;
-      this.context.outbox.send(Fn.DATAGRAM, this.fill(link, link.node, segment.number, segment.payload).slice());
+  private multicastBacklog(link: Link): void {
+    for (const { number, payload } of link.window.takeAll()) {
+      this.context.counters.multicasts++;
+      this.context.outbox.send(Fn.DATAGRAM, this.fill(link, link.node, number, payload).slice());
     }
   }
 
@@ -302,11 +317,13 @@ export class Links {
     for (const link of this.links.values()) {
       if (link.ackDueAt <= now && link.queued.length > 0) this.transmit(link);
       if (link.ackDueAt <= now) this.unicast(link, 0, NO_BYTES);
-      if (link.timesOutAt <= now) {
+      if (link.window.timesOutAt <= now) {
         link.roundTrips.timedOut();
-        this.multicastAtRisk(link);
+        if (link.window.isSilent(now)) this.multicastBacklog(link);
+        else this.repair(link, now);
       }
-      this.wakeAt(Math.min(link.ackDueAt, link.timesOutAt));
+      this.wakeAt(Math.min(link.ackDueAt, link.window.timesOutAt));
     }
+    this.finishDrain();
   }
 }

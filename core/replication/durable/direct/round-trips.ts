@@ -27,6 +27,11 @@ export class RoundTrips {
     return this.shortestMs + (this.loss > TOLERATED_LOSS ? this.loss * this.timeoutMs : 0);
   }
 
+  /** On a LAN the usual delay is short, and saves a datagram. */
+  get urgentAckDelayMs(): number {
+    return this.ackDelayMs > MIN_ACK_DELAY_MS ? 0 : this.ackDelayMs;
+  }
+
   measured(roundTripMs: number, now: number): void {
     if (this.samples >= WINDOW_SAMPLES && now >= this.windowEndsAt) {
       this.earlierMs = this.recentMs;

@@ -7,6 +7,7 @@ const inReplica = mutationsOf('direct', 'core/replication/durable', 'durable-hop
 const speed = mutationsOf('direct', FOLDER, 'durable-hops', ['hops: ']);
 const executor = mutationsOf('direct', 'core/coordination/defined', 'executor', ['executor: a call waits']);
 const soleWriter = mutationsOf('direct', FOLDER, 'sole-writer', ['sole writer: ']);
+const fullLine = mutationsOf('direct', 'core', 'full-line', ['full line: ']);
 const PATH = 'direct-path.ts';
 const READS = 'read-index.ts';
 
@@ -15,9 +16,9 @@ export const directMutations: readonly Mutation[] = [
   rule(
     'ends-a-term-before-its-entries',
     "all members have a term's entries at its end",
-    PATH,
-    'this.links.flushToRing();',
-    '',
+    'links.ts',
+    'this.flushToRing();\n    drained();',
+    'drained();',
   ),
   rule('appends-after-its-term', 'a leader stops before it ends its term', PATH, ' && !this.isEnding;', ';'),
   rule(
@@ -46,10 +47,10 @@ export const directMutations: readonly Mutation[] = [
   ),
   rule(
     'loses-datagrams',
-    'the ring carries a lost datagram',
+    'a lost datagram is repeated',
     'links.ts',
-    'timedOut();\n        this.multicastAtRisk(link);',
-    'timedOut();\n        link.multicast = link.sent;',
+    'else this.repair(link, now);',
+    'else link.window.takeAll();',
   ),
   rule(
     'commits-one-report',
@@ -111,7 +112,7 @@ export const directMutations: readonly Mutation[] = [
   speed(
     'ignores-a-silent-member',
     'the ring orders while a member is silent',
-    'links.ts',
+    'send-window.ts',
     'MAX_SILENCE_MS = 100;',
     'MAX_SILENCE_MS = Infinity;',
   ),
@@ -128,6 +129,27 @@ export const directMutations: readonly Mutation[] = [
     'links.ts',
     'if (link.queued.length === 0) link.ackDueAt',
     'link.ackDueAt',
+  ),
+  fullLine(
+    'has-no-window',
+    'a link sends what its line can queue',
+    'replication/durable/direct/send-window.ts',
+    'FIRST_WINDOW_BYTES = 40 * 1024',
+    'FIRST_WINDOW_BYTES = 512 * 1024',
+  ),
+  fullLine(
+    'multicasts-its-backlog',
+    'the links drain before a term ends',
+    'replication/durable/direct/links.ts',
+    'MAX_FLUSH_BYTES = 1500',
+    'MAX_FLUSH_BYTES = Infinity',
+  ),
+  fullLine(
+    'numbers-any-bytes',
+    'the token paces long frames on a slow line',
+    'totem/srp/byte-window.ts',
+    'frameBytes > PACKET_BYTES',
+    'false',
   ),
   executor(
     'keeps-a-distant-executor',

@@ -3,6 +3,7 @@ import type { Mutation } from '../mutation.js';
 
 const flapping = mutationsOf('flapping', 'core', 'flapping', ['flapping']);
 const diagnosis = mutationsOf('diagnosis', 'core/totem/failure', 'diagnosis', ['diagnosis']);
+const lossy = mutationsOf('lossy', 'core/totem/srp', 'lossy-node', ['lossy node: ']);
 const DAMPING = 'totem/failure/flap-damping.ts';
 const REPORTS = 'health-reports.ts';
 
@@ -56,4 +57,19 @@ export const faultyNodeMutations: readonly Mutation[] = [
   diagnosis('no-stalls', 'a slow node is named', REPORTS, 'MAX_STALL_MS = 1500', 'MAX_STALL_MS = 0'),
   diagnosis('pause-is-slow', 'one pause makes no node slow', REPORTS, 'MAX_STALL_MS = 1500', 'MAX_STALL_MS = 9000'),
   diagnosis('never-ends', 'the reports end', REPORTS, 'asks: now < this.asksUntil', 'asks: true'),
+  lossy(
+    'late-joins',
+    'the JOINs of a departed node break no ring',
+    'membership.ts',
+    'this.isFromDepartedNode(join)',
+    'false',
+  ),
+  lossy('returns-early', 'the node waits for a full-size frame', 'excluded-nodes.ts', 'this.excludeAll();', ';'),
+  lossy(
+    'always-admitted',
+    'a node that keeps failing has to wait',
+    'excluded-nodes.ts',
+    ' || this.keepsFailingToReceive(from)',
+    '',
+  ),
 ];

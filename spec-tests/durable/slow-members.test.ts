@@ -1,0 +1,47 @@
+// @simulation
+import { expect } from 'chai';
+import { connect } from '../../core/coordination/client/index.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { FULL_LINES, runFullLine } from '../sim/mutations/full-line-run.js';
+import { runLossyNode } from '../sim/mutations/lossy-node-run.js';
+
+describe('a member with a bad line', () => {
+  for (const [at, { megabits, queueMs, writers, bytes }] of FULL_LINES.entries()) {
+    it(`is not flooded by ${writers} writers of ${bytes} bytes, at ${megabits} Mbit/s with a queue of ${queueMs} ms`, async () => {
+      expect((await runFullLine(at + 1)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const seed of [1, 2, 3, 4, 5, 31]) {
+    it(`leaves the others their ring at 30 % loss, with seed ${seed}`, async () => {
+      expect((await runLossyNode(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  it('shows in the statistics, which name the sequencer and the leader', async () => {
+    const cluster = new SimulatedCluster({ nodes: [1, 2, 3] });
+    cluster.start();
+    await cluster.formed(1, 2, 3);
+    const client = await cluster.settled(connect(cluster.program(2)));
+    const repeat = async (call: () => Promise<unknown>): Promise<void> => {
+      for (let count = 0; count < 80; count++) await cluster.settled(call());
+    };
+    const direct = (node: number) => cluster.node(node).host.service('coordination')!.durability!.status.direct!;
+    const ring = (node: number) => cluster.node(node).ringCounters.ring;
+    await repeat(() => client.topic('news').publish(0));
+    expect([1, 2, 3].map((node) => ring(node).sequencer)).to.deep.equal([2, 2, 2]);
+    expect(ring(1).sequencerChanges).to.be.above(0);
+    await repeat(() => client.map.set('key', 0));
+    for (const node of [1, 2, 3]) expect(direct(node)).to.include({ leader: 2, repairs: 0 });
+    expect(direct(1).leaderChanges).to.be.above(0);
+
+    cluster.block([2], [3]);
+    await cluster.settled(client.map.set('key', 1));
+    await cluster.run(50);
+    expect(direct(2).repairs).to.be.within(1, 10);
+    const { multicasts } = direct(2);
+    await cluster.run(200);
+    expect(direct(2).multicasts).to.be.above(multicasts);
+    cluster.close();
+  });
+});
