@@ -28,13 +28,13 @@ export async function claimStateDirectory(claimant: Claimant, log: Logger): Prom
       const risk = 'A second process with this directory would destroy the state: use a file system with locks';
       log.log('warning', `node ${owner.nodeId} cannot lock ${directory} (${lock.unsupported}). ${risk}`);
     }
-    const { adopts, needsRecord, warnings } = await ownershipOf(claimant);
+    const { adopts, obsolete = [], needsRecord, warnings } = await ownershipOf(claimant);
     if (adopts !== undefined) {
       await lock.hold();
       if (kind === 'embedded') await adopt(claimant, adopts);
       else await new StateLock(directory, adopts.nodeId).during(() => adopt(claimant, adopts));
     } else if (needsRecord) {
-      await record(claimant, lock).catch((error: unknown) =>
+      await record(claimant, lock, obsolete).catch((error: unknown) =>
         log.log(
           'warning',
           `node ${owner.nodeId} cannot record itself in ${directory} before its next start: ${messageOf(error)}`,
@@ -49,8 +49,9 @@ export async function claimStateDirectory(claimant: Claimant, log: Logger): Prom
   }
 }
 
-async function record({ directory, owner }: Claimant, lock: StateLock): Promise<void> {
+async function record({ directory, owner }: Claimant, lock: StateLock, obsolete: readonly string[]): Promise<void> {
   await lock.hold();
+  for (const name of obsolete) await rename(join(directory, name), join(directory, name + replacedSuffix()));
   // Whoever has created the directory may not have synced it.
   syncParentOf(directory);
   await writeOwner(directory, owner);

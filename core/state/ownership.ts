@@ -22,6 +22,8 @@ export interface Claimant {
 export interface Ownership {
   /** The id whose files it takes over, and the logs of that id that have been used. */
   readonly adopts?: { readonly nodeId: number; readonly logs: readonly StoredLog[] };
+  /** The names of unused logs from another cluster, which would wait for that cluster's voters. */
+  readonly obsolete?: readonly string[];
   readonly needsRecord: boolean;
   readonly warnings: readonly string[];
 }
@@ -54,7 +56,16 @@ class Inspection {
     if (recorded !== undefined && (recorded.cluster !== owner.cluster || recorded.name !== owner.name))
       await this.checkRenaming(recorded);
     const adopts = await this.formerState(recorded?.formerId);
-    return { ...(adopts && { adopts }), needsRecord, warnings: [...this.warnings] };
+    const isReused =
+      recorded !== undefined &&
+      recorded.cluster !== owner.cluster &&
+      (await this.usedLogsOf(owner.nodeId)).length === 0;
+    return {
+      ...(adopts && { adopts }),
+      ...(isReused && { obsolete: this.logsOf(owner.nodeId) }),
+      needsRecord,
+      warnings: [...this.warnings],
+    };
   }
 
   /** The log names its voters by id, so the names of a node and of a whole cluster may change. */

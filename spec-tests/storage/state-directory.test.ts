@@ -45,6 +45,7 @@ describe('a state directory', () => {
     for (const node of nodes) cluster.start(node);
     await cluster.until(() => cluster.durability(1).status.state === 'serving', 'service');
     if (isUsed) await cluster.settled(new JournalHistory(expect.fail).append(cluster.client(1), { text: 'a' }));
+    else await cluster.leave(nodes.at(-1)!);
     await cluster.run(500);
     mkdirSync(join(directory, 'journal.node1.durable'));
     for (const [path, bytes] of cluster.disk(1).volume.contents())
@@ -98,9 +99,11 @@ describe('a state directory', () => {
     await storeLog([1, 2, 3], false);
     await claim(1, [1, 2, 3]);
     await unlock();
-    await claim(1, [1], 'daemon', 'other');
-    await unlock();
     await claim(7, [2, 3, 7]);
+    await unlock();
+    expect(logs()).to.have.length(1);
+    await claim(1, [1], 'daemon', 'other');
+    expect(logs()).to.deep.equal([]);
     expect(lines).to.deep.equal([]);
   });
 

@@ -69,6 +69,7 @@ export class Candidacy<S> {
       ...this.sources.founding.report(),
       ...(this.copy.charter && { charter: this.copy.charter }),
       knowsCharters: true,
+      hasJoined: this.copy.hasJoined,
       round: this.sources.rounds.current!,
       member: {
         node: context.nodeId,

@@ -7,8 +7,9 @@ import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
 import { configuredVoters, nextVoters } from './next-voters.js';
 import type { ElectingRing, Succession } from './next-voters.js';
+import { asMembersOf, haveNothingToLose } from './reused-hosts.js';
 import { allOf, among, isQuorum, meetsEveryMajority, nodeOf } from './voters.js';
-import { ELECTION_VERSION, EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
+import { EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
 import type { EpochStart, Report } from './wire.js';
 
 /** A history remembers this many of those that it replaces. */
@@ -37,19 +38,20 @@ export interface Plan {
  * the reason for which the ring cannot serve. The first of these that applies decides whose data survives:
  *
  * 1. The members continue a history if they are certain to have all its committed changes.
- * 2. The operator has accepted a loss, so the latest log on the ring begins a new history.
- * 3. A majority that has never had an epoch founds a cluster, empty or from a backup. A charter names other founders.
+ * 2. All listed nodes are present and have stored nothing, so they begin a new history.
+ * 3. The operator has accepted a loss, so the latest log on the ring begins a new history.
+ * 4. A majority that has never had an epoch founds a cluster, empty or from a backup. A charter names other founders.
  *
  * @param ringMembers includes the members that do not run the service
  */
 export function elect(service: string, ringMembers: readonly number[], all: readonly Report[]): Plan | Availability {
   const loaded = all.filter(({ loading }) => !loading);
   const reports = knowRule(loaded) ? loaded : loaded.map(withoutTieRule);
-  const isUpgraded = all.every(({ electionVersion }) => electionVersion >= ELECTION_VERSION);
+  const isUpgraded = all.every(({ electionVersion }) => electionVersion > 0);
   const ring = { nodes: ringMembers, reports, isUpgraded };
-  if (reports.some(({ quorate }) => !quorate)) return electAmongQuorate(ring);
+  if (reports.some(({ quorate }) => !quorate)) return electAmongQuorate(ring, all);
 
-  const continued = continuation(reports);
+  const continued = continuation(reports, all);
   if (continued !== undefined) return planOf(ring, continued);
   // Everything below begins a history or asks the operator to, and an unread disk may make that unnecessary.
   const loading = all.filter((report) => report.loading).map(nodeOf);
@@ -57,6 +59,8 @@ export function elect(service: string, ringMembers: readonly number[], all: read
     return recovering(`the state is being read from disk on ${nodeList(loading)}`);
 
   const histories = rivalHistories(reports);
+  if (histories.length > 0 && haveNothingToLose(reports) && hasMajority(reports))
+    return planOf(ring, { occasion: 'new', holder: holderOf(histories[0]!), members: reports, replacesNothing: true });
   const accepting = reports.find(({ acceptsLoss }) => acceptsLoss);
   // Among several histories, the operator chooses by the node on which the loss is accepted.
   const kept =
@@ -67,8 +71,9 @@ export function elect(service: string, ringMembers: readonly number[], all: read
   const holder = holderOf(kept);
   if (accepting !== undefined) return planOf(ring, { occasion: 'accept loss', holder, members: reports });
   if (holder.voters.length === 0) return found(service, ring, holder);
-  if (isElectable(holder, reports.map(withDeviceVote))) return AWAITING_DEVICE;
-  const lost = reports.filter(({ metadata }) => !metadata.intact);
+  const members = asMembersOf(holder.history!, reports, all);
+  if (isElectable(holder, members.map(withDeviceVote))) return AWAITING_DEVICE;
+  const lost = members.filter(({ metadata }) => !metadata.intact);
   const latest = kept.filter(({ last }) => comparePositions(last, holder.last) === 0);
   const latestAnnouncements = latest.map(({ member }) => member.announcement);
   return { ...waitingFor(service, ring, holder.voters, lost), latestAnnouncements };
@@ -78,13 +83,13 @@ export function elect(service: string, ringMembers: readonly number[], all: read
  * The members can disagree about quorum, because each has its own tie breaker and its own vote of the quorum device. The quorate ones
  * go on if they could do so with the others absent.
  */
-function electAmongQuorate(ring: ElectingRing): Plan | Availability {
+function electAmongQuorate(ring: ElectingRing, all: readonly Report[]): Plan | Availability {
   const quorate = ring.reports.filter((report) => report.quorate);
   const others = ring.reports.filter((report) => !report.quorate);
   if (quorate.length === 0) return NO_QUORUM;
   // A device decides between rings. It may vote for both halves of this one.
   const isDeviceShared = others.some(({ tieVote }) => tieVote !== TieVote.NONE);
-  const continued = continuation(isDeviceShared ? quorate.map(withoutDeviceVote) : quorate);
+  const continued = continuation(isDeviceShared ? quorate.map(withoutDeviceVote) : quorate, all);
   const hidesState = isUsed(others) && !isUsed(quorate);
   if (ring.isUpgraded && continued !== undefined && !hidesState) return planOf(ring, continued);
   const nodes = nodeList(others.map(nodeOf));
@@ -92,9 +97,11 @@ function electAmongQuorate(ring: ElectingRing): Plan | Availability {
 }
 
 /** The history that these members can continue without a loss, unless there is none, or more than one with data. */
-function continuation(reports: readonly Report[]): Succession | undefined {
+function continuation(reports: readonly Report[], all: readonly Report[]): Succession | undefined {
   const histories = rivalHistories(reports);
-  const electable = histories.filter((group) => isElectable(holderOf(group), followersOf(group, histories, reports)));
+  const electable = histories.filter((group) =>
+    isElectable(holderOf(group), asMembersOf(group[0]!.history!, followersOf(group, histories, reports), all)),
+  );
   // Unused histories have nothing to lose: nodes without a nodelist each begin one before they meet.
   const isAmbiguous = electable.length > 1 && electable.some(isUsed);
   const [chosen] = electable;
@@ -102,21 +109,24 @@ function continuation(reports: readonly Report[]): Succession | undefined {
   // The state of another history is overwritten only on the operator's command.
   const followers = followersOf(chosen, histories, reports);
   const members = reports.filter((report) => report.acceptsLoss || followers.includes(report));
-  return { occasion: 'continue', holder: holderOf(chosen), members };
+  return { occasion: 'continue', holder: holderOf(chosen), members: asMembersOf(chosen[0]!.history!, members, all) };
 }
 
 /** A founding needs a majority of each member's nodelist. Without a backup, no member may know of an earlier state. */
 function found(service: string, ring: ElectingRing, holder: Report): Plan | Availability {
   const { reports } = ring;
   const needed = reports.map((report) => configuredVoters(report, reports));
-  const hasMajority = needed.every((voters) => isQuorum(voters, among(reports)));
   const mayHideState = holder.history === undefined && reports.some(({ damaged }) => damaged);
   const chartered = holder.history === undefined && !mayHideState ? charteredHistory(reports) : undefined;
   if (chartered === 'wait') return recovering('the members are creating the state');
   if (chartered !== undefined) return planOf(ring, { occasion: 'new', holder, members: reports, chartered });
-  if (hasMajority && !mayHideState) return planOf(ring, { occasion: 'new', holder, members: reports });
-  const delay = hasMajority ? foundingDelay(service, reports, ring.nodes) : undefined;
+  if (hasMajority(reports) && !mayHideState) return planOf(ring, { occasion: 'new', holder, members: reports });
+  const delay = hasMajority(reports) ? foundingDelay(service, reports, ring.nodes) : undefined;
   return delay ?? waitingFor(service, ring, needed, reports.filter(isDamaged));
+}
+
+function hasMajority(reports: readonly Report[]): boolean {
+  return reports.every((report) => isQuorum(configuredVoters(report, reports), among(reports)));
 }
 
 function conflictOf(service: string, histories: readonly Report[][]): Availability {
@@ -238,7 +248,9 @@ function planOf(ring: ElectingRing, succession: Succession): Plan {
     committed: holder.committed,
     loggedGeneration: holder.loggedGeneration,
     start: {
-      history: first ? (succession.chartered ?? newHistory(nonce, members)) : holder.history!,
+      history: first
+        ? (succession.chartered ?? newHistory(nonce, succession.replacesNothing ? [] : members))
+        : holder.history!,
       voters,
       members: members.map(({ member }) => member),
       generation: Math.min(...members.map(({ generation }) => generation)),

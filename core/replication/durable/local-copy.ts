@@ -42,6 +42,8 @@ export class LocalCopy<S> {
   damage: string | undefined;
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
+  /** See `Report.hasJoined`. */
+  hasJoined = false;
   isRingForming = true;
   /** The log has caught up in memory only. As a voter, this node would hold up all commits until it is on disk. */
   isStoring = false;
@@ -164,6 +166,7 @@ export class LocalCopy<S> {
 
   /** The log has become that of an epoch. */
   joined(): void {
+    this.hasJoined = true;
     this.hasDiverged = false;
     if (this.seenHistory === undefined) return;
     this.seenHistory = undefined;
@@ -189,7 +192,15 @@ export class LocalCopy<S> {
     const { metadata, machine } = this;
     const { promised, intact, restored, backup } = metadata;
     const common = {
-      metadata: { promised, intact, restored, backup, skipped: [], stopped: '' },
+      metadata: {
+        promised,
+        intact,
+        restored,
+        backup,
+        skipped: [],
+        stopped: '',
+        ...(this.seenHistory !== undefined && { seenHistory: this.seenHistory }),
+      },
       damaged: this.damage !== undefined,
       last: this.log.last,
       committed: machine.committed,

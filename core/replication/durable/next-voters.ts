@@ -21,6 +21,8 @@ export interface Succession {
   readonly members: readonly Report[];
   /** The new history, if a charter names it. */
   readonly chartered?: History;
+  /** A node that is no longer listed may have used the members' histories, and must not be overwritten if it returns. */
+  readonly replacesNothing?: boolean;
 }
 
 /** The ring on which an election takes place. */

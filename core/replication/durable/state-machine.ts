@@ -15,6 +15,7 @@ import type { History, Member, Voters } from './messages.proto.js';
 import { absentNodes } from './operations.js';
 import type { DurableService } from './service.js';
 import type { StagedSnapshot } from './snapshots.js';
+import { isUse } from './usage.js';
 import { sameVoters } from './voters.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf } from './wire.js';
 import type { EpochStart } from './wire.js';
@@ -193,7 +194,7 @@ export class StateMachine<S> implements CurrentEntry {
     for (let index = this.applied + 1; index <= this.log.lastIndex; index++) {
       const entry = this.log.entry(index);
       if (u32At(entry, EntryField.KIND) !== EntryKind.START) {
-        used = true;
+        used ||= isUse(this.service.name, entry);
         continue;
       }
       const start = startOf(entry);
@@ -213,12 +214,12 @@ export class StateMachine<S> implements CurrentEntry {
   }
 
   /** Replaces the state with a snapshot at `index`. Those who wait for a snapshot get one of the new state. */
-  install({ header, state, deadlines }: StagedSnapshot<S>, index: number): void {
+  install({ header, state, deadlines, use }: StagedSnapshot<S>, index: number): void {
     const waiting = this.copying?.waiting ?? [];
     this.unfinished.clear();
     this.copying = undefined;
     const { stopped, ...rest } = header!;
-    this.header = rest;
+    this.header = { ...rest, used: use.isUsed(header!) };
     this.stopped ??= stopped;
     this.start = header!.start && checkedStart(header!.start);
     this.applied = this.committed = index;
@@ -241,6 +242,7 @@ export class StateMachine<S> implements CurrentEntry {
     const header = SnapshotHeader.encode({
       ...this.header,
       ...(start && { start: { ...start, members: start.members.filter(({ node }) => participants.has(node)) } }),
+      ignoresBookkeeping: true,
       deadlines: expiries.size,
       time: expiries.header(),
       absent: this.nodes.filter(({ node }) => !participants.has(node)),
@@ -358,7 +360,7 @@ export class StateMachine<S> implements CurrentEntry {
     const node = u32At(entry, EntryField.NODE);
     if (node === this.nodeId && u32At(entry, EntryField.RUN) === this.service.run)
       this.listener.ownEntry(u32At(entry, EntryField.NUMBER));
-    this.header.used = true;
+    this.header.used ||= isUse(this.service.name, entry);
     if (this.skips(0)) return this.service.skip(kind, entry.subarray(ENTRY_HEADER_BYTES), this.revision);
     this.service.apply(kind, node, entry.subarray(ENTRY_HEADER_BYTES), this.revision);
   }

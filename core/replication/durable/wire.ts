@@ -34,7 +34,7 @@ export const Fn = {
 /** Release 0.3 ignores the barriers of other nodes, whereas it would warn of a new function. */
 export const COMPARISON = -1;
 /** All members must compute the same election, so a new rule applies only when each of them reports its version. */
-export const ELECTION_VERSION = 1;
+export const ELECTION_VERSION = 2;
 /** An `ACK` with this epoch says that its sender's catch-up has progressed. Release 0.4.0 ignores it, like any of another epoch. */
 export const NO_EPOCH = 0;
 /** A member that has diverged reports this run, which no engine has. All releases then release what its clients own. */

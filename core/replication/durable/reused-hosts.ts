@@ -1,0 +1,38 @@
+import type { History } from './messages.proto.js';
+import { among } from './voters.js';
+import type { Report } from './wire.js';
+
+/* The election's rules for unused logs that an earlier cluster has left. All members must know them. */
+
+const SINCE_VERSION = 2;
+
+function knowRules(reports: readonly Report[]): boolean {
+  return reports.every(({ electionVersion }) => electionVersion >= SINCE_VERSION);
+}
+
+/**
+ * Whether the members may begin a new history although their logs name other voters, or voters that have lost their disks. A member
+ * may have missed all changes, so it takes every listed node to show that there is nothing to wait for.
+ */
+export function haveNothingToLose(reports: readonly Report[]): boolean {
+  const present = among(reports);
+  const isBlank = ({ used, damaged, metadata, charter }: Report): boolean =>
+    !used && !damaged && metadata.seenHistory === undefined && charter === undefined;
+  // The voters of a node that has kept running are of this cluster, even if a reload has taken them off the nodelist.
+  const missesNobody = ({ configured, voters, hasJoined }: Report): boolean =>
+    [configured, ...(hasJoined || configured.nodes.length === 0 ? voters : [])].every(({ nodes }) =>
+      nodes.every(present),
+    );
+  return knowRules(reports) && reports.every((report) => isBlank(report) && missesNobody(report));
+}
+
+/** A host from another cluster may have a voter's id, but has none of that voter's changes. It counts as one that has lost its disk. */
+export function asMembersOf(history: History, reports: readonly Report[], all: readonly Report[]): readonly Report[] {
+  if (!knowRules(all)) return reports;
+  const related = [history.id, ...history.replaces];
+  return reports.map((report) => {
+    // A founding that was never committed is part of this cluster's past.
+    const isReused = !report.used && report.committed > 0 && !related.includes(report.history?.id ?? history.id);
+    return isReused ? { ...report, metadata: { ...report.metadata, intact: false } } : report;
+  });
+}
