@@ -29,6 +29,13 @@ export async function acceptLoss(host: PluginHost, name: string, keep = false): 
 
 function acceptIn(host: PluginHost, name: string, keep: boolean): Promise<string> {
   return new Promise((resolve, reject) => {
+    const named = host.service(name);
+    if (named?.running === true && named.engine.acceptMissedChanges !== undefined)
+      return named.runCallback('accepting a loss', () => {
+        const refusal = named.engine.acceptMissedChanges!();
+        if (refusal === undefined) resolve(`service ${name} goes on with the state of this ring`);
+        else reject(new Error(`service ${name} has not accepted a loss: ${refusal}`));
+      });
     const service = durableService(host, name);
     const { durability } = service;
     if (!service.running) throw new Error(`service ${name} has failed; first run: chorale plugin restart ${name}`);

@@ -107,6 +107,8 @@ export interface ServiceEngine {
   drainNode?(done: (problem?: string) => void): void;
   /** The node leaves the fence domain only with `none` or `frozen`, and unfences itself only with `none`. Default: `none`. */
   readonly localWork?: LocalWork;
+  /** @internal `chorale accept-loss` for an engine that stores its state itself. Returns the reason if it refuses. */
+  acceptMissedChanges?(): string | undefined;
   /** Ends a drain, also an unfinished one. */
   resumeNode?(): void;
   /** The current step of `drainNode` or `prepareStop`, as a clause. Each new text is progress, and starts `stopTimeoutMs` again. */

@@ -28,6 +28,7 @@ import type {
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
+import { Absence } from './local/absence.js';
 import { ServiceCarriers } from './local/carrier.js';
 import { Configurations } from './local/configurations.js';
 import { absentFailures } from './local/derived-flags.js';
@@ -91,6 +92,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     () => !this.cluster.rules.has('maskedHashes'),
   );
   private readonly flags: FlagStore;
+  private readonly absence: Absence;
   private readonly executor: Executor;
   private readonly member: Member;
   private readonly loader: Loader;
@@ -133,6 +135,11 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.flags = new FlagStore(nodeId, context.store, this.clock, (version, hasFailed) =>
       this.command(NodeOperations.saved, { version, hasFailed }),
     );
+    this.absence = new Absence(
+      context,
+      () => this.cluster,
+      () => this.members,
+    );
     this.past = new History({
       ...{ nodeId, clock: this.clock, log: this.log, store: context.store },
       idOf: ({ timeMs, text }) => `${timeMs} ${text}`,
@@ -157,7 +164,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     });
     this.tools = new OriginalTools(context, this);
     this.member = new Member({
-      ...{ context, quorum, configurations, executor: this.executor, flags: this.flags },
+      ...{ context, quorum, configurations, executor: this.executor, flags: this.flags, absence: this.absence },
       cluster: () => this.cluster,
       originalNodes: () => this.tools.originalNodes((other) => this.ring.servicesOf?.(other)?.has(this.id) ?? true),
       introduce: (one) => this.command(NodeOperations.introduce, { ring: this.ringId, json: JSON.stringify(one) }),
@@ -219,6 +226,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
 
   start(): void {
     this.flags.load(this.log);
+    this.absence.load();
     this.past.load();
     this.executor.holdings.load();
     this.loader.start();
@@ -263,7 +271,19 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.member.leave(done);
   }
 
+  acceptMissedChanges(): string | undefined {
+    if (this.absence.awaited.length === 0) return 'it waits for no node';
+    if (!this.quorum.quorate) return 'this node is not quorate';
+    this.log.log(
+      'warning',
+      `Node ${this.nodeId} goes on without the changes of the absent nodes, as an operator has asked`,
+    );
+    this.absence.acceptLoss();
+    return undefined;
+  }
+
   override stop(): void {
+    this.absence.leave();
     this.past.flush();
     this.isolated();
     super.stop();

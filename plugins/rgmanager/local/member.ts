@@ -7,6 +7,7 @@ import { lostNodes } from '../model/membership.js';
 import type { Introduction } from '../model/membership.js';
 import { mergeFlags } from '../model/state.js';
 import type { Presence } from '../model/state.js';
+import type { Absence } from './absence.js';
 import type { Configurations } from './configurations.js';
 import { DerivedFlags } from './derived-flags.js';
 import type { Executor } from './executor.js';
@@ -30,6 +31,7 @@ export interface MemberDependencies {
   readonly configurations: Configurations;
   readonly executor: Executor;
   readonly flags: FlagStore;
+  readonly absence: Absence;
   cluster(): Cluster;
   /** The nodes on which the original rgmanager runs; undefined while that is unknown. */
   originalNodes(): readonly number[] | undefined;
@@ -116,6 +118,9 @@ export class Member {
     if (originals === undefined) return 'it is asking the other nodes whether they run the original rgmanager';
     if (originals.length > 0) return `the original rgmanager runs on ${names(originals)}: stop it`;
     if (fencing?.isExcluded === true) return 'it has been fenced: restart it';
+    const { awaited } = this.dependencies.absence;
+    if (awaited.length > 0)
+      return `services may have been disabled or changed while it was away: start ${names(awaited)}, or run "chorale accept-loss rgmanager"`;
     if (fencing !== undefined)
       return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
     const { nodes, hasServed } = cluster().state;
@@ -234,6 +239,7 @@ export class Member {
     const isLost = this.wasQuorate && !quorate;
     const isExcluded = this.fencing?.isExcluded === true;
     const isLate = !quorate && (this.isLeaving || context.clock.now() - this.startedAt >= QUORUM_GRACE_MS);
+    this.dependencies.absence.update();
     this.wasQuorate = quorate;
     this.wasExclusive = quorate && (this.wasExclusive || quorum.isExclusive());
     if (isLost) this.dependencies.quorumLost();

@@ -1,0 +1,70 @@
+// @simulation
+import { expect } from 'chai';
+import { acceptLoss } from '../../core/daemon/accept-loss.js';
+import { script, service } from './cluster.js';
+import type { ManagerCluster } from './cluster.js';
+import { useClusters } from './scenario.js';
+
+const PAIR = { nodes: 2, quorum: { two_node: 1, wait_for_all: 0 }, fenceDaemon: { startup_wait: '1' } };
+
+describe('rgmanager: a node that has stopped while its peer went on', () => {
+  const { started } = useClusters();
+
+  async function startsNothing(world: ManagerCluster): Promise<void> {
+    world.calls.length = 0;
+    world.start(2);
+    await world.cluster.run(8000);
+    expect(world.actions).to.deep.equal([]);
+    expect(world.engine().status.warnings.join()).to.match(/start n1, or run "chorale accept-loss rgmanager"/);
+  }
+
+  async function leftBehind(): Promise<ManagerCluster> {
+    const world = await started([service('web'), service('db')], PAIR);
+    await world.shutDown(2);
+    await world.settle();
+    await world.request('disable', 'web');
+    world.configure([service('web'), service('db', {}, script('moved'))], [1]);
+    await world.settle();
+    world.powerOff(1);
+    await startsNothing(world);
+    expect(world.fencings.map(({ node }) => node)).to.deep.equal([1]);
+    return world;
+  }
+
+  it('waits for that peer, also after another restart, and then follows its changes', async () => {
+    const world = await leftBehind();
+    await world.shutDown(2);
+    await startsNothing(world);
+    world.start(1);
+    await world.reaches('db', 'started');
+    expect(world.actions).to.deep.equal(['start script:moved on 1']);
+  });
+
+  it('starts its services when the operator accepts the loss, and does not ask again', async () => {
+    const world = await leftBehind();
+    const accept = (): Promise<string> => acceptLoss(world.cluster.node(2).host, 'rgmanager').catch(String);
+    await accept();
+    await world.reaches('web', 'started', 2);
+    expect(await accept()).to.contain('waits for no node');
+    world.powerOff(2);
+    world.start(2);
+    await world.reaches('web', 'started', 2);
+  });
+
+  it('starts alone after a power cut of both, once it has rejoined', async () => {
+    const world = await started([service('web')], PAIR);
+    await world.shutDown(2);
+    world.start(2);
+    await world.settle();
+    for (const nodeId of world.ids) world.powerOff(nodeId);
+    world.start(2);
+    await world.reaches('web', 'started', 2);
+  });
+
+  it('does not wait for a node that had no quorum of its own', async () => {
+    const world = await started([service('web')], { ...PAIR, nodes: 3, quorum: {} });
+    for (const nodeId of [3, 2, 1]) await world.shutDown(nodeId);
+    world.start(2, 3);
+    await world.reaches('web', 'started');
+  });
+});
