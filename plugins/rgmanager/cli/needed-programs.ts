@@ -72,7 +72,7 @@ export function missingProgramsOf(resource: Resource): string[] {
   const { type, agent, parameters } = resource;
   if (agent.kind === 'rgmanager' && !sources.has(agent)) sources.set(agent, readAgentSource(agent.path));
   const { code = '', missing = [] } = sources.get(agent) ?? {};
-  const path = /^(?:export )?PATH="?([\w/:.-]+)"?$/m.exec(code)?.[1];
+  const path = /^(?:export )?PATH="?([\w/:.-]+)"?\s*$/m.exec(code)?.[1];
   const isNamed = (program: string): boolean => new RegExp(`(^|[\\s(\`"|;&/])${program}($|[\\s)\`"|;&])`).test(code);
   const needs = [
     ...NEEDS.filter(

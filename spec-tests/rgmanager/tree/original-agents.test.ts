@@ -109,7 +109,7 @@ describe("agents with the habits of rgmanager's own", () => {
       'web',
       {},
       [
-        `export PATH=${directory}`,
+        `export PATH=${directory}  # fixed`,
         '. $(dirname $0)/library',
         '. $(dirname $0)/forgotten',
         '# Unlike cman_tool does',

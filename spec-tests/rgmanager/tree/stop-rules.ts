@@ -97,6 +97,13 @@ export const STOP_RULES: Readonly<Record<string, () => void>> = {
     );
     expect(states('lsb:a', [0, 1, 2, 3, 4, 7, 190])).to.equal('ok dead dead stopped unknown unknown unknown');
   },
+  "the cluster suite's agents report a stop with 1, and it is confirmed"() {
+    const host = new Host('ocf:a:b', { status: () => 1 });
+    const run = (action: string): string => host.run(action, { dialect: 'cluster-suite' });
+    expect([run('monitor'), run('start')]).to.deep.equal(['dead', 'ok']);
+    host.answers['status'] = () => 0;
+    expect(run('stop')).to.equal('partial');
+  },
   'the processes of an unsuccessful start end before a stop'() {
     const host = new Host('lsb:app');
     expect([host.run('stop'), host.calls]).to.deep.equal(['ok', ['kill', 'stop', 'terminate']]);

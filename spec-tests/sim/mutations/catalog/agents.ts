@@ -16,6 +16,7 @@ export const agentMutations: readonly Mutation[] = [
     '',
     'the processes of an unsuccessful start',
   ),
+  mutation('suite-codes-unread', 'scripts', '? fromSuiteStatus', '? undefined', "the cluster suite's agents"),
   mutation('unconfirmed', 'verification', '= asksAgent ?', '= false ?', 'a stop counts when'),
   mutation(
     'history-lost',
