@@ -6,6 +6,7 @@
  */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
+import { BlindChecks } from './agents/blind-checks.js';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
 import { documentOf } from './configuration/source.js';
@@ -28,7 +29,7 @@ function environmentOf(context: PluginContext): Environment {
       loadConfiguration(source, host, (configuration) => done(source.root, configuration));
     },
     createRunner: (events, isWatched) =>
-      new LocalRunner(new InstalledAgents(host, isWatched), clock, log, events, context.turns),
+      new LocalRunner(new BlindChecks(new InstalledAgents(host, isWatched), clock), clock, log, events, context.turns),
   };
 }
 

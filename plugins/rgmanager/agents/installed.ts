@@ -71,6 +71,7 @@ export class InstalledAgents implements ResourceAgents {
       enforceTimeout: false,
       outlives: true,
       ...(action === 'status' && isProbe !== true && { intervalMs: ADVISED_INTERVAL_MS }),
+      onLastExit: action === 'start' ? call.onLastExit : undefined,
       onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${withoutColors(line)}`),
     };
     let running = this.runner.run({ ...command, ...options }, ({ code, remains, isUnproven, text }) => {

@@ -25,6 +25,8 @@ export class Instance {
   isRefused = false;
   /** A probe has not found it on this node, and no start has reached it since. */
   isUnstarted = false;
+  /** The last process of its start has ended since its last check. */
+  hasExited = false;
   isDegraded = false;
   /** The reason why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
   givenUp: string | undefined;

@@ -11,6 +11,8 @@ import type { Migration, Outcome, Presence, ResourceAgents, RunnerEvents } from 
 
 const CANCELLED = 'the service is being stopped';
 const NOT_RUNNING = 'the service is not running on this node';
+/** The check that follows a program's end waits this long, because logrotate or an operator may be restarting it. */
+const RESTART_MS = 2500;
 
 interface LocalService {
   readonly name: string;
@@ -211,7 +213,10 @@ export class LocalRunner {
   }
 
   private treeOf({ name, root }: Service): Tree {
-    return new Tree(name, root, this.calls, this.clock, this.log);
+    return new Tree(name, root, this.calls, this.clock, this.log, () => {
+      const poll = this.services.get(name)?.poll;
+      if (poll?.running === true) poll.start(Math.min(RESTART_MS, this.pollMs));
+    });
   }
 
   private replace(local: LocalService, tree: Tree | undefined): void {

@@ -36,6 +36,7 @@ export class Tree {
     private readonly calls: Pick<Calls, 'hold' | 'drop' | 'skip'>,
     private readonly clock: Clock,
     private readonly log: Logger,
+    private readonly checkSoon: () => void,
   ) {
     this.root = new Instance(root);
   }
@@ -73,8 +74,12 @@ export class Tree {
     if (instance.givenUp !== undefined) return undefined;
     let failure: Failure;
     if (!instance.isRunning) {
-      instance.isRefused = instance.isUnstarted = false;
-      const result = yield { instance, action: 'start' };
+      instance.isRefused = instance.isUnstarted = instance.hasExited = false;
+      const onLastExit = (): void => {
+        instance.hasExited = true;
+        this.checkSoon();
+      };
+      const result = yield { instance, action: 'start', onLastExit };
       instance.isRefused = resourceStateOf(result) === 'refused';
       failure = failureOf(instance, 'start', result);
       if (failure === undefined) instance.markRunning(this.clock.now());
@@ -194,8 +199,11 @@ export class Tree {
   private *checkOne(instance: Instance, now: number): Work<Failure> {
     const { id, actions, failureLimit } = instance.resource;
     const isDue = ({ name, depth, intervalMs }: Action): boolean =>
-      name === 'status' && intervalMs > 0 && now - (instance.checkedAt.get(depth) ?? instance.startedAt) >= intervalMs;
+      name === 'status' &&
+      intervalMs > 0 &&
+      (instance.hasExited || now - (instance.checkedAt.get(depth) ?? instance.startedAt) >= intervalMs);
     const due = actions.filter(isDue).map((action) => action.depth);
+    instance.hasExited = false;
     if (due.length === 0) return undefined;
     const result = yield { instance, action: 'status', depth: Math.max(...due) };
     const failure = failureOf(instance, 'status', result);

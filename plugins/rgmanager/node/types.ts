@@ -1,4 +1,4 @@
-import type { ResultCode } from 'chorale/sdk/agents';
+import type { ResourceAction, ResultCode } from 'chorale/sdk/agents';
 import type { Resource } from '../configuration/types.js';
 
 /** One action of one resource. */
@@ -14,6 +14,8 @@ export interface AgentCall {
   readonly isProbe?: boolean;
   /** The name of the node to migrate to. */
   readonly target?: string;
+  /** For `start`. */
+  readonly onLastExit?: ResourceAction['onLastExit'];
 }
 
 export interface AgentResult extends ResultCode {
