@@ -36,11 +36,11 @@ describe('32-bit programs on a 64-bit daemon', function () {
   }
 
   before(function () {
-    const input = '#include <qb/qbipcc.h>\nint main(void) {}';
+    const input = '#include <corosync/hdb.h>\nint main(void) {}';
     if (spawnSync('cc', [...M32, '-xc', '-o', '/dev/null', '-'], { input }).status !== 0) this.skip();
     directory = mkdtempSync(join(tmpdir(), 'chorale-32-bit-'));
     const settings = [`CC=cc ${M32.join(' ')}`, 'CFLAGS=-Werror', `PREFIX=${at('32')}`, 'FAMILY=opensaf'];
-    for (const folder of ['ais', 'ccs'])
+    for (const folder of ['ais', 'ccs', 'confdb', 'evs'])
       execFileSync('make', ['-sC', join(ROOT, 'native', folder), 'install', `BUILD=${at(folder)}`, ...settings], {
         timeout: 400_000,
       });
@@ -48,6 +48,7 @@ describe('32-bit programs on a 64-bit daemon', function () {
     for (const bits of [32, 64]) compile(`${bits}/program`, 'ipc/32-bit/program.c', SA_FORUM);
     for (const name of ['scenarios', 'component']) compile(`32/${name}`, `ais/c-abi/${name}.c`, SA_FORUM);
     compile('32/ccs', 'ccs/ccs-program.c', ['-lccs']);
+    for (const name of ['confdb', 'evs']) compile(`32/${name}`, `confdb/${name}-program.c`, [`-l${name}`]);
   });
   after(() => directory && rmSync(directory, { recursive: true }));
 
@@ -98,6 +99,12 @@ describe('32-bit programs on a 64-bit daemon', function () {
 
       it('read the configuration through libccs', () => {
         expect(run('32/ccs', '', 'connect\nget 1 /cluster/@name\n')).to.equal('1\n0 test\n');
+      });
+
+      it('use libconfdb and libevs', () => {
+        run('32/confdb', 'objects');
+        expect(run('32/confdb', 'totem')).to.contain('cluster_name=test');
+        run('32/evs', '');
       });
 
       it("notice the daemon's end", async () => {
