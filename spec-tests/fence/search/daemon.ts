@@ -20,6 +20,11 @@ export class Daemon {
     return this.fencing.mayStartWork;
   }
 
+  /** `chorale accept-loss rgmanager`, which is refused unless the status asks for it. */
+  acceptLoss(): void {
+    this.node.host.service('rgmanager')?.engine.acceptMissedChanges?.();
+  }
+
   stateOf(nodeId: number): FenceState {
     return this.fencing.stateOf(nodeId);
   }

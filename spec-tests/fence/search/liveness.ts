@@ -27,6 +27,7 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     const server = serverOf(world);
     const isOwed = server === undefined && world.hosts.some((host) => canTakeWork(world, checker, host));
     if (isOwed) owedMs += POLL_MS;
+    for (const host of world.hosts) if (isOwed && host.isQuorate) host.daemon!.acceptLoss();
     if (owedMs >= RETURN_MS) return checker.violate(Property.WORK_RETURNS, world.describe());
     const before = state;
     state = world.describe();
