@@ -78,7 +78,7 @@ export class Placement {
       return obstacle('domain', `is not in the restricted domain ${record.policy.domain}`);
     if (!cluster.isPresent(nodeId)) return obstacle('nodeDown', 'is offline, or does not run the resource manager');
     if (cluster.isLeaving(nodeId)) return obstacle('nodeDown', 'is shutting down or drained');
-    if (!cluster.isReady(nodeId)) return obstacle('tryAgain', 'waits for quorum or for fencing');
+    if (!cluster.isReady(nodeId)) return obstacle('tryAgain', 'waits for quorum, fencing or an absent node');
     if (!cluster.hasDefinition(nodeId, record)) {
       const reasons = Object.entries(cluster.state.nodes[nodeId]!.presence!.ineligible ?? {});
       const [reason] = reasons.find(([, names]) => names.includes(record.policy.name)) ?? [];
