@@ -3,7 +3,10 @@ import { MAX_READ_WAIT_MS } from '../../../core/host/causal/causal-log.js';
 import { MAX_HELD_BYTES } from '../../../core/host/causal/held-messages.js';
 import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../../core/host/causal/waits.js';
 import { Fn } from '../../../core/replication/durable/wire.js';
+import { SESSIONS } from '../../../core/replication/sessions/session-engine.js';
+import type { SessionEngine } from '../../../core/replication/sessions/session-engine.js';
 import { Operations } from '../../durable/journal.js';
+import { keepRingOrder } from '../../durable/ring-order.js';
 import { CausalCluster, SATELLITE } from './causal-cluster.js';
 import type { Program } from './causal-cluster.js';
 import { CAUSAL } from './causal-run.js';
@@ -25,6 +28,9 @@ export const EPISODES = [
   'fullSendQueue',
   'manyPublications',
   'stalledRing',
+  'entryOnRing',
+  'entryBehindMessage',
+  'watchBetweenPolls',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -139,12 +145,68 @@ class Episode extends ClusterRun {
     await this.takes("a satellite's read", 200, client.map.get(KEY, { stale: true }));
   }
 
+  /** The journal has a leader, and the map has none. */
+  async entryOnRing(): Promise<void> {
+    const { sender, receiver, world } = this;
+    for (const node of this.nodeIds) keepRingOrder(world.replica(node));
+    await this.change().then(() => world.sleep(SLACK_MS));
+    void world.sleep(SLACK_MS).then(this.withhold('journal'));
+    const { length } = await sender.journal!.append('line');
+    await sender.client.map.set('other', 1);
+    await receiver.client.map.get('other');
+    if ((await receiver.journal!.call(Operations.readStale, null)).length < length)
+      this.violate(CAUSAL, 'a change of the map has overtaken one of the journal');
+  }
+
+  /** The entry that a message waits for arrives together with one that follows the message. */
+  async entryBehindMessage(): Promise<void> {
+    const { sender, world } = this;
+    const release = this.withhold('journal');
+    await sender.journal!.append('before');
+    void this.message();
+    await world.sleep(1);
+    await sender.journal!.append('after');
+    await sender.cpg.multicast('a later frame');
+    await world.sleep(SLACK_MS);
+    release();
+    const { isHolding } = this.cluster.node(3)['services'].router.causal.held;
+    if (isHolding && world.replica(3, 'journal').applied === world.replica(1, 'journal').applied)
+      this.violate(CAUSAL, 'a change has overtaken a held message');
+  }
+
+  /** A watch's next poll has not reached the node when further changes and publications do. */
+  async watchBetweenPolls(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const seen: unknown[] = [];
+    void (async () => {
+      for await (const { value } of receiver.client.map.watch('price')) seen.push(value ?? 0);
+    })();
+    void (async () => {
+      for await (const { data } of receiver.client.topic('prices').subscribe()) seen.push(`told ${Number(data)}`);
+    })();
+    await world.sleep(SLACK_MS);
+    const { ends } = (this.cluster.node(3).host.service('coordination')!.engine as SessionEngine)[SESSIONS];
+    ends.isPaused = true;
+    for (const price of [1, 2, 3]) {
+      await sender.client.map.set('price', price);
+      await sender.client.topic('prices').publish(price);
+    }
+    await world.sleep(SLACK_MS);
+    ends.isPaused = false;
+    await receiver.client.map.get('price');
+    await sender.client.map.set('price', 4);
+    await world.sleep(SLACK_MS);
+    if (seen.join() !== '0,1,told 1,2,told 2,3,told 3,4') this.violate(CAUSAL, `a program has seen ${seen.join()}`);
+  }
+
   private async prepare(): Promise<void> {
     this.sender = await this.world.programOn(1);
     this.receiver = await this.world.programOn(3);
     this.receiver.cpg.listen(({ kind }) => void (kind === 'message' && this.heard?.()));
     for (const { cpg } of [this.sender, this.receiver]) await cpg.join('group');
     for (let round = 0; round < 3; round++) await this.change().then(() => this.world.sleep(100));
+    // The first writer leads, so the receiver opens its session only now.
+    await this.receiver.client.map.set('attached', true);
   }
 
   private async change(): Promise<void> {

@@ -12,7 +12,7 @@ const LINKS = 'replication/durable/direct/stamped-links.ts';
 /** Bugs in the order across services (core/host/causal/README.md). */
 export const causalMutations: readonly Mutation[] = [
   rule('sends-no-stamp', 'a stamp precedes a message', ROUTER, 'isMessage && !causal.announce()', 'false'),
-  rule(
+  episode(
     'multicasts-bare-entries',
     'a stamp precedes an entry on the ring',
     ROUTER,
@@ -41,8 +41,20 @@ export const causalMutations: readonly Mutation[] = [
     'this.causal.order.see(key, position);',
     ';',
   ),
-  rule('passes-other-logs', 'an entry waits for the other logs', LOG, '!order.mustWait(logs, start, this.key) && ', ''),
-  rule('passes-held-messages', 'an entry waits for held messages', LOG, 'oldestFrame !== undefined && ', 'false && '),
+  episode(
+    'passes-other-logs',
+    'an entry waits for the other logs',
+    LOG,
+    '!order.mustWait(logs, start, this.key) && ',
+    '',
+  ),
+  episode(
+    'passes-held-messages',
+    'an entry waits for held messages',
+    LOG,
+    'oldestFrame !== undefined && ',
+    'false && ',
+  ),
   rule(
     'leads-beside-old-nodes',
     'the ring orders beside release 0.6.0',
@@ -50,14 +62,14 @@ export const causalMutations: readonly Mutation[] = [
     "'causalOrder'",
     "'directPath'",
   ),
-  rule(
+  episode(
     'leaves-watches-behind',
     "a watch's changes precede a publication",
     'coordination/engine/map/reads.ts',
     'this.pushes.push(connection);',
     '',
   ),
-  rule(
+  episode(
     'races-promises',
     'a program gets its output in order',
     'client/session/ordered-output.ts',
