@@ -119,10 +119,18 @@ describe('libconfdb and libevs', function () {
     expect(alone.filter(isOfFile)).to.deep.equal(lines.filter(isOfFile));
   });
 
-  it('libconfdb reads a corosync.conf or an unchecked cluster.conf alone, and says what is wrong with a file', async () => {
+  it('libconfdb reads a file of Corosync 1 or an unchecked cluster.conf alone, and says what is wrong with a file', async () => {
     const name = file('other');
-    writeFileSync(name, corosyncConf);
-    expect(await linesOf('totem', standalone('corosync_parser', name))).to.include('version=2');
+    const members = [1, 2].map((host) => `member {\nmemberaddr: 127.0.0.${host}\n}\n`).join('');
+    const ring = `interface {\nringnumber: 0\nbindnetaddr: 127.0.0.1\n${members}}`;
+    writeFileSync(
+      name,
+      `compatibility: whitetank\ntotem {\nversion: 2\nsecauth: off\ntransport: udpu\n${ring}\n}\namf {\nmode: disabled\n}\n`,
+    );
+    expect(await linesOf('dump', standalone('corosync_parser', name))).to.include.members([
+      ...['compatibility=whitetank', 'totem/version=2', 'amf/mode=disabled'],
+      ...['totem/interface/member/memberaddr=127.0.0.1', 'totem/interface/member/memberaddr=127.0.0.2'],
+    ]);
     writeFileSync(name, '<cluster name="empty"/>');
     expect(await linesOf('cluster', standalone('xmlconfig', name))).to.deep.equal(['name=empty']);
     const failure = await linesOf('dump', standalone('xmlconfig:cmanpreconfig', name)).catch(String);

@@ -1,4 +1,5 @@
 import { CLUSTER_DOCUMENT_KEY } from '../../base/cluster-document.js';
+import { MEMBER_KEY } from '../../services/confdb/c-view.js';
 import type { ConfdbDefaults } from '../../services/confdb/sources.js';
 import type { ClusterConfig } from '../model.js';
 import { JOIN_SCHEME } from '../sources/join.js';
@@ -10,6 +11,7 @@ export const LIBCCS_KEYS = { 'libccs.next_handle': 0 };
 export function confdbDefaults({ totem, localNode, quorum, entries, file }: ClusterConfig): ConfdbDefaults {
   const valueOf = (key: string) => entries.find(({ path }) => path === key)?.value;
   const links = totem.links?.map(({ link }) => link) ?? [0];
+  const members = entries.filter(({ path }) => MEMBER_KEY.test(path));
   const keys = {
     'totem.version': '2',
     'totem.nodeid': `${localNode.nodeId}`,
@@ -17,6 +19,7 @@ export function confdbDefaults({ totem, localNode, quorum, entries, file }: Clus
     // dlm_controld chooses SCTP unless this is "none".
     'totem.rrp_mode': links.length < 2 ? 'none' : valueOf('totem.link_mode') === 'active' ? 'active' : 'passive',
     ...Object.fromEntries(links.map((link) => [`totem.interface.${link}.ringnumber`, `${link}`])),
+    ...Object.fromEntries(members.map(({ path, value }) => [`${path}.memberaddr`, `${value}`])),
   };
   if (quorum.provider !== 'quorum_cman' && valueOf(CLUSTER_DOCUMENT_KEY) === undefined) return { keys };
   return {

@@ -14,9 +14,13 @@ const REPEATED =
 
 const isRepeated = ({ prefix, document }: TreeObject): boolean => document === undefined && REPEATED.test(prefix);
 
+/** cmap has the address of a `member` section under such a key. The defaults add it as `memberaddr` of an object. */
+export const MEMBER_KEY = /^totem\.interface\.\d+\.member\.\d+$/;
+
 /** The documents appear as objects, and their JSON would end an iteration, whose values have at most 256 bytes. */
 export function isListed({ prefix, document }: TreeObject, key: string): boolean {
-  return document !== undefined || !(isDocumentKey(prefix + key) || prefix + key === CLUSTER_LINES_KEY);
+  const path = prefix + key;
+  return document !== undefined || !(isDocumentKey(path) || path === CLUSTER_LINES_KEY || MEMBER_KEY.test(path));
 }
 
 /** Whether the object only has, or is about to get, the instances of a repeated section. */
