@@ -9,6 +9,8 @@ import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
 import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
 import type { OwnWork } from './own-work.js';
+import { after, fabricPortOf, hasPorts, isClosed } from './port-state.js';
+import type { PortState } from './port-state.js';
 import type { FencedBy } from './state.js';
 
 /** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */
@@ -34,121 +36,127 @@ export interface Situation {
   readonly absentFencedBy: readonly FencedBy[] | undefined;
 }
 
+const mayOpen = ({ mayUnfence, state }: Situation): boolean => mayUnfence && state === 'member';
+
 /**
  * This node's fabric ports. Fabric fencing erases no memory, so the node asks for their status whenever it may have been fenced, and
- * opens a closed one only when nothing of it runs.
+ * opens a closed one only when nothing of it runs. `PortState` has the states and their transitions; this class runs the agent that
+ * a state calls for.
  */
 export class Unfencing {
-  port: FabricPort = 'checking';
-  /** The node has fabric ports. */
-  isNeeded = false;
   /** The error of the last agent. */
   error = '';
-  /** The configuration from which `lines` was read, and those unfence lines as JSON. */
-  private node: ConfiguredNode | undefined;
-  private lines: string | undefined;
-  /** Agents such as fence_scsi need `on` after each start, whatever their status. */
-  private needsOn = true;
-  /** The gravest change since the last status. */
-  private unchecked: Continuity | undefined = 'broken';
-  private wasFenced = false;
-  private hasLostQuorum = false;
-  /** The lines were added while the node was quorate. Their ports are closed without any fencing, and its work is no leftover. */
-  private hasNewLines: boolean;
-  private state: FenceState = 'member';
+  private state: PortState;
+  /** The inputs as they were last seen: the node's configuration, its unfence lines as JSON, and its state in the domain. */
+  private readonly seen: { node?: ConfiguredNode; lines?: string; inDomain?: FenceState } = {};
   private running: { readonly action: 'metadata' | 'status' | 'on'; cancel?: () => void } | undefined;
+  /** No agent starts while this timer runs. */
   private readonly pause: Timer;
   private readonly poll: Timer;
-  private readonly patience: Timer;
+  private readonly statusDeadline: Timer;
   private readonly reread: Timer;
 
   constructor(private readonly dependencies: UnfencingDependencies) {
     const { clock, quorum, changed } = dependencies;
-    this.hasNewLines = quorum.quorate && dependencies.isLoadedByReload;
+    this.state = after.start(quorum.quorate && dependencies.isLoadedByReload);
     this.pause = clock.timer(changed);
     this.poll = clock.timer(changed);
-    this.patience = clock.timer(() => {
-      if (this.port === 'checking') this.port = this.unchecked === 'broken' ? 'unknown' : 'open';
+    this.statusDeadline = clock.timer(() => {
+      this.state = after.lateStatus(this.state);
       changed();
     });
     this.reread = clock.timer(() => {
-      this.node = undefined;
+      delete this.seen.node;
       changed();
     });
   }
 
+  get port(): FabricPort {
+    return fabricPortOf(this.state);
+  }
+
+  /** The node has fabric ports. */
+  get isNeeded(): boolean {
+    return hasPorts(this.state);
+  }
+
   get isDone(): boolean {
-    return this.port === 'open' && !this.needsOn;
+    return this.port === 'open' && this.allowsWork;
   }
 
   get allowsWork(): boolean {
-    return !this.needsOn && !this.isClosed;
+    return this.state.opening === 'done';
   }
 
   /** The domain has recorded a fencing that the port does not confirm. */
   get isFencingInDoubt(): boolean {
-    return this.wasFenced && this.port !== 'fenced';
+    return this.state.doubt.wasFenced === true && this.state.kind !== 'fenced';
   }
 
   get isClosed(): boolean {
-    return this.port === 'closed' || this.port === 'fenced';
+    return isClosed(this.state);
   }
 
   /** A node that counts as fenced can find its port open: a merge may bring back a record from before its unfencing. */
   get hasStatus(): boolean {
-    return this.isClosed || (this.isNeeded && this.port === 'open');
+    return this.isClosed || this.state.kind === 'open';
   }
 
   /** The ring or quorum has changed, so an earlier answer proves nothing. */
   doubt(continuity: Continuity): void {
-    if (!this.isNeeded) return;
-    this.hasLostQuorum ||= !this.dependencies.quorum.quorate;
-    if (continuity === 'majority') return void (this.unchecked ??= continuity);
-    if (this.unchecked !== 'broken') this.unchecked = continuity;
-    if (continuity === 'broken') this.hasNewLines = false;
-    if (this.port === 'open') this.port = 'checking';
+    this.state = after.change(this.state, continuity, this.dependencies.quorum.quorate);
+    if (!this.isNeeded || continuity === 'majority') return;
     if (this.running?.action !== 'metadata') this.cancel();
     this.pause.stop();
   }
 
   fenced(): void {
-    this.wasFenced = this.isNeeded || this.lines === undefined;
-    this.hasNewLines = false;
+    this.state = after.fencing(this.state);
     this.doubt('broken');
   }
 
-  update({ state, mayUnfence, mayTakeOver, absentFencedBy }: Situation): void {
-    const { configuration, inventory, nodeId, isMember, work } = this.dependencies;
+  update(situation: Situation): void {
+    const { configuration, nodeId, work } = this.dependencies;
+    const { state: inDomain, absentFencedBy } = situation;
     const node = configuration().nodes.find((one) => one.nodeId === nodeId);
     // Even an attempt that has failed may have closed a port.
-    if (state !== this.state && this.state === 'victim') this.doubt('broken');
-    this.state = state;
-    const mayOpen = mayUnfence && state === 'member';
-    if (!mayOpen && this.running?.action === 'on') this.cancel();
+    if (this.seen.inDomain === 'victim' && inDomain !== 'victim') this.doubt('broken');
+    this.seen.inDomain = inDomain;
+    if (!mayOpen(situation) && this.running?.action === 'on') this.cancel();
     if (node === undefined) return this.useLines([], '');
-    if (node !== this.node) this.readLines(node);
-    if (this.isNeeded && this.needsOn && this.hasNewLines && work.hasLeftovers) this.doubt('broken');
-    if (this.port === 'unknown' && mayOpen && !this.needsOn && absentFencedBy?.length) {
-      // No other copy can exist now, so a device that is down must not defeat a second method, or the operator.
-      if (!this.hasLostQuorum || absentFencedBy.includes('operator')) this.presumeOpen();
+    if (node !== this.seen.node) this.readLines(node);
+    if (!this.isNeeded) return;
+    // Leftovers show that the node may have been fenced before its lines were added.
+    if (this.state.opening === 'added' && work.hasLeftovers) this.doubt('broken');
+    const { kind, opening, doubt } = this.state;
+    const areOthersFenced = absentFencedBy?.some((how) => !doubt.hasLostQuorum || how === 'operator');
+    // No other copy can exist then, so a device that is down must not defeat a second method, or the operator.
+    if (kind === 'unknown' && opening === 'done' && mayOpen(situation) && areOthersFenced) {
+      this.state = after.presumption();
+      this.error = '';
     }
-    if (!this.isNeeded || this.running !== undefined || this.pause.running) return;
-    if (this.hasNewLines && !work.isKnown) return this.poll.start(POLL_MS);
-    const isHarmless = (): boolean => this.port === 'open' || this.hasNewLines || (!isMember() && work.isIdle);
-    if (this.needsOn && mayOpen && isHarmless())
+    if (this.running === undefined && !this.pause.running) this.startAgent(node, situation);
+  }
+
+  private startAgent(node: ConfiguredNode, situation: Situation): void {
+    const { inventory, isMember, work } = this.dependencies;
+    const { kind, opening, doubt } = this.state;
+    if (opening === 'added' && !work.isKnown) return this.poll.start(POLL_MS);
+    const isHarmless = (): boolean => kind === 'open' || opening === 'added' || (!isMember() && work.isIdle);
+    if (opening !== 'done' && mayOpen(situation) && isHarmless())
       return this.run('on', unfenceNode(node, inventory), (outcome) => this.unfenced(node, outcome));
-    if (this.hasNewLines) return;
+    if (opening === 'added') return;
     // Many devices accept only one login, so a check that nothing waits for leaves them to the fencing.
-    if (this.unchecked !== undefined && (this.unchecked !== 'majority' || mayTakeOver)) {
-      this.patience.start(STATUS_WAIT_MS);
+    if (doubt.change !== undefined && (doubt.change !== 'majority' || situation.mayTakeOver)) {
+      this.statusDeadline.start(STATUS_WAIT_MS);
       return this.run('status', ownPortStatus(node, inventory), (status) => this.checked(node, status));
     }
-    // The end of the work has no notice.
-    if ((this.needsOn || state === 'fenced') && mayUnfence) this.poll.start(POLL_MS);
+    // Poll, because no event reports that this node's workloads have stopped.
+    if ((opening === 'due' || situation.state === 'fenced') && situation.mayUnfence) this.poll.start(POLL_MS);
   }
 
   private readLines(node: ConfiguredNode): void {
-    this.node = node;
+    this.seen.node = node;
     this.cancel();
     this.run('metadata', unfenceUsesOf(node, this.dependencies.inventory), (uses) => {
       if (typeof uses !== 'string') return this.useLines(uses, '');
@@ -166,76 +174,46 @@ export class Unfencing {
   private useLines(uses: readonly DeviceUse[], problem: string): void {
     // Without the passwords, which a replay lacks.
     const lines = JSON.stringify([uses.map((use) => [addressOf(use), plugsOf(use)]), problem]);
-    if (lines === this.lines) return;
+    if (lines === this.seen.lines) return;
     const { quorum, isMember } = this.dependencies;
-    if (this.lines !== undefined) this.hasNewLines = this.port === 'open' && quorum.quorate && isMember();
-    this.lines = lines;
+    this.seen.lines = lines;
     this.error = problem;
-    this.isNeeded = uses.length > 0;
-    this.needsOn = this.isNeeded || problem !== '';
+    // The answer of an agent that still runs would be about the earlier ports.
+    this.cancel();
     this.pause.stop();
-    if (!this.isNeeded || this.hasNewLines) this.opened();
-    else this.doubt('broken');
+    this.state =
+      uses.length > 0 ? after.newLines(this.state, quorum.quorate, isMember()) : after.noLines(problem !== '');
   }
 
-  private checked({ name }: ConfiguredNode, { state, text }: OwnPortStatus): void {
-    const { isMember, work, resign, log } = this.dependencies;
-    const isUnanswered = state === 'error' || state === 'unsupported';
-    const wasOpen = this.unchecked !== 'broken' && (this.port === 'open' || this.port === 'checking');
-    if (!this.needsOn) this.error = '';
-    // The port counts as open, and is asked for until the device answers.
-    if (state === 'error' && wasOpen && !this.needsOn) {
-      this.presumeOpen();
-      return this.pause.start(REPEAT_MS);
-    }
-    // The managers may have written its work off, so that stops even with an open port.
-    const isWrittenOff = state === 'on' && this.wasFenced && work.isActive;
-    if (!isWrittenOff && (isUnanswered ? wasOpen : state !== 'off')) return this.opened();
-    if (state === 'error' && !this.wasFenced && !this.isClosed) {
-      if (this.port !== 'unknown' && isMember())
-        log.log('error', `${name} cannot tell whether it is fenced, so it takes no work: ${text}`);
-      this.port = 'unknown';
-      this.needsOn ||= !isMember();
-      return this.retry(`its port has no status: ${text}`);
-    }
-    // Without a status, work that has never lost quorum goes on, but the member's list no longer counts.
-    const keepsWork =
-      state === 'unsupported' && !this.wasFenced && !this.needsOn && !this.hasLostQuorum && !work.isIdle;
-    resign();
-    if (keepsWork) return this.opened();
-    if (!this.isClosed && !work.isIdle)
+  private checked({ name }: ConfiguredNode, { state: answer, text }: OwnPortStatus): void {
+    const { work, resign, log } = this.dependencies;
+    const before = this.state;
+    const node = { isMember: this.dependencies.isMember(), isIdle: work.isIdle, isActive: work.isActive };
+    const { next, effect } = after.status(before, answer, node);
+    this.state = next;
+    if (before.opening === 'done') this.error = '';
+    if (effect === 'repeat') this.pause.start(REPEAT_MS);
+    if (effect === 'retry') this.retry(`its port has no status: ${text}`);
+    if (effect === 'resign') resign();
+    if (next.kind === 'unknown' && before.kind !== 'unknown' && node.isMember)
+      log.log('error', `${name} cannot tell whether it is fenced, so it takes no work: ${text}`);
+    if (isClosed(next) && !isClosed(before) && !node.isIdle)
       log.log(
         'warning',
         `${name} unfences itself only when none of its work, lockspaces or mounts is left: ${text || 'it counts as fenced'}`,
       );
-    this.port = this.wasFenced && !isWrittenOff ? 'fenced' : 'closed';
-    this.needsOn = true;
-    this.unchecked = undefined;
   }
 
   private unfenced({ name }: ConfiguredNode, { ok, text }: Outcome): void {
     const { log } = this.dependencies;
     if (!ok) {
       if (text !== this.error) log.log('error', `unfence ${name} failed, so it takes no work: ${text}`);
-      if (this.port === 'checking') this.port = 'unknown';
+      this.state = after.failedUnfencing(this.state);
       return this.retry(text);
     }
     log.log('notice', `unfence ${name} success`);
-    this.needsOn = this.hasNewLines = false;
+    this.state = after.unfencing();
     this.error = '';
-    this.opened();
-  }
-
-  private presumeOpen(): void {
-    this.opened();
-    this.error = '';
-    this.unchecked = 'majority';
-  }
-
-  private opened(): void {
-    this.port = 'open';
-    this.unchecked = undefined;
-    this.wasFenced = this.hasLostQuorum = false;
   }
 
   private retry(error: string): void {
@@ -247,7 +225,7 @@ export class Unfencing {
     const running: typeof this.running = (this.running = { action });
     running.cancel = this.dependencies.agents.run(work, (result) => {
       this.running = undefined;
-      this.patience.stop();
+      this.statusDeadline.stop();
       done(result);
       // Work that needs no agent ends within `update`.
       if (running.cancel === undefined) this.poll.start(0);

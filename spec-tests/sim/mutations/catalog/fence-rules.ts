@@ -50,8 +50,8 @@ const RULES: readonly Mutation[] = [
   {
     id: 'port-unchecked',
     breaks: 'a node with a closed port is no member',
-    file: 'unfencing.ts',
-    find: "wasOpen : state !== 'off'",
+    file: 'port-state.ts',
+    find: "wasOpen : answer !== 'off'",
     replace: 'wasOpen : true',
     properties: [Property.OPEN_PORT],
     history: 'ffsplit 2 fabric rgmanager 20 1: cut 1 10000, power 2 10000',

@@ -1,0 +1,137 @@
+import type { FabricPort } from 'chorale/sdk/engine';
+import type { OwnPortStatus } from './agents/fabric.js';
+import type { Continuity } from './continuity.js';
+
+/** The events that may have closed a port. */
+interface Doubt {
+  /** The gravest change of the ring or of quorum since the last status. While there is one, a status is due. */
+  readonly change?: Continuity | undefined;
+  /** The node has lost quorum since the port was last known to be open. */
+  readonly hasLostQuorum?: boolean;
+  /** The domain has recorded a fencing of the node since then. */
+  readonly wasFenced?: boolean;
+}
+
+/**
+ * Whether the node has run the action `on`. Agents such as fence_scsi need it after each start, whatever their status.
+ *
+ * - `due`: a fencing may have closed the port, so `on` waits until the port is found open or the node has no work.
+ * - `added`: a reload has added the port to a quorate node. No fencing has closed it, so `on` may run beside the work.
+ */
+type Opening = 'done' | 'due' | 'added';
+
+/** The knowledge of a node about its own fabric ports. The node takes work only if `opening` is `done`. */
+export type PortState = Phase & { readonly doubt: Doubt };
+
+type Phase =
+  /** The agents have not told yet whether the node has ports. */
+  | { readonly kind: 'unread'; readonly opening: Opening }
+  /** The node has no ports. `due`: its unfence lines have an error. */
+  | { readonly kind: 'none'; readonly opening: 'done' | 'due' }
+  /** No other ring can have closed the port since its last status. */
+  | { readonly kind: 'open'; readonly opening: Opening }
+  /** The port may be closed, and the ring waits for its status. */
+  | { readonly kind: 'checking'; readonly opening: Opening }
+  /** The port may be closed, and the device gives no status. The node keeps its work, and the ring no longer waits. */
+  | { readonly kind: 'unknown'; readonly opening: Opening }
+  /** The node is no member, and stops its work. `fenced`: the domain has recorded the fencing too. */
+  | { readonly kind: 'closed' | 'fenced'; readonly opening: 'due' };
+
+/** The rest of the node at the time of a status. `isIdle` and `isActive` are those of `OwnWork`. */
+interface NodeFacts {
+  readonly isMember: boolean;
+  readonly isIdle: boolean;
+  readonly isActive: boolean;
+}
+
+interface StatusOutcome {
+  readonly next: PortState;
+  /** `repeat` and `retry`: ask again, after a long or a short pause. `resign`: the node's membership ends. */
+  readonly effect?: 'repeat' | 'retry' | 'resign';
+}
+
+export const hasPorts = ({ kind }: PortState): boolean => kind !== 'unread' && kind !== 'none';
+export const isClosed = ({ kind }: PortState): boolean => kind === 'closed' || kind === 'fenced';
+
+export function fabricPortOf({ kind }: PortState): FabricPort {
+  if (kind === 'unread') return 'checking';
+  return kind === 'none' ? 'open' : kind;
+}
+
+const open = (opening: Opening): PortState => ({ kind: 'open', opening, doubt: {} });
+
+/** All transitions of `PortState`, by event. */
+export const after = {
+  /** `isAdded`: a reload has loaded the service into a quorate node. */
+  start(isAdded: boolean): PortState {
+    return { kind: 'unread', opening: isAdded ? 'added' : 'due', doubt: { change: 'broken' } };
+  },
+
+  /** The configuration gives the node no ports. */
+  noLines(hasError: boolean): PortState {
+    return { kind: 'none', opening: hasError ? 'due' : 'done', doubt: {} };
+  },
+
+  /** The configuration gives the node its first ports, or other ones. */
+  newLines(state: PortState, isQuorate: boolean, isMember: boolean): PortState {
+    const kind = fabricPortOf(state);
+    const isAdded = state.kind === 'unread' ? state.opening === 'added' : kind === 'open' && isQuorate && isMember;
+    return isAdded ? open('added') : after.change({ kind, opening: 'due', doubt: state.doubt }, 'broken', isQuorate);
+  },
+
+  /** The ring or quorum has changed. */
+  change(state: PortState, continuity: Continuity, isQuorate: boolean): PortState {
+    if (!hasPorts(state)) return state;
+    const earlier = state.doubt.change ?? continuity;
+    const change = continuity === 'majority' || earlier === 'broken' ? earlier : continuity;
+    const doubt = { ...state.doubt, change, hasLostQuorum: state.doubt.hasLostQuorum || !isQuorate };
+    // No other ring can have been quorate beside a majority, so the port still counts as open.
+    if (continuity === 'majority') return { ...state, doubt };
+    const next: PortState = state.kind === 'open' ? { ...state, kind: 'checking', doubt } : { ...state, doubt };
+    return continuity === 'broken' && next.opening === 'added' ? { ...next, opening: 'due' } : next;
+  },
+
+  /** The domain has recorded a fencing of this node. */
+  fencing(state: PortState): PortState {
+    if (state.kind === 'none') return state;
+    const doubt = { ...state.doubt, wasFenced: true };
+    return state.opening === 'added' ? { ...state, opening: 'due', doubt } : { ...state, doubt };
+  },
+
+  /** The device has answered the action `status`, or has failed to. */
+  status(state: PortState, answer: OwnPortStatus['state'], node: NodeFacts): StatusOutcome {
+    const { kind, opening, doubt } = state;
+    const isUnanswered = answer === 'error' || answer === 'unsupported';
+    const wasOpen = doubt.change !== 'broken' && (kind === 'open' || kind === 'checking');
+    if (answer === 'error' && wasOpen && opening === 'done') return { next: after.presumption(), effect: 'repeat' };
+    // The managers may have written off the work of a fenced node, so that work stops even with an open port.
+    const isWrittenOff = answer === 'on' && doubt.wasFenced && node.isActive;
+    if (!isWrittenOff && (isUnanswered ? wasOpen : answer !== 'off')) return { next: open(opening) };
+    if (answer === 'error' && !doubt.wasFenced && !isClosed(state))
+      return { next: { kind: 'unknown', opening: node.isMember ? opening : 'due', doubt }, effect: 'retry' };
+    // If the agent has no status, work that has never lost quorum goes on, but the member's list no longer counts.
+    if (answer === 'unsupported' && opening === 'done' && !doubt.wasFenced && !doubt.hasLostQuorum && !node.isIdle)
+      return { next: open(opening), effect: 'resign' };
+    const closed = doubt.wasFenced && !isWrittenOff ? 'fenced' : 'closed';
+    return { next: { kind: closed, opening: 'due', doubt: { ...doubt, change: undefined } }, effect: 'resign' };
+  },
+
+  /** The ring has waited long enough for the status. After an orderly change, no node had a reason to close the port. */
+  lateStatus(state: PortState): PortState {
+    return state.kind === 'checking' ? { ...state, kind: state.doubt.change === 'broken' ? 'unknown' : 'open' } : state;
+  },
+
+  /** No other copy of the work can exist, so the port counts as open. Its status stays due until the device answers. */
+  presumption(): PortState {
+    return { kind: 'open', opening: 'done', doubt: { change: 'majority' } };
+  },
+
+  /** The action `on` has succeeded. */
+  unfencing(): PortState {
+    return open('done');
+  },
+
+  failedUnfencing(state: PortState): PortState {
+    return state.kind === 'checking' ? { ...state, kind: 'unknown' } : state;
+  },
+};
