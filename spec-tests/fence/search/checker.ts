@@ -1,5 +1,7 @@
 import type { Daemon } from './daemon.js';
+import type { Action } from './history.js';
 import type { Host } from './host.js';
+import { PowerChecker } from './power-checker.js';
 import { Property } from './properties.js';
 import type { Violation } from './properties.js';
 import type { Observer, World } from './world.js';
@@ -8,6 +10,8 @@ import type { Observer, World } from './world.js';
 const REJOIN_MS = 6000;
 /** A node that has regained quorum feeds its watchdog within this time. */
 const FEED_MS = 2000;
+/** An agent runs for at least this time. */
+const AGENT_MS = 700;
 const SAMPLE_MS = 250;
 
 interface CleanStop {
@@ -29,6 +33,9 @@ interface Outage {
 export class Checker implements Observer {
   /** The first one. Later ones could be its consequences. */
   violation: Violation | undefined;
+  readonly power: PowerChecker;
+  /** The daemons against which an agent has started, with that time. */
+  private readonly attempts = new Map<Daemon, number>();
   /** By `pairOf`: since when the first host's daemon has run within reach of the second host. */
   private readonly reachableSince = new Map<string, number>();
   /** The daemons that have hung, or have been apart from another. */
@@ -40,6 +47,7 @@ export class Checker implements Observer {
   private outage: Outage | undefined;
 
   constructor(private readonly world: World) {
+    this.power = new PowerChecker(world, (property, text) => this.violate(property, text));
     const timer = world.clock.timer(() => {
       timer.start(SAMPLE_MS);
       for (const host of world.hosts) this.sample(host);
@@ -73,7 +81,24 @@ export class Checker implements Observer {
     this.outage = undefined;
   }
 
+  performing(action: Action): void {
+    this.power.performing(action);
+  }
+
+  attempting(victim: Host, by: Host): void {
+    const { setting, now } = this.world;
+    const text = `n${by.id} begins to fence n${victim.id}`;
+    if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
+    if (setting.rule !== 'majority' || setting.method === 'fabric' || by.isBesideRelease) return;
+    const isGoing = ({ daemon, switchedOff }: Host): boolean =>
+      daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity) + AGENT_MS;
+    const voters = by.ring.filter((host) => host === victim || !isGoing(host));
+    if (2 * voters.length <= setting.size) this.violate(Property.OWN_QUORUM, text);
+    if (victim.daemon) this.attempts.set(victim.daemon, now);
+  }
+
   changed(): void {
+    this.power.changed();
     const { hosts, setting, fenceDevice } = this.world;
     for (const host of hosts) {
       const { daemon } = host;
@@ -102,11 +127,15 @@ export class Checker implements Observer {
     const { daemon } = victim;
     const text = `n${by.id} fences n${victim.id}`;
     if (!victim.isPortOpen) return;
+    if (victim.hasPower && this.world.setting.method !== 'fabric') this.power.cutting(victim, by);
     if (this.knowsStop(by.ring, victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
     if (daemon === undefined) return;
     const isReachable = this.hasLasted(this.reachableSince, pairOf(victim, by), REJOIN_MS);
     if (isReachable && this.isHealthy(victim)) this.violate(Property.NO_HEALTHY_VICTIM, text);
-    if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
+    if (this.isHealthy(victim)) this.power.fencingHealthy(victim, by);
+    // A power cycle that began with quorum runs to its end.
+    const isCycle = ['reboot', 'dual'].includes(this.world.setting.method);
+    if (!by.isQuorate && !isCycle) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (daemon.isQuorate) this.closedOn.set(daemon, daemon.node.status.ringId);
     this.dropWitness(victim);
     // A side that has kept quorum sees an ordinary failure, and waits only `post_fail_delay`.
@@ -122,12 +151,15 @@ export class Checker implements Observer {
 
   leaving(host: Host): void {
     const daemon = host.daemon!;
-    if (host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim') return;
+    this.power.leaving(host);
+    if (daemon.isRequested || host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim') return;
     const members = host.ring.filter((other) => other.isPortOpen && other.daemon!.mayStartWork);
     this.stops.set(host, { daemon, witnesses: new Set(members.map((other) => other.daemon!)) });
   }
 
   private sample(host: Host): void {
+    this.power.sample(host);
+    if (host.hasFencedPeer && host.ring.length > 1 && isOnQuorateRing(host) && host.ring.every((one) => one.takesCommands && one.daemon!.mayStartWork)) host.hasFencedPeer = false;
     if (!host.isQuorate) this.outage?.mayFence.delete(host);
     if (this.world.setting.method === 'watchdog') this.track(this.quorateSince, host, isOnQuorateRing(host));
     if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);
@@ -136,7 +168,7 @@ export class Checker implements Observer {
   private isHealthy({ resource, isBesideRelease, daemon }: Host): boolean {
     // A release fences a node that returns from a partition without a restart.
     const isOwedToRelease = this.separated.has(daemon!) && isBesideRelease;
-    return !resource.failsToStop && !isOwedToRelease;
+    return !resource.failsToStop && !isOwedToRelease && !daemon!.isRequested;
   }
 
   private checkCopies(cause: string): void {

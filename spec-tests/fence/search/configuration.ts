@@ -1,4 +1,5 @@
 import type { ClusterElement } from 'chorale/sdk';
+import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import type { RingParameters } from '../../../core/totem/srp/parameters.js';
 import { DEVICE_TIMEOUT_MS } from '../../authority/quorum-device.js';
 import type { QuorumKeys } from '../../durable/journal-cluster.js';
@@ -9,9 +10,19 @@ import type { Setting } from './history.js';
 /** The name of the cluster's only resource. */
 export const RESOURCE = 'a';
 
-export function ringParametersOf({ hasLeases }: Setting): RingParameters {
+export function ringParametersOf({ hasLeases, variant, size }: Setting): RingParameters {
   // The rotations of an idle token would take most of the CPU time.
-  return { ...QUICK_RING, seqnoUnchangedConst: 2, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
+  const idle = { seqnoUnchangedConst: 2 };
+  if (variant !== 'init') return { ...QUICK_RING, ...idle, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
+  const tokenMs = 3000 + 650 * (size - 2);
+  const timeouts = { tokenMs, consensusMs: 1.2 * tokenMs, ...(hasLeases && { hostTimeoutMs: 500 }) };
+  return { ...DEFAULT_RING_PARAMETERS, ...idle, ...timeouts };
+}
+
+/** The time after which a ring without leases has replaced a silent node. */
+export function detectionMsOf(setting: Setting): number {
+  const { tokenMs, consensusMs } = ringParametersOf(setting);
+  return tokenMs + consensusMs;
 }
 
 /** With `weighted`, the last node is quorate with any other one, or alone in a cluster of two. */
@@ -40,26 +51,32 @@ export function amfFileOf(setting: Setting): string {
   return JSON.stringify({ applications: { app } });
 }
 
-/** The cluster.conf. Its `cman` applies only with a quorum disk, which has one vote less than the nodes. */
+/** The cluster.conf. Its `cman` applies only to `cman_pair`, and with a quorum disk, which has one vote less than the nodes. */
 export function documentOf(setting: Setting): ClusterElement {
   const hasWatchdog = setting.method === 'watchdog';
   const nodes = nodesOf(setting).map((node) =>
     element('clusternode', { name: `n${node}`, nodeid: `${node}` }, methodsOf(setting, node)),
   );
+  const devices = switchesOf(setting).map((name) => element('fencedevice', { name, agent: 'fence_switch', ip: name }));
   const script = element('script', { name: RESOURCE, file: `/etc/init.d/${RESOURCE}` });
   return element('cluster', { name: 'test', config_version: '1' }, [
-    element('cman', { expected_votes: `${2 * setting.size - 1}` }),
-    element('fence_daemon', hasWatchdog ? { watchdog_timeout: '5' } : {}),
+    element('cman', setting.rule === 'cman_pair' ? { two_node: '1', expected_votes: '1' } : { expected_votes: `${2 * setting.size - 1}` }),
+    element('fence_daemon', { ...(hasWatchdog && { watchdog_timeout: '5' }), ...(setting.variant === 'clean_start' && { clean_start: '1' }) }),
     element('clusternodes', {}, nodes),
-    element('fencedevices', {}, hasWatchdog ? [] : [element('fencedevice', { name: 'switch', agent: 'fence_switch' })]),
+    element('fencedevices', {}, hasWatchdog ? [] : devices),
     element('rm', {}, [element('service', { name: RESOURCE, fence_on_stop_failure: '1' }, [script])]),
   ]);
 }
 
+export function switchesOf({ method }: Pick<Setting, 'method'>): string[] {
+  return method === 'dual' ? ['switch', 'second'] : ['switch'];
+}
+
 function methodsOf({ method }: Setting, node: number): ClusterElement[] {
   if (method === 'watchdog') return [];
-  const devices = (action: string) => [element('device', { name: 'switch', port: `${node}`, action })];
-  const fence = element('fence', {}, [element('method', { name: '1' }, devices(method === 'reboot' ? method : 'off'))]);
+  const devices = (action: string) => switchesOf({ method }).map((name) => element('device', { name, port: `${node}`, action }));
+  const actions = { reboot: ['reboot'], dual: ['off', 'on'], off: ['off'], fabric: ['off'] }[method];
+  const fence = element('fence', {}, [element('method', { name: '1' }, actions.flatMap(devices))]);
   return method === 'fabric' ? [fence, element('unfence', {}, devices('on'))] : [fence];
 }
 

@@ -5,6 +5,8 @@ import type { QuorumEngine } from '../../../core/services/quorum/engine.js';
 /** One run of a node's daemon. It shows only what an operator can read in the status. */
 export class Daemon {
   isStopping = false;
+  /** The operator has asked for its fencing. */
+  isRequested = false;
 
   constructor(
     readonly node: ChoraleNode,

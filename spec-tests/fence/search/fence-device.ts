@@ -1,11 +1,15 @@
 import type { CapabilityUser, Processes } from 'chorale/sdk';
 import { SimulatedProcesses } from 'chorale/testing';
 import type { SimulatedProcess } from 'chorale/testing';
+import { switchesOf } from './configuration.js';
 import type { Host } from './host.js';
 import type { World } from './world.js';
 
 const AGENT_MS = 700;
-const SESSION_MS = 2000;
+/** The time between the "off" and the "on" of a reboot. A ring notices the loss of the host meanwhile. */
+const POWER_WAIT_MS = 4000;
+/** The device closes the session of an agent that is late by this time, because its host hangs. */
+const SESSION_MS = 1300;
 const FAILED = 1;
 const STATUS_OFF = 2;
 const COMMON_ACTIONS = '<action name="off"/><action name="status"/><action name="monitor"/>';
@@ -27,23 +31,33 @@ export class FenceDevice {
     const inner = processes.capability(user);
     const { runs } = host;
     const after = (delayMs: number, act: () => void): void => host.after(delayMs, () => host.runs === runs && act());
+    let exempt: readonly string[] = [];
     return {
       ...inner,
+      exemptFromLease: (names) => void (exempt = names),
       start: (command, listener) => {
         inner.start(command, listener);
         const agent = processes.started.at(-1)!;
         const lines = command.input!.split('\n').map((line) => line.split('=') as [string, string]);
-        const { action, port } = Object.fromEntries(lines);
+        const { action, port, ip } = Object.fromEntries(lines);
         const target = this.world.hosts.find(({ id }) => `${id}` === port);
-        // The device closes the session of an agent whose host hangs.
-        const expiresAt = this.world.now + SESSION_MS;
-        const finish = (): void => {
-          if (agent.running && !isKilled)
-            agent.exit(this.world.now > expiresAt ? FAILED : this.act(action, host, target));
+        const hadLease = host.isQuorate && host.ring.length > 1 && this.world.setting.hasLeases;
+        const send = (delayMs: number, [first, ...rest]: readonly string[]): void => {
+          const expiresAt = this.world.now + delayMs + SESSION_MS;
+          after(delayMs, () => {
+            if (!agent.running || isKilled) return;
+            // The process helper kills the programs of a node whose lease has expired.
+            if (hadLease && !host.isQuorate && !exempt.includes(command.name!)) return agent.signal('SIGKILL');
+            const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target);
+            if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
+            if (exitCode === 0 && rest.length > 0) send(POWER_WAIT_MS, rest);
+            else agent.exit(exitCode);
+          });
         };
+        if (target && ip === 'switch' && (action === 'off' || action === 'reboot')) this.world.observer.attempting(target, host);
         let isKilled = false;
         if (action === 'metadata') after(1, () => this.describe(agent));
-        else after(AGENT_MS, finish);
+        else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
         return {
           signal: (name) => {
             isKilled = true;
@@ -66,22 +80,34 @@ export class FenceDevice {
   }
 
   /** Returns the agent's exit code. */
-  private act(action: string, from: Host, target: Host | undefined): number {
+  private act(action: string, device: string, from: Host, target: Host | undefined): number {
     const { world, isFabric } = this;
     if (!this.works(from, target)) return FAILED;
     if (action === 'monitor') return 0;
     if (target === undefined) return FAILED;
-    if (action === 'status') return (isFabric ? target.isPortOpen : target.hasPower) ? 0 : STATUS_OFF;
+    if (action === 'status') return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
     world.note(`n${from.id} sends "${action}" for n${target.id}`);
-    if (action === 'on') {
-      target.isPortOpen = true;
-      world.observer.unfenced(target);
-      return 0;
-    }
-    world.observer.fencing(target, from);
-    if (isFabric) target.isPortOpen = false;
-    else if (action === 'reboot') target.reset();
-    else target.powerOff();
+    if (action === 'on') this.switchOn(device, target);
+    else this.switchOff(device, from, target);
     return 0;
+  }
+
+  private switchOn(device: string, target: Host): void {
+    target.offOutlets.delete(device);
+    target.isPortOpen = true;
+    if (this.isFabric) this.world.observer.unfenced(target);
+    else if (target.switchedOff !== undefined) target.boot();
+  }
+
+  private switchOff(device: string, by: Host, target: Host): void {
+    const { observer, setting } = this.world;
+    if (!this.isFabric && target.offOutlets.add(device).size < switchesOf(setting).length) return;
+    observer.fencing(target, by);
+    by.hasFencedPeer = true;
+    if (this.isFabric) target.isPortOpen = false;
+    else if (target.hasPower) {
+      target.powerOff();
+      target.switchedOff = { by, daemon: by.daemon! };
+    }
   }
 }

@@ -1,4 +1,5 @@
 import { Random } from '../../../core/sim/random.js';
+import { detectionMsOf } from './configuration.js';
 import { MANAGERS, nodesOf } from './history.js';
 import type { Action, Setting, Step } from './history.js';
 import type { Host } from './host.js';
@@ -13,6 +14,7 @@ const SIZES: Record<Setting['rule'], readonly number[]> = {
   majority: [2, 3, 3, 3, 3, 3, 4, 5],
   weighted: [2, 3, 4, 5],
   two_node: [2],
+  cman_pair: [2],
   tie: [2, 2, 3, 4],
   last_man: [3, 4, 4, 5],
   ffsplit: [2, 2, 2, 4],
@@ -24,6 +26,7 @@ const WATCHDOG_SIZES: typeof SIZES = {
   majority: [2, 3, 4, 5],
   weighted: [2, 3, 4, 5],
   two_node: [],
+  cman_pair: [],
   tie: [2],
   last_man: [3],
   ffsplit: [2, 4],
@@ -42,7 +45,7 @@ export function settingOf(seed: number, releases: readonly string[]): Setting {
   // The manual asks for power devices where both sides of a split are quorate.
   const allowsFabric = rule !== 'two_node' && rule !== 'disk';
   const allowsWatchdog = WATCHDOG_SIZES[rule].includes(size);
-  const setting = {
+  const setting = withVariations({
     rule,
     size,
     method: random.weighted({ reboot: 2, off: 2, fabric: allowsFabric ? 3 : 0, watchdog: allowsWatchdog ? 3 : 0 }),
@@ -50,12 +53,23 @@ export function settingOf(seed: number, releases: readonly string[]): Setting {
     stopMs: random.pick([20, 5000]),
     seed,
     hasLeases: random.chance(0.2),
-  };
+  });
   // The releases use the watchdog only with a plain majority.
   const isNew = setting.method === 'watchdog' && rule !== 'majority';
   if (isNew || releases.length === 0 || !random.chance(0.15)) return setting;
   const nodes = random.shuffled(nodesOf(setting)).slice(random.below(size)).sort();
   return { ...setting, released: { commit: random.pick(releases), nodes } };
+}
+
+function withVariations(setting: Setting): Setting {
+  const random = new Random(setting.seed, 'variations');
+  const { rule, method } = setting;
+  return {
+    ...setting,
+    ...(rule === 'two_node' && random.chance(0.6) && { rule: 'cman_pair' }),
+    ...(method === 'off' && random.chance(0.5) && { method: 'dual' }),
+    ...(random.chance(rule === 'majority' ? 0.35 : 0.05) && { hasLeases: true, variant: 'init' }),
+  };
 }
 
 /** Chooses each step when the one before has ended, so that it can aim at the node that has the work. */
@@ -70,7 +84,8 @@ export class StepGenerator {
   *faults(): Iterable<Step> {
     const { random } = this;
     for (let left = random.between(1, 3); left > 0; left--) {
-      if (random.chance(0.5)) yield* this.varied(this.situation());
+      if (random.chance(this.world.setting.hasLeases ? 0.35 : 0.1)) yield* this.silences();
+      else if (random.chance(0.55)) yield* this.varied(this.situation());
       else for (let count = random.between(2, 6); count > 0; count--) yield this.anyStep();
     }
   }
@@ -135,9 +150,34 @@ export class StepGenerator {
       [step('stop', a), end(b), step('wipe', b, 5), step('start', b)],
       // The cluster stops, and a part of it starts.
       [...all(random.pick(['stop', 'power', 'kill']), hosts, 5), step('stop', a), ...all('start', [b, ...rest])],
+      // The network between the nodes stays broken while the victim boots.
+      [step('split', a, 'settle')],
+      // The operator reboots a node whose vote may be needed.
+      [step('stop', a), step(this.request, b, 'settle')],
+      // Something happens to the others, or to the device, between "off" and "on".
+      [
+        step(random.pick([this.request, 'kill']), a, random.between(100, 4000)),
+        random.pick([step('stop', world.hosts.find((host) => host !== a)!), fail(b), step(this.request, b), step('break', a)]),
+      ],
       // A node restarts while a fencing is stuck.
       [step('break', a, 5), fail(a), end(b), step('start', b), step(random.pick(['heal', 'ack']), a)],
     ]);
+  }
+
+  /** A node whose fabric port was closed on request does not come back by itself. */
+  private get request(): Action {
+    return ['fabric', 'watchdog'].includes(this.world.setting.method) ? 'kill' : 'fence';
+  }
+
+  /** Hosts are paused or cut off one after another, as in a backup of virtual machines. */
+  private *silences(): Iterable<Step> {
+    const { random, world } = this;
+    for (let left = random.between(1, 3); left > 0; left--) {
+      const host = random.pick(world.hosts);
+      const [begin, end] = random.pick<Action[]>([['hang', 'thaw'], ['cut', 'heal']]);
+      yield step(begin, host, Math.round(random.logUniform(300, 2 * detectionMsOf(world.setting))));
+      yield step(end, host, left === 1 ? 'settle' : random.pick([300, 1500, 4000]));
+    }
   }
 
   private missedReturn(): Step[] {

@@ -1,12 +1,20 @@
-export const RULES = ['majority', 'weighted', 'two_node', 'tie', 'last_man', 'ffsplit', 'lms', 'disk'] as const;
-/** `reboot` and `off` are the actions of a power switch. */
-export const METHODS = ['reboot', 'off', 'fabric', 'watchdog'] as const;
+/** `cman_pair` is the `two_node` of a cluster.conf, which has no `wait_for_all`. */
+export const RULES = ['majority', 'weighted', 'two_node', 'cman_pair', 'tie', 'last_man', 'ffsplit', 'lms', 'disk'] as const;
+/** `reboot` and `off` are the actions of a power switch. `dual` switches two supplies off, and then on. */
+export const METHODS = ['reboot', 'dual', 'off', 'fabric', 'watchdog'] as const;
 export const MANAGERS = ['amf', 'rgmanager'] as const;
 /** steps.ts describes them. */
 export const ACTIONS = [
   ...['start', 'stop', 'drain', 'resume', 'upgrade', 'wipe', 'ack', 'unfence', 'heal', 'thaw'],
-  ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam', 'outage'],
+  ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam', 'outage', 'fence'],
 ] as const;
+
+/**
+ * - `init`: the timeouts and leases that `chorale init` gives a cluster, in place of shorter ones.
+ * - `clean_start`: no startup fencing. It can cost a second copy, so only written histories have it.
+ * - `voter`: node 1 runs no manager.
+ */
+export const VARIANTS = ['init', 'clean_start', 'voter'] as const;
 
 export type Action = (typeof ACTIONS)[number];
 
@@ -19,6 +27,7 @@ export interface Setting {
   readonly stopMs: number;
   readonly seed: number;
   readonly hasLeases: boolean;
+  readonly variant?: (typeof VARIANTS)[number] | undefined;
   /** These nodes run the plugins of a release until their upgrade. */
   readonly released?: { readonly commit: string; readonly nodes: readonly number[] } | undefined;
 }
@@ -36,7 +45,7 @@ export interface History {
 }
 
 export const SYNTAX =
-  'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
+  'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [VARIANT] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
 
 export function nodesOf({ size }: Pick<Setting, 'size'>): number[] {
   return Array.from({ length: size }, (_, at) => at + 1);
@@ -47,9 +56,10 @@ export function onRelease(setting: Setting, commit: string): Setting {
   return { ...setting, released: { commit, nodes: nodesOf(setting) } };
 }
 
-export function formatSetting({ rule, size, method, manager, stopMs, seed, hasLeases, released }: Setting): string {
+export function formatSetting({ rule, size, method, manager, stopMs, seed, hasLeases, variant, released }: Setting): string {
   const words: (string | number)[] = [rule, size, method, manager, stopMs, seed];
   if (hasLeases) words.push('leases');
+  if (variant) words.push(variant);
   if (released) words.push(`${released.commit}=${released.nodes.join('+')}`);
   return words.join(' ');
 }
@@ -59,9 +69,9 @@ export function formatHistory({ setting, steps }: History): string {
 }
 
 export function parseHistory(text: string): History {
-  const parts = /^(\w+) (\d) (\w+) (\w+) (\d+) (\d+)( leases)?(?: (\w+)=([\d+]+))?:(.*)$/.exec(text);
+  const parts = /^(\w+) (\d) (\w+) (\w+) (\d+) (\d+)( leases)?(?: (\w+))?(?: (\w+)=([\d+]+))?:(.*)$/.exec(text);
   if (parts === null) throw new Error(`"${text}" is not a history: write "${SYNTAX}"`);
-  const [, rule, size, method, manager, stopMs, seed, leases, commit, released, steps] = parts;
+  const [, rule, size, method, manager, stopMs, seed, leases, variant, commit, released, steps] = parts;
   const nodeOf = (word: string): number => oneOf(nodesOf({ size: Number(size) }), word);
   const stepOf = (step: string): Step => {
     const [, action, node, wait] = /^(\w+) (\d) (\d+|settle)$/.exec(step.trim()) ?? [];
@@ -77,6 +87,7 @@ export function parseHistory(text: string): History {
       stopMs: Number(stopMs),
       seed: Number(seed),
       hasLeases: leases !== undefined,
+      variant: variant === undefined ? undefined : oneOf(VARIANTS, variant),
       released: commit === undefined ? undefined : { commit, nodes: released.split('+').map(nodeOf) },
     },
     steps: steps.trim() === '' ? [] : steps.split(',').map(stepOf),

@@ -23,6 +23,12 @@ export class Host {
   /** The number of daemons that have ended. */
   runs = 0;
   hasPower = false;
+  /** The power switches on which its outlet is off. */
+  readonly offOutlets = new Set<string>();
+  /** The host works, and has no power only because of these outlets. `hasFailed`: an agent has failed since. */
+  switchedOff: { readonly by: Host; readonly daemon: Daemon; hasFailed?: true } | undefined;
+  /** It has fenced another host, and has been on no ring with another since. */
+  hasFencedPeer = false;
   isBooting = false;
   isHung = false;
   isPortOpen = true;
@@ -46,7 +52,7 @@ export class Host {
     public software: Software,
   ) {
     this.resource = new Resource(world, this);
-    this.cman = new CmanMachine(id, { 'cluster.document': JSON.stringify(documentOf(world.setting)) });
+    this.cman = new CmanMachine(id, { 'cluster.document': JSON.stringify(documentOf(world.setting)), ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }) });
     this.watchdog = new SimulatedWatchdog(world.clock, () => {
       world.note(`the watchdog resets n${id}`);
       world.observer.resetting(this);
@@ -65,6 +71,10 @@ export class Host {
 
   get takesCommands(): boolean {
     return this.isRunning && !this.daemon!.isStopping && this.daemon!.node.hub.ready;
+  }
+
+  get hasManager(): boolean {
+    return this.id !== 1 || this.world.setting.variant !== 'voter';
   }
 
   get isImpaired(): boolean {
@@ -106,6 +116,8 @@ export class Host {
   start(): void {
     const { world, id } = this;
     if (this.daemon !== undefined) return;
+    if (!this.hasPower) this.offOutlets.clear();
+    this.switchedOff = undefined;
     this.hasPower = true;
     this.isBooting = false;
     world.cluster.start(id);
@@ -141,6 +153,7 @@ export class Host {
   }
 
   powerOff(): void {
+    this.switchedOff = undefined;
     // The links go first, so that no peer sees a connection close.
     this.hasPower = this.isBooting = false;
     this.world.changed();
@@ -155,6 +168,11 @@ export class Host {
   reset(): void {
     if (!this.hasPower) return;
     this.powerOff();
+    this.boot();
+  }
+
+  boot(): void {
+    this.switchedOff = undefined;
     this.hasPower = this.isBooting = true;
     this.after(BOOT_MS, () => this.isBooting && this.start());
   }
@@ -187,7 +205,7 @@ export class Host {
     const { id, software } = this;
     const { setting, cluster, polls } = this.world;
     const provider =
-      setting.rule === 'disk'
+      setting.rule === 'disk' || setting.rule === 'cman_pair'
         ? [this.cman.control, quorumPlugin(true), cmanPlugin]
         : votequorumPlugins(id, quorumKeysOf(setting), votesOf(setting));
     const manager =
@@ -196,7 +214,7 @@ export class Host {
       ...provider,
       maintenancePlugin(() => cluster.node(id).host),
       polls.applyTo(software.fence),
-      polls.applyTo(manager),
+      ...(this.hasManager ? [polls.applyTo(manager)] : []),
     ];
   }
 

@@ -1,6 +1,6 @@
 import { isOnQuorateRing } from './checker.js';
 import type { Checker } from './checker.js';
-import { votesOf } from './configuration.js';
+import { detectionMsOf, votesOf } from './configuration.js';
 import type { Setting } from './history.js';
 import type { Host } from './host.js';
 import { Property } from './properties.js';
@@ -12,7 +12,7 @@ const POLL_MS = 500;
 const RETURN_MS = 180_000;
 /** A cluster that does not change for this time is at rest: the first if nothing is left to do, and otherwise the second. */
 const IDLE_MS = 3000;
-const BLOCKED_MS = 12_000;
+const BLOCKED_MS = 10_000;
 /** Nodes that reboot each other never come to rest. */
 const LIMIT_MS = 2 * RETURN_MS;
 
@@ -33,8 +33,11 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     state = world.describe();
     if (isOwed || state !== before || world.hosts.some(({ daemon, isHung }) => daemon?.isStopping && !isHung))
       changedAt = world.now;
-    const isIdle = server !== undefined && world.hosts.every(({ id }) => server.daemon!.stateOf(id) !== 'victim');
-    if (world.now - changedAt >= (isIdle ? IDLE_MS : BLOCKED_MS)) return;
+    // Only in such a pair does a node that boots alone have quorum.
+    const mayFenceBack = world.setting.rule === 'cman_pair' && world.hosts.some((host) => host.isBooting);
+    if (checker.power.isPowerOwed || mayFenceBack) changedAt = world.now;
+    const isIdle = server !== undefined && !world.hosts.some((host) => host.isQuorate && hasVictim(host, world));
+    if (world.now - changedAt >= (isIdle ? IDLE_MS : BLOCKED_MS + detectionMsOf(world.setting))) return;
   }
 }
 
@@ -54,6 +57,10 @@ export async function recover(world: World, checker: Checker): Promise<void> {
   }
 }
 
+function hasVictim({ daemon }: Host, { hosts }: World): boolean {
+  return hosts.some(({ id }) => daemon!.stateOf(id) === 'victim');
+}
+
 function serverOf(world: World): Host | undefined {
   return world.copies.find((host) => isOnQuorateRing(host) && !host.resource.isStopping);
 }
@@ -64,7 +71,7 @@ function wouldBeQuorate(rest: readonly Host[], setting: Setting): boolean {
   let surplus = 0;
   for (const [node, votes] of votesOf(setting)) surplus += rest.some(({ id }) => id === node) ? votes : -votes;
   const hasDevice = rest.every(({ isBlind, isCut }) => !isBlind && !isCut);
-  if (rule === 'two_node' || rule === 'disk') return true;
+  if (rule === 'two_node' || rule === 'cman_pair' || rule === 'disk') return true;
   if (rule === 'lms') return hasDevice;
   const winsTie = rule === 'ffsplit' ? hasDevice : rule === 'tie' && rest.some(({ id }) => id === 1);
   return surplus > 0 || (surplus === 0 && winsTie);
@@ -73,6 +80,8 @@ function wouldBeQuorate(rest: readonly Host[], setting: Setting): boolean {
 function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, host: Host): boolean {
   const { daemon, ring } = host;
   if (!host.isQuorate || daemon!.isStopping || host.isDrained || host.resource.failsToStop) return false;
+  const awaitsPeer = setting.rule === 'cman_pair' && host.hasFencedPeer && ring.length === 1 && !daemon!.mayStartWork;
+  if (awaitsPeer || !host.hasManager) return false;
   const sound = ring.filter(({ resource }) => !resource.failsToStop);
   if (sound.length < ring.length && !wouldBeQuorate(sound, setting)) return false;
   // Without a plain majority, startup fencing relies only on the watchdogs that a node has stored.

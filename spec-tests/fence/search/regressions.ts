@@ -13,8 +13,34 @@ export interface Regression {
 
 export const FAULTY_RELEASE = 'e5bd3d22';
 
+/** Histories about the power of the hosts, and about the managers' requests. Each is also that of a mutation. */
+export const POWER_HISTORIES = {
+  'two pauses in a backup cut no power':
+    'majority 3 reboot amf 20 1 leases init: start 1 9000, hang 2 900, thaw 2 1500, hang 3 900, thaw 3 settle',
+  'a node that is silent twice keeps its power':
+    'majority 3 reboot amf 20 1 leases init: start 1 9000, cut 3 900, heal 3 4000, cut 3 7000, heal 3 settle',
+  'a reboot that costs quorum ends with the node on': 'majority 3 reboot amf 20 1 leases: stop 3 3000, fence 1 settle',
+  'dual supplies come on again without quorum': 'majority 3 dual amf 20 1 leases: fence 3 50, power 2 settle',
+  'an executor that is stopped finishes its reboot': 'majority 5 reboot amf 20 1: fence 5 1000, stop 1 settle',
+  'a node is switched on when its device works again':
+    'majority 3 reboot amf 20 1: stop 3 3000, fence 1 2000, break 1 10000, heal 1 settle',
+  'the vote of a node that is being switched off fences no other':
+    'majority 3 reboot amf 20 1 leases: fence 2 50, kill 3 settle',
+  'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',
+  'a failed stop leads to fencing although the first executor has no manager':
+    'majority 3 off rgmanager 20 1 voter: jam 2 5, drain 2 settle',
+  'an absent node outside the domain is fenced for its failed stop':
+    'majority 3 off rgmanager 20 1 clean_start: break 1 5, jam 1 5, stop 1 5000, power 2 5, power 3 5, heal 1 5, start 2 5, start 3 settle',
+};
+
 /** Shortened histories that once had a violation. */
 export const REGRESSIONS: readonly Regression[] = [
+  ...Object.entries(POWER_HISTORIES).map(([name, history]) => ({ name, history })),
+  {
+    name: 'one node of such a pair starts alone after a power cut of both, also after an earlier fencing',
+    history: 'cman_pair 2 reboot rgmanager 20 1: hang 2 settle, power 1 5, power 2 5, start 1 settle',
+    owner: 1,
+  },
   {
     name: 'a restarted daemon stops its old copy before it opens its port',
     history: 'majority 3 fabric rgmanager 5000 1: kill 1 10000, start 1 10000',

@@ -38,6 +38,13 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
     host.powerOff();
     command(world, waiting, (client) => client.acknowledge(host.id));
   },
+  /** The operator runs `chorale fence node` on another node. */
+  fence: (host, world) => {
+    const other = world.hosts.find((one) => one !== host && one.takesCommands && one.isQuorate);
+    if (other === undefined || !host.takesCommands) return;
+    host.daemon!.isRequested = true;
+    command(world, other, (client) => client.fence(host.id));
+  },
   unfence: (host, world) => {
     if (host.takesCommands && host.daemon!.stateOf(host.id) === 'fenced')
       command(world, host, (client) => client.unfence());
@@ -74,6 +81,7 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
 
 export function perform(world: World, action: Action, host: Host): void {
   world.note(`${action} ${host.id}`);
+  world.observer.performing(action);
   STEPS[action](host, world);
   world.changed();
 }

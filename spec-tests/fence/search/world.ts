@@ -4,7 +4,7 @@ import { QuorumDisk } from '../../authority/quorum-disk.js';
 import { ringParametersOf } from './configuration.js';
 import { FenceDevice } from './fence-device.js';
 import { nodesOf } from './history.js';
-import type { Setting } from './history.js';
+import type { Action, Setting } from './history.js';
 import { Host } from './host.js';
 import { IdlePolls } from './idle-polls.js';
 import { QuickCluster } from './quick-cluster.js';
@@ -19,6 +19,10 @@ export interface Observer {
   /** The resource has become active. */
   started(host: Host): void;
   unfenced(host: Host): void;
+  /** A step is about to be performed. */
+  performing(action: Action): void;
+  /** The first agent of a method starts. */
+  attempting(victim: Host, by: Host): void;
   // These come just before their effect.
   fencing(victim: Host, by: Host): void;
   resetting(victim: Host): void;
