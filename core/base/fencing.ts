@@ -65,11 +65,12 @@ export interface Fencing {
   demand(nodeId: number): void;
   /**
    * Has a member fenced that is still on the ring, unless that costs quorum. Call it on all nodes: only one of them sends the
-   * request, and gets true. A request whose attempt fails is not repeated. `by` appears in the history.
+   * request, and gets true. A request whose attempt fails is not repeated. `by` appears in the history. `callers` are
+   * the nodes that make this call, if the caller's service does not run on all.
    */
-  request?(nodeId: number, by: string): boolean;
+  request?(nodeId: number, by: string, callers?: readonly number[]): boolean;
   /** @internal Like `request`, for an absent node outside the domain that may have left work running. */
-  requestAbsent?(nodeId: number, by: string): boolean;
+  requestAbsent?(nodeId: number, by: string, callers?: readonly number[]): boolean;
   /** @internal The reason why `request` spares this member: the others would not keep quorum. */
   obstacleToRequest?(nodeId: number): string | undefined;
   /** The configuration in use has a fence method or a watchdog for the node. */

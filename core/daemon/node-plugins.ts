@@ -175,6 +175,7 @@ export class NodePlugins {
     if (!isPlugin && [...CORE_SERVICE_NAMES, DEPLOYMENTS].includes(service)) {
       throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
+    this.refuseIfNeeded(service);
     this.daemon.node.host.rehearse([service], []);
     await this.handOver(service);
     this.command('unload', { service }, () => this.daemon.node.host.unload(service));
@@ -290,6 +291,8 @@ export class NodePlugins {
         failed.push(leftOut(section, error));
       }
     }
+    for (const { service } of gone)
+      if (!added.some(({ plugin }) => plugin.service === service)) this.refuseIfNeeded(service);
     rehearse();
     return { gone, added, adopted, failed };
   }
@@ -339,6 +342,12 @@ export class NodePlugins {
   private refuseIfDeployed(service: string): void {
     if (this.isDeployed(service))
       throw new Error(`service ${service} is deployed: use "chorale service deploy", "rollback" or "remove"`);
+  }
+
+  private refuseIfNeeded(service: string): void {
+    const hosted = this.daemon.node.host.service(service);
+    const obstacle = hosted?.running === true ? hosted.engine.obstacleToUnload : undefined;
+    if (obstacle !== undefined) throw new Error(`service ${service} cannot be removed now: ${obstacle}`);
   }
 
   private placeOf(section: ServiceConfig): string | undefined {

@@ -122,6 +122,10 @@ export interface ServiceEngine {
   finishStop?(done: () => void): void;
   /** As `prepareStop`, before an operator unloads or restarts only this service. */
   prepareUnload?(done: () => void): void;
+  /** @internal The reason why no operator, reload or push may remove this service now, with the remedy. */
+  readonly obstacleToUnload?: string | undefined;
+  /** @internal This node must not stay outside the ring when it flaps, because the others would switch it off meanwhile. */
+  readonly mustRejoinAtOnce?: boolean;
   /** The time that `prepareStop` may need, if that is more than 3 s. It is read when the shutdown begins. */
   readonly stopTimeoutMs?: number;
   /** The node is leaving (or the plugin is being unloaded): release everything. */

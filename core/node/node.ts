@@ -128,6 +128,7 @@ export class ChoraleNode {
       leases: bindings.leases,
       ballotOf: (members) => this.host.ballot(members),
       servingState: () => this.servingState(),
+      mustRejoinAtOnce: () => this.host.services.some(({ running, engine }) => running && engine.mustRejoinAtOnce),
       littleEndian,
       ...(options.firstSeq === undefined ? {} : { firstSeq: options.firstSeq }),
       ...(options.firstTokenSeq === undefined ? {} : { firstTokenSeq: options.firstTokenSeq }),

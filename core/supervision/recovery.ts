@@ -18,6 +18,8 @@ export interface StopFailureFencingOptions {
   readonly clock: Clock;
   /** Undefined if this node does not run the fence service. */
   fencing(): Fencing | undefined;
+  /** The members that run the manager, one of which sends each request. Default: all. */
+  nodes?(): readonly number[];
   /** By node: a workload that it has failed to stop, and that asks for fencing then. */
   failures(): ReadonlyMap<number, string>;
   /** The same for absent nodes, from stored failures. */
@@ -51,7 +53,7 @@ export class StopFailureFencing {
   }
 
   private check(): void {
-    const { clock, fencing, failures, absentFailures } = this.options;
+    const { clock, fencing, nodes, failures, absentFailures } = this.options;
     const absent = absentFailures?.() ?? new Map<number, string>();
     const present = failures();
     const failed = new Map([...absent, ...present]);
@@ -61,8 +63,8 @@ export class StopFailureFencing {
       if (clock.now() < nextAt) continue;
       const by = `a failed stop of ${workload}`;
       const isSent =
-        (present.has(nodeId) && fencing()?.request?.(nodeId, by)) ||
-        (absent.has(nodeId) && fencing()?.requestAbsent?.(nodeId, by));
+        (present.has(nodeId) && fencing()?.request?.(nodeId, by, nodes?.())) ||
+        (absent.has(nodeId) && fencing()?.requestAbsent?.(nodeId, by, nodes?.()));
       if (isSent !== true) continue;
       this.requests.set(nodeId, { count: count + 1, nextAt: clock.now() + retryPauseMs(count) });
     }

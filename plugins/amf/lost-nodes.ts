@@ -18,6 +18,7 @@ export class LostNodes {
     this.stopFailures = new StopFailureFencing({
       clock,
       fencing: () => this.fencing,
+      nodes: () => [...this.participants.keys()],
       failures: () => stopFailuresOf(this.state),
     });
     this.fenceWatch = new FenceWatch({

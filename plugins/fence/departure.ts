@@ -1,6 +1,15 @@
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { LocalNode } from './local-node.js';
 import type { DomainState } from './state.js';
+import type { FenceStatus } from './status.js';
+
+/** The managers would take a victim's work over if the service ended, although the victim may still run. */
+export function obstacleToUnload({ nodes }: FenceStatus): string | undefined {
+  const { name } = nodes.find(({ victim }) => victim !== undefined) ?? {};
+  if (name === undefined) return undefined;
+  const remedy = `Correct its device or agent with "chorale fence add", or switch it off and run "chorale fence ack ${name}"`;
+  return `node ${name} has yet to be fenced, and its work could run twice. ${remedy}`;
+}
 
 /** No node departs while another waits to be fenced: its work is blocked, and a removal would take its fence methods away. */
 export function checkFencing(

@@ -2,7 +2,7 @@ import { LATER, assertFromNode, runOfOwner } from 'chorale/sdk/engine';
 import type { PluginContext } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation } from 'chorale/sdk/library';
-import { basisOf } from './budget.js';
+import { basisOf } from './quorum-guard.js';
 import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';
 import type { Report } from './reports.js';
@@ -71,13 +71,19 @@ export function serveNodes(server: OperationServer, local: LocalNode, { nodeId, 
 }
 
 /** Serves the clients' requests that change the domain. */
-export function serveRequests(server: OperationServer): void {
+export function serveRequests(server: OperationServer, local: LocalNode): void {
   server.ordered(Operations.fence, ({ node, by, sinceMs, basis }, domain, cause, { owner, call, sequence }) => {
     if (basis !== undefined && domain.rules.has('quorumBudget') && basis !== basisOf(domain)) return {};
     const record = domain.state.records.get(node);
     if (sinceMs !== undefined) {
       const isDown = record?.state === 'fenced' && !domain.members.includes(node);
       if (isDown || (record?.lastFence?.timeMs ?? -Infinity) >= sinceMs) return {};
+      // dlm_controld asks after each boot. This node's own record may decide, because no other node applies the request.
+      if (domain.members.length === 1 && local.awaitsPeer(node))
+        throw new SaError(
+          'ERR_FAILED_OPERATION',
+          'this node has fenced it before its own crash: repair the network, or run "chorale fence node"',
+        );
     }
     if (domain.executorsAgainst(node).length === 0)
       throw new SaError('ERR_FAILED_OPERATION', 'no other member of the fence domain could run the agent');

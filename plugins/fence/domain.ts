@@ -8,6 +8,8 @@ import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, Node
 
 /** After this many failed attempts the next node becomes the executor: a device may be unreachable from one node only. */
 const ATTEMPTS_PER_EXECUTOR = 3;
+const VOID_REBOOT =
+  'it has been switched off and on, but does not count as fenced, because quorum was lost meanwhile: wait until it has rejoined';
 
 /** The origin of a change, equal on all nodes. */
 export interface Cause {
@@ -76,6 +78,13 @@ export class Domain {
     const quorate = others.filter((nodeId) => reports.of(nodeId)?.quorate && state.stateOf(nodeId) !== 'fenced');
     const isMember = (nodeId: number): boolean => state.stateOf(nodeId) === 'member' && !reports.of(nodeId)?.isFenced;
     return [quorate.filter(isMember), quorate].find(({ length }) => length > 0) ?? others.filter(isMember);
+  }
+
+  /** The one of the callers that sends a manager's request. That may be the victim itself, if no other node runs the manager. */
+  requesterOf(victim: number, callers = this.members): number | undefined {
+    const executors = this.executorsAgainst(victim);
+    const quorate = this.members.filter((nodeId) => this.reports.of(nodeId)?.quorate);
+    return executors.length === 0 ? undefined : [...executors, ...quorate].find((nodeId) => callers.includes(nodeId));
   }
 
   /** The node that runs the victim's attempt, or will begin the next. */
@@ -157,7 +166,7 @@ export class Domain {
   }
 
   /** Ends an attempt. The result of any other attempt is ignored: the node may have been back since that began. */
-  finish({ node: nodeId, attempt: attemptId, ok, cancelled, text }: Result, cause: Cause): void {
+  finish({ node: nodeId, attempt: attemptId, ok, cancelled, hasRebooted, text }: Result, cause: Cause): void {
     const record = this.state.records.get(nodeId);
     const one = record?.case;
     if (one?.attempt?.id !== attemptId || one.attempt.executor !== cause.reporter) return;
@@ -169,6 +178,10 @@ export class Domain {
       this.publish({ ...cause, nodeId, kind: 'failed', text });
       for (const waiter of one.waiters.splice(0)) this.effects.answer(waiter, text);
       // Nothing waits for a node that has not failed, and it must not be switched off long after the caller was refused.
+      if (one.reason === 'requested') this.withdraw(nodeId, record!, cause);
+    } else if (hasRebooted && this.rules.has('reportsVoidReboots')) {
+      Object.assign(one, { wasRebooted: true, delay: 'join', delayStamp: one.delayStamp + 1, failures: 0 });
+      for (const waiter of one.waiters.splice(0)) this.effects.answer(waiter, VOID_REBOOT);
       if (one.reason === 'requested') this.withdraw(nodeId, record!, cause);
     }
     this.reconcile(cause);

@@ -22,9 +22,9 @@ import type {
   ReplyTo,
 } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
-import { basisOf, quorumObstacle } from './budget.js';
+import { basisOf, quorumObstacle } from './quorum-guard.js';
 import type { ConfigurationSource } from './configuration/types.js';
-import { checkFencing } from './departure.js';
+import { checkFencing, obstacleToUnload } from './departure.js';
 import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
 import { Domain } from './domain.js';
@@ -46,13 +46,14 @@ import { isUnprotected } from './warnings.js';
 const PRIORITY = 8;
 const GENERATION = latestGeneration(SINCE);
 const STOP_MARGIN_MS = 3000;
+/** Dual power supplies need this many. */
+const AGENTS_PER_CYCLE = 4;
 const OPEN_TO_ALL: readonly number[] = [Operations.status.id, Operations.history.id, Operations.follow.id];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** The fence service. `Domain` has the replicated rules and `LocalNode` this node's part; this class connects them to the ring and the clients. */
 export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencing {
-  readonly handoverStep = 'this node is leaving the fence domain';
   readonly grantedRequests = OPEN_TO_ALL;
   readonly administrativeRequests = {
     [Operations.fence.id]: 'fence a node',
@@ -88,7 +89,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.tools = new FencedTools(context, this.local, server);
     this.watch(() => this.tools.update());
     serveNodes(server, this.local, context);
-    serveRequests(server);
+    serveRequests(server, this.local);
     this.watch(serveDevices(server, this.local, context));
     this.serveQueries();
   }
@@ -169,26 +170,30 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     this.command(NodeOperations.demand, { ring: domain.ring, node: nodeId });
   }
 
-  request(nodeId: number, by: string): boolean {
+  request(nodeId: number, by: string, callers?: readonly number[]): boolean {
     if (!this.context.quorum.quorate || this.stateOf(nodeId) !== 'member' || !this.canFence(nodeId)) return false;
     if (this.obstacleToRequest(nodeId) !== undefined) return false;
-    return this.sendRequest(nodeId, by);
+    return this.sendRequest(nodeId, by, callers);
   }
 
   /** @internal */
-  requestAbsent(nodeId: number, by: string): boolean {
+  requestAbsent(nodeId: number, by: string, callers?: readonly number[]): boolean {
     const { domain, configuration } = this.local;
     // Without this rule, a request that is delivered on a later ring could hit a node that has returned.
     if (!domain?.isComplete || !domain.rules.has('quorumBudget')) return false;
     if (domain.members.includes(nodeId) || this.stateOf(nodeId) !== 'outside' || this.hasStopped(nodeId)) return false;
     // A watchdog cannot fence a node that has left the domain.
     const hasMethod = configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
-    return hasMethod && this.context.quorum.quorate && this.sendRequest(nodeId, by);
+    if (!hasMethod || !this.context.quorum.quorate) return false;
+    if (!this.local.awaitsPeer(nodeId)) return this.sendRequest(nodeId, by, callers);
+    // A request would skip the wait for the peer. A demand keeps it, and the status then names it.
+    this.demand(nodeId);
+    return false;
   }
 
-  private sendRequest(nodeId: number, by: string): boolean {
+  private sendRequest(nodeId: number, by: string, callers: readonly number[] | undefined): boolean {
     const { domain } = this.local;
-    if (domain?.executorsAgainst(nodeId)[0] !== this.nodeId) return false;
+    if (domain === undefined || domain.requesterOf(nodeId, callers) !== this.nodeId) return false;
     this.command(Operations.fence, { node: nodeId, by, basis: basisOf(domain) });
     return true;
   }
@@ -247,14 +252,35 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     return checkFencing(departure, this.state, this.local, this.nodeId);
   }
 
+  /** @internal */
+  get obstacleToUnload(): string | undefined {
+    return obstacleToUnload(this.status);
+  }
+
+  /** @internal */
+  get mustRejoinAtOnce(): boolean {
+    return this.local.configuration.postFailDelayMs === undefined;
+  }
+
+  get handoverStep(): string {
+    const names = this.local.executor.attempts.awaitingPower.join(', ');
+    return names === '' ? 'this node is leaving the fence domain' : `this node finishes the power cycle of ${names}`;
+  }
+
   /** A node that goes before the domain knows is fenced, so it outlasts the new ring after another node's failure. */
   get stopTimeoutMs(): number {
-    return 2 * ringExtension(this.context.ring, 'contact').timeoutMs + STOP_MARGIN_MS;
+    const { executor, configuration } = this.local;
+    const agentsMs = executor.attempts.awaitingPower.length * AGENTS_PER_CYCLE * configuration.agentTimeoutMs;
+    return 2 * ringExtension(this.context.ring, 'contact').timeoutMs + STOP_MARGIN_MS + agentsMs;
   }
 
   /** Not before: a stop may fail or hang in the handover, and the node must then be fenced. */
   finishStop(done: () => void): void {
-    this.local.leave(done);
+    this.local.finishAttempts(() => this.local.leave(done));
+  }
+
+  prepareUnload(done: () => void): void {
+    this.local.finishAttempts(done);
   }
 
   override stop(): void {
@@ -386,6 +412,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   private publish(happened: FenceEvent): void {
     const json = JSON.stringify(happened);
     if (happened.kind === 'fenced' && happened.nodeId === this.nodeId) this.local.wasFenced();
+    if (happened.how === 'operator') this.local.executor.attempts.acknowledged(happened.nodeId);
     // A demand has no effect during a request, so it must be possible again when that has failed.
     if (happened.kind === 'averted') this.demanded.delete(happened.nodeId);
     for (const follower of this.followers) this.notify(follower, event, { json });

@@ -1,38 +1,42 @@
 import type { DeviceVote, QuorumRules, Timer } from 'chorale/sdk/engine';
-import { fenceNode } from './agents/actions.js';
-import type { Dependencies } from './dependencies.js';
+import { fencingUsesOf } from './agents/arguments.js';
+import { isFabric } from './agents/fabric.js';
+import type { ConfiguredNode } from './configuration/types.js';
+import { Delays } from './delays.js';
+import type { DelayDependencies } from './delays.js';
 import type { Domain } from './domain.js';
 import { NodeOperations } from './operations.js';
+import { OwnAttempts } from './own-attempts.js';
+import type { AttemptDependencies } from './own-attempts.js';
 import { Race } from './race.js';
 import type { Report } from './reports.js';
-import { bootWait } from './state-text.js';
+import { bootWait, peerWait } from './state-text.js';
 import type { Case } from './state.js';
+import type { FailoverTimes } from './status.js';
 
-/** A quorum device's poll has no notice. */
+/** No event reports that a quorum device has voted. */
 const VOTE_POLL_MS = 100;
 
-export interface ExecutorDependencies extends Dependencies {
+export interface ExecutorDependencies extends AttemptDependencies, DelayDependencies {
   /** The configured time within which a watchdog resets a node. */
   watchdogMs(): number;
   rules(): QuorumRules | undefined;
+  isQuorateWithout(nodes: readonly number[]): boolean;
 }
 
-/** The time at which this node may begin a case's next attempt. */
-interface Schedule {
-  /** The case, its delay and its failures. The time starts over when they change. */
-  readonly key: string;
-  readonly since: number;
-  /** The ring on which this node has asked to begin. */
-  askedOn?: string;
-}
-
-/** This node's part of fencing: it confirms victims, waits for the delays and runs the agents, all only while it is quorate. */
+/** This node's part of fencing: it confirms victims and begins attempts, both only while it is quorate. */
 export class Executor {
-  /** By victim. Every node keeps them, so that one that takes over does not wait again. */
-  private readonly schedules = new Map<number, Schedule>();
-  /** By attempt id. The function kills the agent; it is undefined once the result has been sent. */
-  private readonly running = new Map<number, { readonly nodeId: number; cancel: (() => void) | undefined }>();
-  /** In a cluster of two, from this node's first attempt of a case. */
+  readonly delays: Delays;
+  readonly attempts: OwnAttempts;
+  /** The engine is about to end, and begins no further attempt. */
+  isStopping = false;
+  /** The victims for which this node's `begin` on this ring has not been delivered yet. */
+  private readonly asked = new Set<number>();
+  /** The ids of the domain's attempts that this node has started. */
+  private readonly started = new Set<number>();
+  /** By member of this ring: the time at which an attempt against it was seen to end; Infinity while one runs. */
+  private readonly attemptEnds = new Map<number, number>();
+  /** In a cluster of two, from this node's first attempt until the other node is fenced or back. */
   private contest: { readonly nodeId: number; readonly caseId: string; readonly race: Race } | undefined;
   private ringAt = 0;
   private readonly timer: Timer;
@@ -42,6 +46,8 @@ export class Executor {
 
   constructor(private readonly dependencies: ExecutorDependencies) {
     this.timer = dependencies.clock.timer(() => this.update());
+    this.delays = new Delays(dependencies);
+    this.attempts = new OwnAttempts(dependencies);
   }
 
   /** The domain of a new ring; undefined while one is being synchronized. */
@@ -49,6 +55,13 @@ export class Executor {
     this.domain = domain;
     this.ringAt = this.dependencies.clock.now();
     this.isConfirming = false;
+    this.asked.clear();
+    this.attemptEnds.clear();
+  }
+
+  stop(): void {
+    this.isStopping = true;
+    this.attempts.stop();
   }
 
   /** The configured nodes that startup fencing applies to. */
@@ -61,31 +74,44 @@ export class Executor {
 
   /** The time until the victim's next attempt; undefined before it is confirmed. */
   waitMsOf(nodeId: number, one: Case): number | undefined {
-    const schedule = this.schedules.get(nodeId);
-    const minMs = this.mayHaveStaleVote ? VOTE_POLL_MS : 0;
-    return schedule && Math.max(minMs, schedule.since + this.delayMsOf(one) - this.dependencies.clock.now());
+    const leftMs = this.delays.leftMsOf(nodeId, one);
+    return leftMs === 0 && (this.mayHaveStaleVote || this.needsVoteOfVictim(nodeId)) ? VOTE_POLL_MS : leftMs;
+  }
+
+  get times(): FailoverTimes {
+    const { contact, configuration } = this.dependencies;
+    const { postFailDelayMs = Infinity, twoNodeDelayMs } = configuration();
+    const { silenceMs } = this.delays;
+    return {
+      ...(silenceMs < Infinity && { silenceMs }),
+      ...(postFailDelayMs < Infinity && { postFailDelayMs }),
+      leaseMs: contact.leaseMs,
+      raceMs: this.mayRace && this.device?.isForThisRing !== true ? twoNodeDelayMs : 0,
+    };
   }
 
   /** Call it after every change of the domain, of quorum or of the configuration. */
   update(): void {
     const { domain } = this;
     const { quorum, nodeId: self } = this.dependencies;
-    if (!quorum.quorate) this.cancelAll('this node has lost quorum');
+    if (!quorum.quorate) this.attempts.cancelAll('this node has lost quorum');
     if (domain === undefined) return;
-    this.schedule(domain);
+    for (const [nodeId, one] of this.delays.update(domain)) this.logStartWait(nodeId, one);
     this.followRace(domain);
+    this.followVictims(domain);
     this.followAttempts(domain);
+    this.attempts.update(domain);
     if (!quorum.quorate || !domain.allowsFencing) return;
     if (domain.needsConfirmation && !this.isConfirming) this.confirm(domain);
+    if (this.isStopping) return;
     let nextMs = Infinity;
     for (const [nodeId, one] of domain.state.cases) {
-      const schedule = this.schedules.get(nodeId);
-      if (schedule === undefined || one.attempt !== undefined || domain.executorOf(nodeId, one) !== self) continue;
-      if (this.hasOnlyWatchdog(nodeId, domain)) continue;
-      const waitMs = this.waitMsOf(nodeId, one)!;
+      if (one.attempt !== undefined || domain.executorOf(nodeId, one) !== self) continue;
+      if (this.hasOnlyWatchdog(nodeId) || this.attempts.victims.includes(nodeId)) continue;
+      const waitMs = this.waitMsOf(nodeId, one) ?? Infinity;
       if (waitMs > 0) nextMs = Math.min(nextMs, waitMs);
-      if (waitMs > 0 || schedule.askedOn === domain.ring) continue;
-      schedule.askedOn = domain.ring;
+      if (waitMs > 0 || this.asked.has(nodeId)) continue;
+      this.asked.add(nodeId);
       this.dependencies.command(NodeOperations.begin, { ring: domain.ring, node: nodeId, caseId: one.id });
     }
     if (nextMs < Infinity) this.timer.start(Math.ceil(nextMs));
@@ -93,7 +119,7 @@ export class Executor {
 
   /** This node's request to begin has been delivered. It may ask again if the request was not granted. */
   began(nodeId: number): void {
-    delete this.schedules.get(nodeId)?.askedOn;
+    this.asked.delete(nodeId);
   }
 
   /** Declares the victims. With a report, that happens once those of all nodes allow it. */
@@ -104,39 +130,49 @@ export class Executor {
     command(NodeOperations.confirm, { ring, watchdogMs: watchdogMs(), startup: this.startupNodes, report: json });
   }
 
-  /** The victim gets `startup_wait`, because the whole cluster may have been stopped, and boots take different times. */
-  awaitsBoot({ reason, delay, failures }: Case): boolean {
-    const nodes = [...(this.domain?.nodes.values() ?? [])];
-    return reason === 'startup' && delay === 'join' && failures === 0 && nodes.some((one) => one.followsGracefulStop);
+  private nodeOf(nodeId: number): ConfiguredNode | undefined {
+    return this.dependencies.configuration().nodes.find((one) => one.nodeId === nodeId);
   }
 
-  private hasOnlyWatchdog(nodeId: number, domain: Domain): boolean {
-    const node = this.dependencies.configuration().nodes.find((one) => one.nodeId === nodeId);
-    return domain.watchdogMsOf(nodeId) > 0 && (node?.methods.length ?? 0) === 0;
+  private hasOnlyWatchdog(nodeId: number): boolean {
+    return this.domain!.watchdogMsOf(nodeId) > 0 && (this.nodeOf(nodeId)?.methods.length ?? 0) === 0;
   }
 
-  private schedule({ state }: Domain): void {
-    const { schedules, dependencies } = this;
-    // Without quorum the delays do not run: they start over when it returns.
-    const cases = new Map(state.cases.filter(([, one]) => one.isConfirmed && dependencies.quorum.quorate));
-    for (const nodeId of schedules.keys()) if (!cases.has(nodeId)) schedules.delete(nodeId);
-    for (const [nodeId, one] of cases) {
-      const key = `${one.id} ${one.delayStamp} ${one.failures}`;
-      if (schedules.get(nodeId)?.key === key) continue;
-      schedules.set(nodeId, { key, since: dependencies.clock.now() });
-      if (!this.awaitsBoot(one) || this.hasOnlyWatchdog(nodeId, this.domain!)) continue;
-      const { name = `${nodeId}` } = dependencies.configuration().nodes.find((node) => node.nodeId === nodeId) ?? {};
-      dependencies.log.log('warning', bootWait(name, this.delayMsOf(one)).text);
+  private logStartWait(nodeId: number, one: Case): void {
+    const { log, configuration } = this.dependencies;
+    const wait = this.delays.startWaitOf(nodeId, one);
+    if (wait === undefined || this.hasOnlyWatchdog(nodeId)) return;
+    const name = this.nodeOf(nodeId)?.name ?? `${nodeId}`;
+    log.log('warning', (wait === 'peer' ? peerWait(name) : bootWait(name, configuration().startupWaitMs)).text);
+  }
+
+  private followVictims({ members, state }: Domain): void {
+    for (const nodeId of members) {
+      if (state.records.get(nodeId)?.case?.attempt !== undefined) this.attemptEnds.set(nodeId, Infinity);
+      else if (this.attemptEnds.get(nodeId) === Infinity) this.attemptEnds.set(nodeId, this.dependencies.clock.now());
     }
   }
 
-  private delayMsOf(one: Case): number {
-    const { delay, failures, waiters } = one;
-    const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = this.dependencies.configuration();
-    if (this.awaitsBoot(one)) return startupWaitMs;
-    if (failures > 0) return waiters.length > 0 ? 0 : retryMs;
-    if (delay === 'none') return 0;
-    return delay === 'join' ? postJoinDelayMs : postFailDelayMs;
+  /**
+   * Whether the quorum for an attempt rests on another member that is being switched off. Of two attempts that were granted together,
+   * only the later one yields.
+   */
+  private needsVoteOfVictim(victim: number, attemptId = Infinity): boolean {
+    const { clock, contact, inventory, isQuorateWithout } = this.dependencies;
+    const losesPower = (node?: ConfiguredNode): boolean =>
+      node !== undefined &&
+      fencingUsesOf(node).some((use) => !isFabric(use, node, inventory.knownMetadata(use.device)));
+    const isBeingFenced = (nodeId: number): boolean => {
+      const record = this.domain!.state.records.get(nodeId);
+      if (record?.case?.attempt !== undefined) return record.case.attempt.id < attemptId;
+      // The ring keeps a node for a while after its power is cut.
+      const goneAt = (this.attemptEnds.get(nodeId) ?? -Infinity) + contact.timeoutMs;
+      return (record?.state === 'fenced' && clock.now() < goneAt) || this.attempts.victims.includes(nodeId);
+    };
+    const going = (this.domain?.members ?? []).filter(
+      (id) => id !== victim && isBeingFenced(id) && losesPower(this.nodeOf(id)),
+    );
+    return going.length > 0 && !isQuorateWithout([...going, victim]);
   }
 
   /** The quorum device, if it votes for this node and for only one side. */
@@ -172,56 +208,48 @@ export class Executor {
   private followRace({ members, state }: Domain): void {
     if (this.contest === undefined) return;
     const { nodeId, caseId, race } = this.contest;
-    if (state.records.get(nodeId)?.case?.id !== caseId) this.contest = undefined;
+    const one = state.records.get(nodeId)?.case;
+    // A manager repeats a failed request as a new case. The other node's time slots go on meanwhile, so this node's must too.
+    const isUndecided = !race.isOver && !members.includes(nodeId) && state.stateOf(nodeId) !== 'fenced';
+    if (isUndecided) this.contest = { nodeId, caseId: one?.id ?? caseId, race };
+    else if (one?.id !== caseId) this.contest = undefined;
     else if (members.includes(nodeId) && !race.isOver) {
       race.end();
       // A node that returns is spared, unless an attempt is running.
-      if (race.isWaiting) this.cancelAll('it is back on the ring');
+      if (race.isWaiting) this.attempts.cancelAll('it is back on the ring');
     }
   }
 
-  /** Starts the agents of this node's attempts, and kills those of attempts that are over. */
+  /** Starts the agents of this node's attempts, and ends the attempts that must not go on. */
   private followAttempts({ state }: Domain): void {
     const own = new Map(
       state.cases.flatMap(([nodeId, { attempt, failures }]) =>
         attempt?.executor === this.dependencies.nodeId ? [[attempt.id, { nodeId, failures }] as const] : [],
       ),
     );
-    for (const [id, { cancel }] of this.running) {
+    for (const id of this.started) {
       if (own.has(id)) continue;
-      cancel?.();
-      this.running.delete(id);
+      this.attempts.end(id, 'the fence domain no longer needs it');
+      this.started.delete(id);
     }
-    for (const [id, { nodeId, failures }] of own) if (!this.running.has(id)) this.run(id, nodeId, failures);
+    for (const [id, { nodeId, failures }] of own) {
+      if (!this.started.has(id)) this.run(id, nodeId, failures);
+      else if (this.needsVoteOfVictim(nodeId, id)) this.attempts.end(id, 'quorum rests on a node that is being fenced');
+    }
   }
 
   private run(attempt: number, nodeId: number, failures: number): void {
-    const { agents, inventory, quorum, log, configuration } = this.dependencies;
-    const entry = { nodeId, cancel: undefined as (() => void) | undefined };
-    this.running.set(attempt, entry);
-    let isOver = false;
-    const report = ({ ok, text }: { ok: boolean; text: string }, cancelled = false): void => {
-      isOver = true;
-      entry.cancel = undefined;
-      this.dependencies.command(NodeOperations.result, { node: nodeId, attempt, ok, text, cancelled });
-    };
-    const node = configuration().nodes.find((one) => one.nodeId === nodeId);
-    if (!quorum.quorate) return report({ ok: false, text: '' }, true);
-    if (node === undefined) return report({ ok: false, text: 'it is not in the configuration' });
+    const { quorum, log, command } = this.dependencies;
+    this.started.add(attempt);
+    const node = this.nodeOf(nodeId);
+    const isBusy = this.isStopping || this.attempts.victims.includes(nodeId);
+    const cancelled = !quorum.quorate || isBusy || this.needsVoteOfVictim(nodeId, attempt);
+    if (cancelled || node === undefined) {
+      const text = cancelled ? '' : 'it is not in the configuration';
+      return command(NodeOperations.result, { node: nodeId, attempt, ok: false, text, cancelled });
+    }
     if (failures === 0) log.log('notice', `fencing node ${node.name}`);
     const race = this.raceWith(nodeId);
-    const cancel = agents.run(fenceNode(node, inventory, race?.awaitTurn.bind(race)), report);
-    if (!isOver) entry.cancel = cancel;
-  }
-
-  private cancelAll(cause: string): void {
-    for (const [attempt, entry] of this.running) {
-      if (entry.cancel === undefined) continue;
-      entry.cancel();
-      entry.cancel = undefined;
-      this.dependencies.log.log('warning', `fencing of node ${entry.nodeId} is cancelled: ${cause}`);
-      const result = { node: entry.nodeId, attempt, ok: false, text: '', cancelled: true };
-      this.dependencies.command(NodeOperations.result, result);
-    }
+    this.attempts.run(attempt, node, race?.awaitTurn.bind(race));
   }
 }

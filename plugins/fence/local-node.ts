@@ -10,12 +10,13 @@ import type { Domain } from './domain.js';
 import { CURRENT_RING } from './earlier-releases.js';
 import { EvidenceCollector } from './evidence/collector.js';
 import { Executor } from './executor.js';
-import { GracefulStop } from './graceful-stop.js';
+import { LastRun } from './last-run.js';
 import type { Announcement, Membership } from './messages.proto.js';
 import { NodeOperations } from './operations.js';
 import { otherFencersOf } from './other-fencers.js';
 import { OwnWork } from './own-work.js';
-import { liveQuorumWarnings } from './quorum-warnings.js';
+import { obstacleWithout } from './quorum-guard.js';
+import { hasRivalPair, liveQuorumWarnings } from './quorum-warnings.js';
 import type { OperationServer } from './server.js';
 import type { DomainState } from './state.js';
 import { statusOf } from './status.js';
@@ -53,7 +54,7 @@ export class LocalNode {
   private readonly monitor: DeviceMonitor;
   private readonly watchdog: SelfFencing;
   private readonly wait: WatchdogWait;
-  private readonly gracefulStop: GracefulStop;
+  private readonly lastRun: LastRun;
   private readonly settling: Timer;
   /** `domain` is that of the present ring. */
   isCurrent = false;
@@ -69,6 +70,7 @@ export class LocalNode {
   /** This node's `membership` message has not been delivered yet. */
   isDeclaring = false;
   private whenLeft: (() => void) | undefined;
+  private readonly whenFinished: (() => void)[] = [];
 
   constructor(
     private readonly context: PluginContext,
@@ -91,6 +93,9 @@ export class LocalNode {
     this.executor = new Executor({
       ...common,
       watchdogMs: () => this.watchdog.configuredMs,
+      isQuorateWithout: (nodes) => obstacleWithout(context, nodes) === undefined,
+      awaitsPeer: (peer) => this.awaitsPeer(peer),
+      switched: (peer) => hasRivalPair(context) && this.lastRun.fenced(peer),
       rules: () => context.cluster?.rules(),
     });
     this.work = new OwnWork(context);
@@ -119,7 +124,7 @@ export class LocalNode {
       isQuorateMember: () => this.isSettled && quorum.quorate && this.isListed,
     });
     this.wait = new WatchdogWait({ ...common, rule, ownMs: () => this.watchdog.plannedMs });
-    this.gracefulStop = new GracefulStop(context);
+    this.lastRun = new LastRun(context);
   }
 
   get mayStartWork(): boolean {
@@ -139,11 +144,16 @@ export class LocalNode {
     return !this.isCurrent || !this.wantsToJoin || !isOpen || (isNeeded && !this.isListed);
   }
 
+  /** Only an operator may have this node fence that one: see `LastRun.awaitedPeer`. */
+  awaitsPeer(nodeId: number): boolean {
+    return this.lastRun.awaitedPeer === nodeId && hasRivalPair(this.context);
+  }
+
   announce(): Announcement {
     this.isAnnounced = true;
     const { hasKernelState } = this.work;
     const bootId = attempt(() => this.context.capability<Files>('files').read(BOOT_ID))?.trim() ?? '';
-    const past = { served: this.hasServed, followsGracefulStop: this.gracefulStop.isRecorded, lastRing: CURRENT_RING };
+    const past = { served: this.hasServed, followsGracefulStop: this.lastRun.wasGraceful, lastRing: CURRENT_RING };
     return { ...this.membership, ...past, hasKernelState, bootId };
   }
 
@@ -159,7 +169,8 @@ export class LocalNode {
       quorumWarnings: liveQuorumWarnings(context, configuration, this.inventory),
       otherFencers: otherFencersOf(context),
       waitMsOf: (victim, one) => this.executor.waitMsOf(victim, one),
-      awaitsBoot: (one) => this.executor.awaitsBoot(one),
+      startWaitOf: (victim, one) => this.executor.delays.startWaitOf(victim, one),
+      times: this.executor.times,
       watchdogLeftMsOf: ({ id }) => this.wait.leftMsOf(id),
     });
   }
@@ -167,7 +178,7 @@ export class LocalNode {
   start(): void {
     // A reload that loads this service creates it before the new keys are in place.
     this.readConfiguration();
-    this.gracefulStop.load();
+    this.lastRun.load();
     this.evidence.start(this.source.isLoadedByReload === true);
     const reload = this.context.clock.timer(() => {
       this.readConfiguration();
@@ -189,6 +200,7 @@ export class LocalNode {
     this.domain = domain ?? this.domain;
     this.isCurrent = domain !== undefined;
     this.isDeclaring = this.isReentering = false;
+    if (domain !== undefined) this.lastRun.update(domain, true);
     this.executor.setDomain(domain);
     this.wait.setDomain(domain);
     this.update();
@@ -205,6 +217,14 @@ export class LocalNode {
     this.update();
   }
 
+  /** Begins no further attempt, and calls `done` when this node has no machine left to switch on. */
+  finishAttempts(done: () => void): void {
+    this.executor.stop();
+    if (this.executor.attempts.isIdle) return done();
+    this.whenFinished.push(done);
+    this.update();
+  }
+
   /** Leaves the fence domain, unless others have to fence this node if it goes away. Only a daemon that stops passes `done`. */
   leave(done?: () => void): void {
     const obstacle = this.work.obstacleToLeaving();
@@ -214,7 +234,7 @@ export class LocalNode {
       return done?.();
     }
     this.hasStopped = this.isStopping && this.work.isIdle;
-    if (this.isStopping) this.gracefulStop.record(true);
+    if (this.isStopping) this.lastRun.stopped();
     this.wantsToJoin = false;
     if (!this.isAnnounced) return done?.();
     this.whenLeft = done ?? this.whenLeft;
@@ -227,6 +247,7 @@ export class LocalNode {
       this.replica.command(NodeOperations.membership, { ...this.membership, joined: false });
       if (this.isSettled && this.context.quorum.quorate && this.isListed) this.watchdog.disarm();
     }
+    if (this.executor.isStopping && !this.isStopping) this.lastRun.unloaded();
     this.watchdog.abandon();
   }
 
@@ -239,7 +260,8 @@ export class LocalNode {
     if (this.watchdog.status.state === 'failed') this.admission.resign();
     this.updateUnfencing(state);
     if (this.domain !== undefined) this.admission.update(this.domain, this.isCurrent, this.wantsToJoin);
-    if (this.admission.isMember) this.gracefulStop.record(false);
+    if (this.admission.isMember) this.lastRun.entered();
+    if (this.isCurrent) this.lastRun.update(this.domain!);
     this.executor.update();
     this.wait.update();
     this.evidence.update(this.isSettled && quorate ? this.domain : undefined, this.unfencing.isDone);
@@ -251,6 +273,8 @@ export class LocalNode {
     if (this.isCurrent && !this.isSettled) this.settling.start(SETTLING_POLL_MS);
     else if (this.hasUnfencedWork) this.settling.start(WORK_POLL_MS);
     this.replica.updated();
+    if (this.executor.isStopping && this.executor.attempts.isIdle)
+      for (const done of this.whenFinished.splice(0)) done();
   }
 
   private updateUnfencing({ records }: DomainState): void {
@@ -303,7 +327,8 @@ export class LocalNode {
   }
 
   private get membership(): Membership {
-    const { wantsToJoin: joined, isPrepared: ready, hasStopped } = this;
+    const { wantsToJoin: joined, hasStopped } = this;
+    const ready = this.isPrepared && !this.executor.isStopping;
     return { joined, ready, hasStopped, watchdogMs: this.watchdog.promisedMs };
   }
 

@@ -20,6 +20,12 @@ export function liveQuorumWarnings(
   return voting === undefined ? [] : quorumWarningsOf(voting, nodes, (device) => inventory.knownMetadata(device));
 }
 
+/** Whether the cluster has two voters, each of which can stay quorate without the other. */
+export function hasRivalPair({ cluster }: PluginContext): boolean {
+  const voting = cluster?.rules().voting?.();
+  return voting !== undefined && voterCountOf(voting) === 2 && overlapOf(voting) !== undefined;
+}
+
 /** The ways in which the quorum rule defeats fencing. */
 export function quorumWarningsOf(
   voting: Voting | LiveVoting,

@@ -14,6 +14,8 @@ export const SINCE = {
   quorumBudget: 4,
   /** Failed requests count for the executor's turn, and allow the acknowledgement of an absent node. */
   countsFailedRequests: 4,
+  /** A reboot that has outlasted its executor's quorum answers its callers, and the victim gets time to join. */
+  reportsVoidReboots: 5,
 } as const;
 
 export type FenceRules = Rules<keyof typeof SINCE>;

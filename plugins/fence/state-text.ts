@@ -10,6 +10,8 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   if (node.isJoining) return 'joining';
   if (victim === undefined) return state;
   const { stage, waitMs, executor, watchdogLeftMs } = victim;
+  if (stage === 'quorum' && victim.wasRebooted) return 'rebooted, which counts only with quorum; it may rejoin';
+  if (victim.awaitsPeer) return 'awaited, and not fenced a second time';
   if (stage === 'quorum') return 'lost; fencing waits for quorum';
   if (stage === 'watchdog' && watchdogLeftMs === undefined && !isOnRing)
     return `lost; it may have a quorum of its own: switch it off, and run "chorale fence ack ${node.name}"`;
@@ -20,6 +22,11 @@ export function stateText(node: FenceNodeStatus, { nodes }: FenceStatus): string
   if (stage === 'fencing') return `being fenced by ${nodes.find(({ nodeId }) => nodeId === executor)?.name}`;
   if (victim.awaitsBoot && waitMs !== undefined) return `has ${Math.ceil(waitMs / 1000)} s left to start`;
   return waitMs === undefined ? 'lost; the delay has no end' : `lost; next attempt in ${Math.ceil(waitMs / 1000)} s`;
+}
+
+export function peerWait(name: string): Condition {
+  const cause = `this node fenced ${name} before its own crash and has not seen it since, so the network between them may be broken`;
+  return FENCE.raise('fence-awaits-boot', { wait: `until ${name} joins: ${cause}`, name });
 }
 
 export function bootWait(name: string, waitMs = Infinity): Condition {

@@ -45,6 +45,8 @@ export interface Case {
   delayStamp: number;
   failures: number;
   lastError: string;
+  /** @internal An attempt has rebooted the victim, but does not count, because its executor lost quorum meanwhile. */
+  wasRebooted?: true;
   attempt?: Attempt;
   /** Callers that wait for the outcome. */
   waiters: ReplyTo[];

@@ -1,6 +1,7 @@
 import type { Condition, FenceState } from 'chorale/sdk/engine';
 import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
+import type { StartWait } from './delays.js';
 import type { Domain } from './domain.js';
 import { evidenceProblems, methodStatusOf } from './evidence/verdict.js';
 import type { MethodStatus } from './evidence/verdict.js';
@@ -16,8 +17,12 @@ export interface VictimStatus {
   readonly watchdogLeftMs?: number;
   /** Missing if the delay has no end. */
   readonly waitMs?: number;
-  /** The delay is `startup_wait`. */
+  /** The delay is a wait for the node's start, such as `startup_wait`. */
   readonly awaitsBoot?: true;
+  /** @internal With `awaitsBoot`: this node has fenced it before a crash of its own, and waits without end. */
+  readonly awaitsPeer?: true;
+  /** @internal See `Case`. */
+  readonly wasRebooted?: true;
   readonly executor?: number;
   readonly failures: number;
   readonly lastError: string;
@@ -42,6 +47,18 @@ export interface FenceNodeStatus {
   readonly lastRejoin?: NodeRecord['lastRejoin'];
 }
 
+/** @internal The times that precede a fencing. */
+export interface FailoverTimes {
+  /** From the start of a node's silence until its fencing begins. Missing if the delay has no end. */
+  readonly silenceMs?: number;
+  /** A written `post_fail_delay` that has an end. */
+  readonly postFailDelayMs?: number;
+  /** 0 without leases. */
+  readonly leaseMs: number;
+  /** The further wait of the node that yields in a race of two; 0 without one. */
+  readonly raceMs: number;
+}
+
 /** The fence domain as one node sees it. It has no agent parameters, and thus no passwords. */
 export interface FenceStatus {
   readonly nodeId: number;
@@ -63,8 +80,11 @@ export interface FenceStatus {
   readonly problems: readonly string[];
   /** @internal The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
   readonly quorumWarnings?: readonly Condition[];
+  /** @internal Missing from the daemon of an earlier release. */
+  readonly times?: FailoverTimes;
 }
 
+/** @internal */
 export interface StatusSources extends Pick<
   FenceStatus,
   | 'nodeId'
@@ -76,22 +96,24 @@ export interface StatusSources extends Pick<
   | 'quorumWarnings'
   | 'isPortClosed'
 > {
+  readonly times: FailoverTimes;
   readonly state: DomainState;
   readonly domain: Domain | undefined;
   readonly configuration: FenceConfiguration;
   readonly inventory: Inventory;
   waitMsOf(nodeId: number, one: Case): number | undefined;
-  awaitsBoot(one: Case): boolean;
+  startWaitOf(nodeId: number, one: Case): StartWait | undefined;
   watchdogLeftMsOf(one: Case): number | undefined;
 }
 
+/** @internal */
 export function statusOf({
   state,
   domain,
   configuration,
   inventory,
   waitMsOf,
-  awaitsBoot,
+  startWaitOf,
   watchdogLeftMsOf,
   ...own
 }: StatusSources): FenceStatus {
@@ -102,13 +124,16 @@ export function statusOf({
     const watchdogLeftMs = watchdogLeftMsOf(one);
     const idle = hasOnlyWatchdog ? 'watchdog' : 'delay';
     const stage = waitMs === undefined ? 'quorum' : one.attempt === undefined ? idle : 'fencing';
-    const { reason, failures, lastError } = one;
+    const { reason, failures, lastError, wasRebooted } = one;
+    const startWait = stage === 'delay' && startWaitOf(nodeId, one);
     const wait = stage === 'delay' && waitMs! < Infinity && { waitMs: Math.round(waitMs!) };
     return {
       reason,
       stage,
       ...wait,
-      ...(stage === 'delay' && awaitsBoot(one) && { awaitsBoot: true as const }),
+      ...(startWait && { awaitsBoot: true as const }),
+      ...(startWait === 'peer' && { awaitsPeer: true as const }),
+      ...(wasRebooted && { wasRebooted }),
       ...(watchdogLeftMs !== undefined && { watchdogLeftMs }),
       ...(executor && { executor }),
       failures,

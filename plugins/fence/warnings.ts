@@ -1,7 +1,7 @@
 import { withWarnings } from 'chorale/sdk/engine';
 import type { Condition } from 'chorale/sdk/engine';
 import { FENCE } from './conditions.js';
-import { bootWait, stateText } from './state-text.js';
+import { bootWait, peerWait, stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';
 
 export const unusedWatchdog = (obstacle: string): Condition => FENCE.raise('fence-watchdog-unused', { obstacle });
@@ -55,6 +55,7 @@ function nodeWarnings(node: FenceNodeStatus, status: FenceStatus): Condition[] {
   const { name, state, victim, isOnRing } = node;
   if (state === 'fenced' && isOnRing) return [FENCE.raise('fence-victim-on-ring', { name })];
   if (victim === undefined) return [];
+  if (victim.awaitsPeer) return [peerWait(name)];
   if (victim.awaitsBoot) return [bootWait(name, victim.waitMs)];
   if (victim.failures === 0) return [FENCE.raise('fence-pending', { name, state: stateText(node, status) })];
   return [FENCE.raise('fence-stuck', { name, attempt: victim.failures, error: victim.lastError })];

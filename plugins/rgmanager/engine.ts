@@ -105,6 +105,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private readonly stopFailures = new StopFailureFencing({
     clock: this.clock,
     fencing: () => this.member.fencing,
+    nodes: () => [...this.participants.keys()],
     failures: () => this.failedStops,
     absentFailures: () => this.absentFailedStops,
   });

@@ -66,7 +66,9 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
     const words = ['fence', 'add', 'pdu', path('agent'), 'ip=pdu', '--plug', 'n1=1', '--plug', 'n2=2'];
     const password = ['--password-file', '-', '--password-parameter', 'passwd'];
     expect(await succeeds(2, [...words, ...password], `\uFEFF${PASSWORD}\r\n\r\n`)).not.to.include(PASSWORD);
-    await succeeds(3, ['fence', 'add', 'pdu', '--plug', 'n3=3']);
+    expect(await succeeds(3, ['fence', 'add', 'pdu', '--plug', 'n3=3'])).to.match(
+      /failover .* about \d+ s.*To shorten/s,
+    );
     for (const id of [1, 2, 3]) {
       expect(textOf(id)).to.include(`passwd: ${PASSWORD}\n`);
       expect(statSync(fileOf(id)).mode & 0o777).to.equal(0o600);

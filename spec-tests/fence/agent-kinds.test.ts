@@ -7,6 +7,7 @@ import type { AgentWork } from '../../plugins/fence/agents/agents.js';
 import { ownPortStatus } from '../../plugins/fence/agents/fabric.js';
 import { Inventory } from '../../plugins/fence/agents/inventory.js';
 import { parseMetadata } from '../../plugins/fence/agents/metadata.js';
+import { AttemptProgress } from '../../plugins/fence/agents/power-cycle.js';
 import { FencingText } from '../../plugins/fence/cli/fencing-text.js';
 import type { ConfiguredNode, Parameters } from '../../plugins/fence/configuration/types.js';
 import { UNKNOWN, keyOf } from '../../plugins/fence/evidence/table.js';
@@ -29,6 +30,9 @@ function xmlOf(agent: string): string {
     .replace('+', '" automatic="1');
   return `<resource-agent name="fence_${agent}"><actions>${actions}</actions></resource-agent>`;
 }
+
+const fence = (node: ConfiguredNode, inventory: Inventory) =>
+  fenceNode(node, inventory, new AttemptProgress({ now: () => 0 }));
 
 describe('fence: the methods that "fence add" and "fence remove" write', () => {
   const agents = new Map(Object.keys(ACTIONS).map((agent) => [agent, parseMetadata(agent, xmlOf(agent))]));
@@ -57,6 +61,19 @@ describe('fence: the methods that "fence add" and "fence remove" write', () => {
     );
     return lines.map((one, at) => `${sections[at]!.name} ${one.join(' ')}`).join('; ');
   }
+
+  it('replaces an agent by one of its kind, and keeps the plugs and the parameters that it knows', () => {
+    const parameters = '<parameters><parameter name="ip"/><parameter name="port"/></parameters>';
+    const older = parseMetadata('older', xmlOf('pdu').replace('<actions>', `${parameters}$&`));
+    const file = edited(['pdu']);
+    const text = new FencingText(file, new Map([...agents, ['older', older]]));
+    text.setDevice('pdu', Object.entries({ ip: 'a', community: 'b', vouched: 'yes' }));
+    expect(() => text.replaceAgent('pdu', 'disk')).to.throw('different kinds');
+    text.replaceAgent('pdu', 'older');
+    expect(Object.fromEntries(text.device('pdu')!.parameters)).to.deep.equal({ agent: 'older', ip: 'a' });
+    expect(valueIn(sectionsAt(file.root, 'fencing.node.method.device')[0]!, 'port')).to.equal('1');
+    expect(text.warnings.join()).to.match(/does not know: community$/);
+  });
 
   for (const [commands, shape] of [
     ['pdu1, pdu2 instead', 'method pdu1; method pdu2'],
@@ -137,8 +154,8 @@ describe('fence: the calls for each kind of agent', () => {
   }
 
   it('a heuristic counts only beside a device that cuts the node off', () => {
-    expect(callsOf(fenceNode, ['heuristic'], [['vouched', 'yes']])[0]).to.contain('only heuristics');
-    expect(callsOf(fenceNode, ['heuristic', 'pdu']).join()).to.equal('pdu status,heuristic reboot,pdu reboot,method m');
+    expect(callsOf(fence, ['heuristic'], [['vouched', 'yes']])[0]).to.contain('only heuristics');
+    expect(callsOf(fence, ['heuristic', 'pdu']).join()).to.equal('pdu status,heuristic reboot,pdu reboot,method m');
   });
 
   it("unfencing follows from the metadata, whatever the device's own action is", () => {
@@ -146,12 +163,11 @@ describe('fence: the calls for each kind of agent', () => {
   });
 
   it('a fabric port is not rebooted, which would open it again', () => {
-    const withUnfenceLine: Work = (node, inventory) =>
-      fenceNode({ ...node, unfence: node.methods[0]!.uses }, inventory);
+    const withUnfenceLine: Work = (node, inventory) => fence({ ...node, unfence: node.methods[0]!.uses }, inventory);
     const vouched = ['vouched', 'yes'] as const;
     expect(callsOf(withUnfenceLine, ['pdu'], [vouched])).to.deep.equal(['pdu off', 'method m']);
-    expect(callsOf(fenceNode, ['san'], [vouched])).to.deep.equal(['san off', 'method m']);
-    expect(callsOf(fenceNode, ['san'], [vouched, ['action', 'reboot']])).to.deep.equal(['san off', 'method m']);
+    expect(callsOf(fence, ['san'], [vouched])).to.deep.equal(['san off', 'method m']);
+    expect(callsOf(fence, ['san'], [vouched, ['action', 'reboot']])).to.deep.equal(['san off', 'method m']);
     // Some files have an unfence line for a power switch.
     expect(callsOf(withUnfenceLine, ['pdu'], [vouched, ['action', 'reboot']])[0]).to.equal('pdu reboot');
   });
@@ -160,7 +176,7 @@ describe('fence: the calls for each kind of agent', () => {
     const offAndOn: Work = (node, inventory) => {
       const { device } = node.methods[0]!.uses[0]!;
       const uses = ['off', 'on'].map((action) => ({ device, parameters: [['action', action] as const] }));
-      return fenceNode({ ...node, methods: [{ name: 'm', uses }] }, inventory);
+      return fence({ ...node, methods: [{ name: 'm', uses }] }, inventory);
     };
     expect(callsOf(offAndOn, ['switch'], [['vouched', 'yes']])).to.deep.equal(['switch off', 'method m']);
   });

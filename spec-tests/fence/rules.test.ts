@@ -127,7 +127,7 @@ describe('fence: the rules', () => {
   });
 
   it('spares a node that returns from such a split after an attempt was cancelled', async () => {
-    const world = await FenceCluster.started();
+    const world = await FenceCluster.started({ daemon: { agent_timeout: '20' } });
     world.behaviour = () => 'hangs';
     world.cluster.partition([1], [2], [3]);
     await world.cluster.run(30_000);
@@ -210,16 +210,24 @@ describe('fence: the rules', () => {
     expect(words(world).slice(1)).to.have.members(['2: power reboot 5', '2: power reboot 1']);
   });
 
-  it('an executor that loses quorum kills its agent', async () => {
-    const world = await FenceCluster.started();
-    world.behaviour = () => 'hangs';
-    world.freeze(3);
-    await world.until(() => world.switches.length === 1, 'the attempt');
-    world.powerOff(2);
-    await world.cluster.formed(1);
-    await world.cluster.run(10_000);
-    expect(world.switches.map(({ process }) => process.running)).to.deep.equal([false]);
-  });
+  for (const [what, line, goesOn] of [
+    ['a reboot', device('power', {}), true],
+    ['a reboot that is still in its delay', device('power', { delay: '60' }), false],
+    ['an agent that only switches off', device('power', { action: 'off' }), false],
+    ['a fabric agent', device('fabric', {}), false],
+  ] as const) {
+    it(`an executor that loses quorum ${goesOn ? 'finishes' : 'kills'} ${what}`, async () => {
+      const fence = (id: number) => [methods([['device', { ...line[1], port: `${id}` }, []]])];
+      const world = await FenceCluster.started({ fence });
+      world.behaviour = () => 'hangs';
+      world.freeze(3);
+      await world.until(() => world.switches.length === 1, 'the attempt');
+      world.powerOff(2);
+      await world.cluster.formed(1);
+      await world.cluster.run(10_000);
+      expect(world.switches.map(({ process }) => process.running)).to.deep.equal([goesOn]);
+    });
+  }
 
   it('a node that rejoins while its agent runs gets no work before the agent has ended', async () => {
     const world = await FenceCluster.started();

@@ -31,7 +31,7 @@ export class FlapDamping {
 
   constructor(
     private readonly ring: RingState,
-    private readonly options: Pick<SingleRingOptions, 'ballotOf' | 'servingState'>,
+    private readonly options: Pick<SingleRingOptions, 'ballotOf' | 'servingState' | 'mustRejoinAtOnce'>,
     private readonly ended: () => void,
   ) {}
 
@@ -44,7 +44,8 @@ export class FlapDamping {
     const { members, nodeId, clock, logger } = this.ring;
     // An earlier release could not report that it needs this node.
     const allReport = members.every((node) => node === nodeId || this.reports.has(node));
-    this.ring.isWaiting = allReport && deadline - this.expiredAt <= FLAP_MS;
+    this.ring.isWaiting =
+      allReport && deadline - this.expiredAt <= FLAP_MS && this.options.mustRejoinAtOnce?.() !== true;
     this.expiredAt = deadline;
     this.leaseMs = leaseMs;
     this.ballot = this.options.ballotOf?.(members);

@@ -44,6 +44,8 @@ export interface SingleRingOptions {
   readonly ballotOf?: (members: readonly number[]) => Ballot | undefined;
   /** Whether the services work with the present members. */
   readonly servingState?: () => ServingState;
+  /** Whether this node rejoins without a wait even if it flaps. */
+  readonly mustRejoinAtOnce?: () => boolean;
   /** Byte order of the frames this node writes; every node reads both. Default: little-endian. */
   readonly littleEndian?: boolean;
   /** Sequence numbers a new ring starts after, for tests of the wrap-around; all nodes must agree. Default 0. */

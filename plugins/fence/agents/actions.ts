@@ -1,4 +1,4 @@
-import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
+import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import { admitMethod, verifyOff } from '../evidence/checks.js';
 import type { MethodGate } from '../evidence/checks.js';
 import type { AgentWork } from './agents.js';
@@ -6,6 +6,9 @@ import { actionOf, switchesOff } from './arguments.js';
 import { methodActionOf, unfenceUsesOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, missingAction } from './metadata.js';
+import { hasStayedOff } from './output.js';
+import { powerCycleOf } from './power-cycle.js';
+import type { AttemptProgress } from './power-cycle.js';
 
 export interface Outcome {
   readonly ok: boolean;
@@ -14,24 +17,34 @@ export interface Outcome {
 }
 
 /** Tries the node's methods in order until all devices of one succeed. A method without evidence is skipped. */
-export function* fenceNode(node: ConfiguredNode, inventory: Inventory, gate?: MethodGate): AgentWork<Outcome> {
+export function* fenceNode(
+  node: ConfiguredNode,
+  inventory: Inventory,
+  progress: AttemptProgress,
+  gate?: MethodGate,
+): AgentWork<Outcome> {
   const errors: string[] = [];
   for (const method of node.methods) {
     const error =
-      (yield* admitMethod(method, node, inventory, gate)) ?? (yield* switchAll(method.uses, node, inventory));
+      (yield* admitMethod(method, node, inventory, gate)) ?? (yield* switchAll(method, node, inventory, progress));
+    progress.cycleEnded();
     if (error === undefined) return { ok: true, text: `method ${method.name}` };
     errors.push(`method ${method.name}: ${error}`);
+    if (progress.isEnding) break;
   }
   return { ok: false, text: errors.join('; ') || 'it has no fence method' };
 }
 
 function* switchAll(
-  uses: readonly DeviceUse[],
+  method: Method,
   node: ConfiguredNode,
   inventory: Inventory,
+  progress: AttemptProgress,
 ): AgentWork<string | undefined> {
   const nodeName = node.name;
-  for (const use of uses) {
+  const cycle = powerCycleOf(method, node, inventory);
+  for (const use of method.uses) {
+    if (progress.isEnding && !progress.isCycling) return 'it is cancelled';
     const metadata = yield* inventory.metadataOf(use.device);
     const wanted = methodActionOf(use, node, metadata);
     if (wanted === undefined) continue;
@@ -42,12 +55,26 @@ function* switchAll(
       // The node does that itself when it unfences.
       continue;
     }
-    const { exitCode, output, text } = yield { use, nodeName, action, isUrgent: true };
-    if (exitCode !== 0) return text;
+    const isOff = cycle?.off.includes(use) === true;
+    const isOn = cycle?.on.includes(use) === true;
+    const cycleStarted = (): void => void (isOff && progress.switching(cycle, use));
+    const { exitCode, output, text } = yield {
+      use,
+      nodeName,
+      action,
+      isUrgent: true,
+      ...((isOff || isOn) && { cycleStarted }),
+    };
+    if (isOn && exitCode === 0 && !hasStayedOff(output)) progress.unfinished.delete(cycle);
+    if (use === cycle?.on.at(-1)) progress.cycleEnded();
+    // The machine has lost its power, so a repetition would gain nothing, and the other supply must still come on.
+    if (isOn && cycle.hasCutPower && exitCode !== 0) progress.powerOnErrors.push(text);
+    else if (exitCode !== 0) return text;
     if (!switchesOff(use)) continue;
     let error = yield* inventory.verifyPlug(use, output);
     if (action !== 'reboot') error ??= yield* verifyOff(use, nodeName, output, metadata);
     if (error !== undefined) return error;
+    if (use === cycle?.off.at(-1)) cycle.hasCutPower = true;
   }
   return undefined;
 }

@@ -4,8 +4,9 @@ import type { DeviceUse } from '../configuration/types.js';
 import { argumentsOf, delayMsOf, inputOf, secretsOf } from './arguments.js';
 import { messagesOf } from './output.js';
 
-/** The name of all agents' processes. */
+/** The names of the agents' processes. `Processes.end` for the first also ends those with the second. */
 const PROCESS_NAME = 'agent';
+const CYCLE_PROCESS_NAME = `${PROCESS_NAME}/power`;
 export const MAX_OUTPUT_LENGTH = 256 * 1024;
 const NO_RESULT: AgentResult = { exitCode: undefined, output: '', text: '' };
 
@@ -16,6 +17,8 @@ export interface AgentCall {
   readonly action: string;
   /** It is part of a fencing or an unfencing. It goes ahead of the device's other calls, and interrupts them. */
   readonly isUrgent?: boolean;
+  /** Present if it is part of a power cycle, which an expired lease must not interrupt. It is called when the agent starts. */
+  readonly cycleStarted?: () => void;
   /** Default: `agent_timeout` beyond the agent's `delay`. */
   readonly timeoutMs?: number;
 }
@@ -103,7 +106,7 @@ export class Agents {
   }
 
   private start(job: Job, queue: Job[]): void {
-    const { use, nodeName, action } = job.call;
+    const { use, nodeName, action, cycleStarted } = job.call;
     const parameters = argumentsOf(use, nodeName, action);
     const secrets = secretsOf(parameters);
     const timeoutMs = job.call.timeoutMs ?? this.timeoutMs() + delayMsOf(use);
@@ -116,7 +119,10 @@ export class Agents {
     });
     timer.start(timeoutMs);
     const input = inputOf(parameters);
-    const command = { program: use.device.agent, name: PROCESS_NAME, input, output: true, cleanEnvironment: true };
+    const name = cycleStarted === undefined ? PROCESS_NAME : CYCLE_PROCESS_NAME;
+    if (cycleStarted !== undefined) this.processes.exemptFromLease?.([name], timeoutMs);
+    cycleStarted?.();
+    const command = { program: use.device.agent, name, input, output: true, cleanEnvironment: true };
     job.process = this.processes.start({ ...command, secrets }, (event) => {
       if (event.kind === 'output' && output.length < MAX_OUTPUT_LENGTH)
         output += decoder.decode(event.bytes, { stream: true });

@@ -14,6 +14,11 @@ export function wasAlreadyOff(output: string): boolean {
   return /Success: Already OFF|Timed out waiting to power ON/.test(output);
 }
 
+/** The agents' library reports a `reboot` as a success if only its "off" has worked. */
+export function hasStayedOff(output: string): boolean {
+  return output.includes('Timed out waiting to power ON');
+}
+
 /** The agents' library has seen the plug change its state, so the plug exists. */
 export function hasChangedState(output: string): boolean {
   return /^Success: (Powered OFF|Rebooted)/m.test(output) && !wasAlreadyOff(output);

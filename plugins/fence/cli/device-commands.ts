@@ -17,6 +17,7 @@ import { VOUCHED } from '../agents/arguments.js';
 import { hasStatus } from '../agents/metadata.js';
 import type { AgentMetadata } from '../agents/metadata.js';
 import { openFence } from '../client.js';
+import { failoverText } from './failover-text.js';
 import { FencingText } from './fencing-text.js';
 import type { FencedNode, PlugOptions } from './fencing-text.js';
 import { firstAnswerWarnings } from './first-answers.js';
@@ -43,7 +44,8 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
     .summary('add or change a fence device on all nodes')
     .description(
       'Writes a device and its plugs into corosync.conf, loads the fence service, and pushes the file. For a device that ' +
-        'exists it changes only what is given, so "chorale fence add NAME --plug NODE=PLUG" adds a node that has joined later.',
+        'exists it changes only what is given, so "chorale fence add NAME --plug NODE=PLUG" adds a node that has joined later. ' +
+        'Another agent replaces that of the device, also while a fencing is stuck.',
     )
     .argument('<name>', 'a name for the device')
     .argument('[agent]', 'its agent, such as fence_apc; see "chorale fence agents"')
@@ -65,7 +67,7 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
   withPushOptions(fence.command('remove'))
     .summary('remove a fence device on all nodes')
     .description(
-      'Deletes a device and its plugs from corosync.conf, and pushes the file. The last device takes the service with it.',
+      'Deletes a device and its plugs from corosync.conf, and pushes the file. The last device takes the service with it, so it cannot be removed while a node waits to be fenced.',
     )
     .argument('<name>', 'the name of the device')
     .option('--node <node>', "remove only this node's plug; repeatable", collect)
@@ -127,19 +129,25 @@ async function add(
     const known = file.device(name)?.agent;
     if (known === undefined && (agent === undefined || plugs.length === 0))
       throw usage(`${name} is a new device: give its agent, and --plug NODE=PLUG for each node that it fences`);
-    if (known !== undefined && agent !== undefined && known !== agent)
-      throw usage(`${name} has the agent ${known}: remove it first, or choose another name`);
+    const isReplaced = known !== undefined && agent !== undefined && known !== agent;
+    if (isReplaced) file.replaceAgent(name, agent);
     file.setDevice(name, fields);
     const isFirst = file.devices.length === 1;
     for (const [node, plug] of plugs) file.setPlug(name, node, plug, options);
     // With --also, the method's other device can give the evidence.
-    if (needsEvidence && (isFirst || !options.also) && !file.isVouched(name)) assertStatus(known ?? agent!, agents);
+    if ((needsEvidence || isReplaced) && (isFirst || !options.also) && !file.isVouched(name))
+      assertStatus(agent ?? known!, agents);
   });
   // The command's timeout applies to each request, because it may be shorter than the whole wait.
   const readStatus = () => withService(context.daemon(), openFence, (client) => client.status());
   const warnings = await firstAnswerWarnings(name, readStatus).catch((error: unknown) => [messageOf(error)]);
   for (const text of warnings) context.io.err(`Warning: ${printable(text)}`);
-  done(context.io, options, `${name} is configured on all nodes; test it with "chorale fence check"`);
+  const times = await readStatus().then(
+    (status) => status.times,
+    () => undefined,
+  );
+  const failover = times === undefined ? '' : `\n${failoverText(times)}`;
+  done(context.io, options, `${name} is configured on all nodes; test it with "chorale fence check"${failover}`);
 }
 
 /** The push reports an agent that is missing. */

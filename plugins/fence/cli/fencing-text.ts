@@ -64,6 +64,38 @@ export class FencingText {
     for (const [key, value] of fields) file.setIn(device, key, value);
   }
 
+  /** Keeps the device's plugs, and the parameters that the new agent knows. The operator has vouched only for the old agent. */
+  replaceAgent(name: string, agent: string): void {
+    const { file } = this;
+    const old = this.device(name)!.agent;
+    const metadata = this.agents.get(agent);
+    const [from, to] = [this.agents.get(old)?.kind, metadata?.kind];
+    // The methods of these kinds have other lines.
+    if (from && to && from !== to && [from, to].some((kind) => kind === 'fabric' || kind === 'heuristic'))
+      throw usage(
+        `${old} (${from}) and ${agent} (${to}) are of different kinds: add ${agent} under another name with --instead, and then remove ${name}`,
+      );
+    const declared = metadata?.parameters.map((parameter) => parameter.name) ?? [];
+    const known = ['agent', 'action', 'option', 'nodename', ...PLUG_KEYS, ...declared];
+    const isKnown = (key: string): boolean =>
+      declared.length === 0 || known.includes(key) || known.includes(key.replaceAll('-', '_'));
+    const plugKey = PLUG_KEYS.find((key) => declared.includes(key));
+    const dropped = new Set<string>();
+    const device = this.named('fencing.device', name)!;
+    for (const section of [device, ...linesOf(file.root, 'fencing.node.*.device', name)]) {
+      for (const [key, value] of parametersOf(section)) {
+        const isRenamed = plugKey !== undefined && PLUG_KEYS.includes(key) && !declared.includes(key);
+        if (isRenamed) file.setIn(section, plugKey, value);
+        else if (key !== VOUCHED && isKnown(key)) continue;
+        else if (key !== VOUCHED) dropped.add(key);
+        file.setIn(section, key, undefined);
+      }
+    }
+    file.setIn(device, 'agent', agent);
+    if (dropped.size > 0)
+      this.warnings.push(`${name} has lost the parameters that ${agent} does not know: ${[...dropped].join(', ')}`);
+  }
+
   /** Lets a device fence a node, or changes the node's plug. An empty plug leaves that as it is. */
   setPlug(name: string, target: FencedNode, plug: string, options: PlugOptions = {}): void {
     const device = this.device(name)!;

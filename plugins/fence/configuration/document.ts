@@ -109,7 +109,7 @@ function settingsOf(attributes: Readonly<Record<string, string>>, report: Report
     postJoinDelayMs: postJoinDelayMs ?? 6000,
     startupWaitMs: delay('startup_wait', postJoinDelayMs ?? 75_000),
     quorumLossDelayMs: time('quorum_loss_delay', 10_000),
-    postFailDelayMs: delay('post_fail_delay', 0),
+    postFailDelayMs: delay('post_fail_delay', undefined),
     twoNodeDelayMs: time('two_node_delay', 5000),
     retryMs: Math.max(MIN_RETRY_MS, time('override_time', 3000)),
     agentTimeoutMs: read(

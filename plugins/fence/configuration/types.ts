@@ -37,7 +37,8 @@ export interface FenceSettings {
   readonly skipUndefined: boolean;
   /** The delays may be Infinity. */
   readonly postJoinDelayMs: number;
-  readonly postFailDelayMs: number;
+  /** Undefined if it is not written: see `Delays`. */
+  readonly postFailDelayMs: number | undefined;
   /** The wait for absent nodes after a graceful stop of the cluster. */
   readonly startupWaitMs: number;
   /** The time for which an application outlasts a loss of quorum. */

@@ -152,14 +152,21 @@ export class Checker implements Observer {
   leaving(host: Host): void {
     const daemon = host.daemon!;
     this.power.leaving(host);
-    if (daemon.isRequested || host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim') return;
+    if (daemon.isRequested || host.resource.isActive || !isOnQuorateRing(host) || daemon.stateOf(host.id) === 'victim')
+      return;
     const members = host.ring.filter((other) => other.isPortOpen && other.daemon!.mayStartWork);
     this.stops.set(host, { daemon, witnesses: new Set(members.map((other) => other.daemon!)) });
   }
 
   private sample(host: Host): void {
     this.power.sample(host);
-    if (host.hasFencedPeer && host.ring.length > 1 && isOnQuorateRing(host) && host.ring.every((one) => one.takesCommands && one.daemon!.mayStartWork)) host.hasFencedPeer = false;
+    if (
+      host.hasFencedPeer &&
+      host.ring.length > 1 &&
+      isOnQuorateRing(host) &&
+      host.ring.every((one) => one.takesCommands && one.daemon!.mayStartWork)
+    )
+      host.hasFencedPeer = false;
     if (!host.isQuorate) this.outage?.mayFence.delete(host);
     if (this.world.setting.method === 'watchdog') this.track(this.quorateSince, host, isOnQuorateRing(host));
     if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);

@@ -60,8 +60,16 @@ export function documentOf(setting: Setting): ClusterElement {
   const devices = switchesOf(setting).map((name) => element('fencedevice', { name, agent: 'fence_switch', ip: name }));
   const script = element('script', { name: RESOURCE, file: `/etc/init.d/${RESOURCE}` });
   return element('cluster', { name: 'test', config_version: '1' }, [
-    element('cman', setting.rule === 'cman_pair' ? { two_node: '1', expected_votes: '1' } : { expected_votes: `${2 * setting.size - 1}` }),
-    element('fence_daemon', { ...(hasWatchdog && { watchdog_timeout: '5' }), ...(setting.variant === 'clean_start' && { clean_start: '1' }) }),
+    element(
+      'cman',
+      setting.rule === 'cman_pair'
+        ? { two_node: '1', expected_votes: '1' }
+        : { expected_votes: `${2 * setting.size - 1}` },
+    ),
+    element('fence_daemon', {
+      ...(hasWatchdog && { watchdog_timeout: '5' }),
+      ...(setting.variant === 'clean_start' && { clean_start: '1' }),
+    }),
     element('clusternodes', {}, nodes),
     element('fencedevices', {}, hasWatchdog ? [] : devices),
     element('rm', {}, [element('service', { name: RESOURCE, fence_on_stop_failure: '1' }, [script])]),
@@ -74,7 +82,8 @@ export function switchesOf({ method }: Pick<Setting, 'method'>): string[] {
 
 function methodsOf({ method }: Setting, node: number): ClusterElement[] {
   if (method === 'watchdog') return [];
-  const devices = (action: string) => switchesOf({ method }).map((name) => element('device', { name, port: `${node}`, action }));
+  const devices = (action: string) =>
+    switchesOf({ method }).map((name) => element('device', { name, port: `${node}`, action }));
   const actions = { reboot: ['reboot'], dual: ['off', 'on'], off: ['off'], fabric: ['off'] }[method];
   const fence = element('fence', {}, [element('method', { name: '1' }, actions.flatMap(devices))]);
   return method === 'fabric' ? [fence, element('unfence', {}, devices('on'))] : [fence];

@@ -54,7 +54,8 @@ export class FenceDevice {
             else agent.exit(exitCode);
           });
         };
-        if (target && ip === 'switch' && (action === 'off' || action === 'reboot')) this.world.observer.attempting(target, host);
+        if (target && ip === 'switch' && (action === 'off' || action === 'reboot'))
+          this.world.observer.attempting(target, host);
         let isKilled = false;
         if (action === 'metadata') after(1, () => this.describe(agent));
         else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
@@ -85,7 +86,8 @@ export class FenceDevice {
     if (!this.works(from, target)) return FAILED;
     if (action === 'monitor') return 0;
     if (target === undefined) return FAILED;
-    if (action === 'status') return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
+    if (action === 'status')
+      return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
     world.note(`n${from.id} sends "${action}" for n${target.id}`);
     if (action === 'on') this.switchOn(device, target);
     else this.switchOff(device, from, target);

@@ -157,7 +157,15 @@ export class StepGenerator {
       // Something happens to the others, or to the device, between "off" and "on".
       [
         step(random.pick([this.request, 'kill']), a, random.between(100, 4000)),
-        random.pick([step('stop', world.hosts.find((host) => host !== a)!), fail(b), step(this.request, b), step('break', a)]),
+        random.pick([
+          step(
+            'stop',
+            world.hosts.find((host) => host !== a)!,
+          ),
+          fail(b),
+          step(this.request, b),
+          step('break', a),
+        ]),
       ],
       // A node restarts while a fencing is stuck.
       [step('break', a, 5), fail(a), end(b), step('start', b), step(random.pick(['heal', 'ack']), a)],
@@ -174,7 +182,10 @@ export class StepGenerator {
     const { random, world } = this;
     for (let left = random.between(1, 3); left > 0; left--) {
       const host = random.pick(world.hosts);
-      const [begin, end] = random.pick<Action[]>([['hang', 'thaw'], ['cut', 'heal']]);
+      const [begin, end] = random.pick<Action[]>([
+        ['hang', 'thaw'],
+        ['cut', 'heal'],
+      ]);
       yield step(begin, host, Math.round(random.logUniform(300, 2 * detectionMsOf(world.setting))));
       yield step(end, host, left === 1 ? 'settle' : random.pick([300, 1500, 4000]));
     }

@@ -1,5 +1,15 @@
 /** `cman_pair` is the `two_node` of a cluster.conf, which has no `wait_for_all`. */
-export const RULES = ['majority', 'weighted', 'two_node', 'cman_pair', 'tie', 'last_man', 'ffsplit', 'lms', 'disk'] as const;
+export const RULES = [
+  'majority',
+  'weighted',
+  'two_node',
+  'cman_pair',
+  'tie',
+  'last_man',
+  'ffsplit',
+  'lms',
+  'disk',
+] as const;
 /** `reboot` and `off` are the actions of a power switch. `dual` switches two supplies off, and then on. */
 export const METHODS = ['reboot', 'dual', 'off', 'fabric', 'watchdog'] as const;
 export const MANAGERS = ['amf', 'rgmanager'] as const;
@@ -56,7 +66,17 @@ export function onRelease(setting: Setting, commit: string): Setting {
   return { ...setting, released: { commit, nodes: nodesOf(setting) } };
 }
 
-export function formatSetting({ rule, size, method, manager, stopMs, seed, hasLeases, variant, released }: Setting): string {
+export function formatSetting({
+  rule,
+  size,
+  method,
+  manager,
+  stopMs,
+  seed,
+  hasLeases,
+  variant,
+  released,
+}: Setting): string {
   const words: (string | number)[] = [rule, size, method, manager, stopMs, seed];
   if (hasLeases) words.push('leases');
   if (variant) words.push(variant);

@@ -52,7 +52,10 @@ export class Host {
     public software: Software,
   ) {
     this.resource = new Resource(world, this);
-    this.cman = new CmanMachine(id, { 'cluster.document': JSON.stringify(documentOf(world.setting)), ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }) });
+    this.cman = new CmanMachine(id, {
+      'cluster.document': JSON.stringify(documentOf(world.setting)),
+      ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }),
+    });
     this.watchdog = new SimulatedWatchdog(world.clock, () => {
       world.note(`the watchdog resets n${id}`);
       world.observer.resetting(this);

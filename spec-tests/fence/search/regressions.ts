@@ -13,19 +13,19 @@ export interface Regression {
 
 export const FAULTY_RELEASE = 'e5bd3d22';
 
-/** Histories about the power of the hosts, and about the managers' requests. Each is also that of a mutation. */
+/** Histories about the power of the hosts, and about the managers' requests. The mutations use them too. */
 export const POWER_HISTORIES = {
   'two pauses in a backup cut no power':
     'majority 3 reboot amf 20 1 leases init: start 1 9000, hang 2 900, thaw 2 1500, hang 3 900, thaw 3 settle',
   'a node that is silent twice keeps its power':
-    'majority 3 reboot amf 20 1 leases init: start 1 9000, cut 3 900, heal 3 4000, cut 3 7000, heal 3 settle',
+    'majority 3 reboot amf 20 1 leases init: start 1 9000, cut 3 900, heal 3 4000, cut 3 900, heal 3 settle',
   'a reboot that costs quorum ends with the node on': 'majority 3 reboot amf 20 1 leases: stop 3 3000, fence 1 settle',
   'dual supplies come on again without quorum': 'majority 3 dual amf 20 1 leases: fence 3 50, power 2 settle',
   'an executor that is stopped finishes its reboot': 'majority 5 reboot amf 20 1: fence 5 1000, stop 1 settle',
   'a node is switched on when its device works again':
     'majority 3 reboot amf 20 1: stop 3 3000, fence 1 2000, break 1 10000, heal 1 settle',
   'the vote of a node that is being switched off fences no other':
-    'majority 3 reboot amf 20 1 leases: fence 2 50, kill 3 settle',
+    'majority 3 dual amf 20 1 leases: fence 2 50, kill 3 settle',
   'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',
   'a failed stop leads to fencing although the first executor has no manager':
     'majority 3 off rgmanager 20 1 voter: jam 2 5, drain 2 settle',

@@ -6,13 +6,13 @@ import { explore, replay } from './play.js';
 import { REGRESSIONS } from './regressions.js';
 
 /** Together they have every quorum rule, size, method and manager. */
-const SEEDS = [1, 3, 7, 10, 12, 14, 15, 44];
+const SEEDS = [1, 3, 7, 10, 12, 14, 15, 42, 44, 254];
 
 describe('fence: the promises', () => {
   for (const { name, history, owner } of REGRESSIONS) {
     it(name, async () => {
       const outcome = await replay(parseHistory(history));
-      expect(outcome.violation).to.equal(undefined);
+      expect(outcome.violation, JSON.stringify(outcome.violation)).to.equal(undefined);
       if (owner !== undefined) expect(outcome.owner).to.equal(owner);
     });
   }

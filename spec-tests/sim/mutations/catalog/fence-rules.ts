@@ -1,4 +1,5 @@
 import { Property } from '../../../fence/search/properties.js';
+import { POWER_HISTORIES } from '../../../fence/search/regressions.js';
 import type { Mutation } from '../mutation.js';
 
 const RULES: readonly Mutation[] = [
@@ -91,6 +92,87 @@ const RULES: readonly Mutation[] = [
     replace: '',
     properties: [Property.NO_HEALTHY_VICTIM],
     history: 'majority 3 off rgmanager 20 1: cut 3 10000, heal 3 0, break 3 10000',
+  },
+  {
+    id: 'no-grace',
+    breaks: 'a silent node is fenced no earlier than without leases',
+    file: 'delays.ts',
+    find: 'getsGrace ? this.graceMsOf(leaseMs) : 0',
+    replace: '0',
+    properties: [Property.RIDES_OUT],
+    history: POWER_HISTORIES['two pauses in a backup cut no power'],
+  },
+  {
+    id: 'flapping-node-waits',
+    breaks: 'a node does not stay away until it is fenced',
+    file: 'engine.ts',
+    find: 'return this.local.configuration.postFailDelayMs === undefined;',
+    replace: 'return false;',
+    properties: [Property.RIDES_OUT],
+    history: POWER_HISTORIES['a node that is silent twice keeps its power'],
+  },
+  {
+    id: 'cycle-cut-short',
+    breaks: 'a power cycle that has begun runs to its end',
+    file: 'agents/actions.ts',
+    find: 'isOff && progress.switching(cycle, use)',
+    replace: '0',
+    properties: [Property.ENDS_ON],
+    history: POWER_HISTORIES['a reboot that costs quorum ends with the node on'],
+  },
+  {
+    id: 'stops-in-cycle',
+    breaks: 'a daemon stops only after its power cycles',
+    file: 'engine.ts',
+    find: 'this.local.finishAttempts(() => this.local.leave(done));',
+    replace: 'this.local.leave(done);',
+    properties: [Property.ENDS_ON],
+    history: POWER_HISTORIES['an executor that is stopped finishes its reboot'],
+  },
+  {
+    id: 'no-restore',
+    breaks: 'a cycle that has failed halfway is completed',
+    file: 'own-attempts.ts',
+    find: 'this.restorer.update(domain);',
+    replace: '',
+    properties: [Property.ENDS_ON],
+    history: POWER_HISTORIES['a node is switched on when its device works again'],
+  },
+  {
+    id: 'vote-of-victim',
+    breaks: 'no attempt relies on the vote of a node that is being switched off',
+    file: 'executor.ts',
+    find: 'going.length > 0 &&',
+    replace: 'false &&',
+    properties: [Property.OWN_QUORUM],
+    history: POWER_HISTORIES['the vote of a node that is being switched off fences no other'],
+  },
+  {
+    id: 'fences-again',
+    breaks: 'a node that has fenced its peer waits for it after a crash',
+    file: 'last-run.ts',
+    find: 'this.save(peer);',
+    replace: '',
+    properties: [Property.TWO_CUTS],
+    history: POWER_HISTORIES['a pair without wait_for_all does not fence in a loop'],
+  },
+  {
+    id: 'first-executor-requests',
+    breaks: 'a node that runs the manager sends its request',
+    file: 'engine.ts',
+    find: 'domain.requesterOf(nodeId, callers)',
+    replace: 'domain.requesterOf(nodeId)',
+    properties: [Property.WORK_RETURNS],
+    history: POWER_HISTORIES['a failed stop leads to fencing although the first executor has no manager'],
+  },
+  {
+    id: 'absent-not-requested',
+    breaks: 'an absent node is fenced for its failed stop',
+    file: 'engine.ts',
+    find: 'if (!hasMethod ||',
+    replace: 'if (hasMethod ||',
+    properties: [Property.WORK_RETURNS],
+    history: POWER_HISTORIES['an absent node outside the domain is fenced for its failed stop'],
   },
 ];
 

@@ -60,7 +60,7 @@ export const fenceMutations: readonly Mutation[] = [
   mutation(
     'no-retry',
     'a failed attempt is repeated',
-    'fence/executor.ts',
+    'fence/delays.ts',
     'waiters.length > 0 ? 0 : retryMs',
     'waiters.length > 0 ? retryMs : Infinity',
     ['fence: every victim'],
@@ -87,15 +87,15 @@ export const fenceMutations: readonly Mutation[] = [
   mutation(
     'no-post-fail-delay',
     'post_fail_delay',
-    'fence/executor.ts',
+    'fence/delays.ts',
     'postJoinDelayMs : postFailDelayMs',
-    'postJoinDelayMs : 0 * postFailDelayMs',
+    'postJoinDelayMs : 0',
     ['fence: the delays', 'fence: a node that left'],
   ),
   mutation(
     'no-post-join-delay',
     'post_join_delay',
-    'fence/executor.ts',
+    'fence/delays.ts',
     '? postJoinDelayMs :',
     '? 0 * postJoinDelayMs :',
     ['fence: the delays', 'fence: a node that left'],

@@ -1,0 +1,129 @@
+import { fenceNode } from './agents/actions.js';
+import type { Outcome } from './agents/actions.js';
+import { AttemptProgress } from './agents/power-cycle.js';
+import type { ConfiguredNode } from './configuration/types.js';
+import type { Dependencies } from './dependencies.js';
+import type { Domain } from './domain.js';
+import type { MethodGate } from './evidence/checks.js';
+import { NodeOperations } from './operations.js';
+import { PowerRestorer } from './power-restorer.js';
+
+export interface AttemptDependencies extends Dependencies {
+  /** A method of this node has succeeded, whether or not that counts. */
+  switched(nodeId: number): void;
+}
+
+interface RunningAttempt {
+  readonly node: ConfiguredNode;
+  readonly progress: AttemptProgress;
+  kill?: () => void;
+  /** Its success no longer proves anything: the victim may have booted and entered a domain on another ring. */
+  isVoid: boolean;
+}
+
+/**
+ * The attempts whose agents run on this node. Invariant: a power cycle that has begun runs to its end, because the machine that it has
+ * switched off may have the vote that the cluster needs. Any other agent is killed when its attempt is cancelled.
+ */
+export class OwnAttempts {
+  /** By attempt id. */
+  private readonly running = new Map<number, RunningAttempt>();
+  private readonly restorer: PowerRestorer;
+
+  constructor(private readonly dependencies: AttemptDependencies) {
+    this.restorer = new PowerRestorer(dependencies);
+  }
+
+  get victims(): number[] {
+    return [...this.running.values()].map(({ node }) => node.nodeId);
+  }
+
+  get isIdle(): boolean {
+    return this.running.size === 0 && this.restorer.names.length === 0;
+  }
+
+  /** The names of the machines that this node may have to switch on. */
+  get awaitingPower(): string[] {
+    const cycling = [...this.running.values()].filter(({ progress }) => progress.isCycling);
+    return [...new Set([...cycling.map(({ node }) => node.name), ...this.restorer.names])];
+  }
+
+  run(id: number, node: ConfiguredNode, gate: MethodGate | undefined): void {
+    const { agents, inventory, clock } = this.dependencies;
+    const attempt: RunningAttempt = { node, progress: new AttemptProgress(clock), isVoid: false };
+    this.running.set(id, attempt);
+    attempt.kill = agents.run(fenceNode(node, inventory, attempt.progress, gate), (outcome) =>
+      this.ended(id, attempt, outcome),
+    );
+  }
+
+  update(domain: Domain): void {
+    this.restorer.update(domain);
+  }
+
+  /** Ends the attempt, after its power cycle if one has begun. The domain admits the victim only then. */
+  end(id: number, cause: string): void {
+    const attempt = this.running.get(id);
+    if (attempt === undefined || attempt.progress.isEnding) return;
+    const { node, progress } = attempt;
+    const { log } = this.dependencies;
+    progress.isEnding = true;
+    if (progress.isCycling)
+      return log.log('notice', `the power cycle of ${node.name} runs to its end, although ${cause}`);
+    log.log('warning', `fencing of node ${node.nodeId} is cancelled: ${cause}`);
+    attempt.kill?.();
+    this.ended(id, attempt, { ok: false, text: '' });
+  }
+
+  /** The same for all, and no result counts. */
+  cancelAll(cause: string): void {
+    for (const [id, attempt] of this.running) {
+      attempt.isVoid = true;
+      this.end(id, cause);
+    }
+  }
+
+  /** The engine is about to end. It waits until `isIdle`. */
+  stop(): void {
+    for (const id of this.running.keys()) this.end(id, 'the fence service of this node stops');
+    this.restorer.stop();
+  }
+
+  /**
+   * The operator has found the machine off. An agent that still runs is probably hanging, and could hit the machine after its next
+   * boot. So it is killed, and one separate `on` completes its cycle.
+   */
+  acknowledged(nodeId: number): void {
+    this.restorer.forget(nodeId);
+    for (const [id, { node, progress, kill }] of this.running) {
+      if (node.nodeId !== nodeId) continue;
+      kill?.();
+      this.running.delete(id);
+      if (progress.isCycling) this.restorer.add(node, [...progress.unfinished], 0);
+    }
+  }
+
+  private ended(id: number, { node, progress, isVoid }: RunningAttempt, outcome: Outcome): void {
+    const { command, log, switched } = this.dependencies;
+    this.running.delete(id);
+    if (progress.unfinished.size > 0) this.restorer.add(node, [...progress.unfinished]);
+    else if (outcome.ok) this.restorer.forget(node.nodeId);
+    for (const error of progress.powerOnErrors)
+      log.log(
+        'error',
+        `an outlet of ${node.name} has not come on again after its fencing: ${error}. Check that device`,
+      );
+    if (outcome.ok) switched(node.nodeId);
+    const ok = outcome.ok && !isVoid;
+    const cancelled = progress.isEnding && !ok;
+    const hasRebooted = outcome.ok && isVoid;
+    command(NodeOperations.result, {
+      node: node.nodeId,
+      attempt: id,
+      ok,
+      text: outcome.text,
+      cancelled,
+      ...(hasRebooted && { hasRebooted }),
+    });
+  }
+}

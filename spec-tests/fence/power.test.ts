@@ -1,0 +1,116 @@
+// @simulation
+import { expect } from 'chai';
+import { failoverText } from '../../plugins/fence/cli/failover-text.js';
+import { warningsOf } from '../../plugins/fence/warnings.js';
+import { votequorumPlugins } from '../durable/journal-cluster.js';
+import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { FenceCluster, device, methods } from './cluster.js';
+
+const LEASES = { ...QUICK_RING, hostTimeoutMs: 500 };
+const PAIR = {
+  nodes: 2,
+  hasQuorum: false,
+  parameters: QUICK_RING,
+  plugins: (id: number) =>
+    votequorumPlugins(id, { two_node: 1, wait_for_all: 0 }, new Map([1, 2].map((node) => [node, 1]))),
+};
+const dual = (id: number) => [
+  methods(
+    ['off', 'on'].flatMap((action) => ['power', 'backup'].map((name) => device(name, { port: `${id}`, action }))),
+  ),
+];
+
+describe('fence: the power of the victims', () => {
+  let world: FenceCluster;
+  const words = (): string[] => world.switches.map(({ device: name, action, target }) => `${name} ${action} ${target}`);
+  const reaches = (nodeId: number, state: string) =>
+    world.until(() => world.engine(1).status.nodes[nodeId - 1]!.state === state, state);
+  const errorOf = (work: Promise<void>) => world.cluster.settled(work.catch((error: Error) => error.message));
+  afterEach(() => world.cluster.close());
+
+  for (const [fault, daemon, delayMs, text] of [
+    ['freeze', {}, 3200, /about 3 s.*"post_fail_delay: SECONDS"/s],
+    ['killDaemon', {}, 0, /about 3 s/],
+    ['freeze', { post_fail_delay: '0' }, 500, /about 0.5 s.*totem.host_timeout/s],
+  ] as const) {
+    it(`with leases and ${JSON.stringify(daemon)}, fences ${delayMs} ms after ${fault}`, async () => {
+      world = await FenceCluster.started({ parameters: LEASES, daemon });
+      await world.cluster.run(3000);
+      expect(failoverText(world.engine(1).status.times!)).to.match(text);
+      const failedAt = world.cluster.now;
+      world[fault](3);
+      await reaches(3, 'fenced');
+      expect(world.switches[0]!.at - failedAt).to.be.closeTo(delayMs, 250);
+    });
+  }
+
+  it('tells the caller of a reboot that has cost quorum, and does not count it', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING });
+    await world.shutDown(3);
+    world.behaviour = () => 'late';
+    expect(await errorOf((await world.client(1)).fence('n2'))).to.contain('has been switched off and on');
+    expect(warningsOf(world.engine(1).status).join()).to.match(/n2 is not fenced yet.*rebooted/);
+  });
+
+  it('switches the second supply on if the first fails, and cuts the power only once', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence: dual });
+    world.behaviour = ({ device: name, action }) => (name === 'power' && action === 'on' ? 'fails' : 'works');
+    world.freeze(3);
+    await reaches(3, 'fenced');
+    expect(words()).to.deep.equal(['power off 3', 'backup off 3', 'power on 3', 'backup on 3']);
+    expect(world.log.join()).to.contain('an outlet of n3 has not come on again');
+  });
+
+  it('keeps the service until an acknowledgement, which leaves no machine off', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING });
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'late' : 'works');
+    world.freeze(3);
+    await world.until(() => !world.up.has(3), 'the power cut');
+    expect(world.engine(2).obstacleToUnload).to.contain('chorale fence ack n3');
+    await world.cluster.settled((await world.client(2)).acknowledge('n3'));
+    await world.cluster.run(1000);
+    expect([words(), world.engine(2).obstacleToUnload]).to.deep.equal([['power reboot 3', 'power on 3'], undefined]);
+  });
+
+  it('keeps the time slots of two nodes when a manager repeats its request', async () => {
+    world = new FenceCluster({ ...PAIR, daemon: { clean_start: '1' } });
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'fails' : 'works');
+    world.start(1);
+    for (let count = 0; count < 2; count++) {
+      await world.cluster.run(5000);
+      expect(world.engine(1).requestAbsent(2, 'a test')).to.equal(true);
+      await reaches(2, 'victim');
+      await reaches(2, 'outside');
+    }
+    expect(world.switches[1]!.at - world.switches[0]!.at).to.be.closeTo(15_000, 100);
+  });
+
+  describe('one of two nodes that has fenced the other', () => {
+    beforeEach(async () => {
+      world = await FenceCluster.started(PAIR);
+      world.freeze(2);
+      await reaches(2, 'fenced');
+      await world.cluster.run(1000);
+    });
+
+    it('waits after its crash, also across a restart, until the operator decides', async () => {
+      for (const end of ['powerOff', 'shutDown'] as const) {
+        await world[end](1);
+        world.start(1);
+        await world.cluster.run(90_000);
+        expect(warningsOf(world.engine(1).status).join()).to.contain('work waits until n2 joins');
+      }
+      const client = await world.client(1);
+      expect(await errorOf(client.fence(2, { since: new Date() }))).to.contain('before its own crash');
+      expect(world.switches).to.have.length(1);
+      await world.cluster.settled(client.fence('n2'));
+      await world.until(() => world.engine(1).mayStartWork, 'work', 1000);
+    });
+
+    it('starts alone after a graceful stop', async () => {
+      await world.shutDown(1);
+      world.start(1);
+      await world.until(() => world.engine(1).mayStartWork, 'work', 90_000);
+    });
+  });
+});
