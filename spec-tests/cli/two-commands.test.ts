@@ -1,7 +1,7 @@
 // @slow
 // @needs /usr/lib/ocf/resource.d/heartbeat/Dummy
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
@@ -120,9 +120,15 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
     await eventually('the start', () => existsSync(path('missing/shop')), 120_000);
   });
 
-  it('fences a dead node through its plug before the application moves', async () => {
+  it('keeps a stuck victim, and fences it with a new agent before the application moves', async () => {
     await eventually('a move to n3', async () => (await chorale(1, ['amf', 'move', 'shop', 'n3'])).code === 0);
+    writeFileSync(path('other'), readFileSync(path('agent'), 'utf8').replace('/broken', '/never'), { mode: 0o755 });
+    writeFileSync(path('broken'), '');
     process.kill(Number(readFileSync(path('run/choraled-n3.pid'), 'utf8')), 'SIGKILL');
+    await eventually('a failed attempt', async () => (await chorale(1, ['fence'])).stdout.includes('n3 is stuck'));
+    for (const command of ['fence remove pdu --allow-down --force', 'plugin unload fence'])
+      expect((await chorale(2, command.split(' '))).stderr).to.include('n3 has yet to be fenced');
+    await succeeds(2, ['fence', 'add', 'pdu', path('other'), '--allow-down']);
     await eventually('the fencing', () => existsSync(path('switched')) && readFileSync(path('switched')).length > 0);
     const input = readFileSync(path('switched'), 'utf8').split('\n');
     expect(input).to.include.members([`passwd=${PASSWORD}`, 'ip=pdu', 'port=3']);

@@ -82,7 +82,8 @@ describe('fence: the power of the victims', () => {
       await reaches(2, 'victim');
       await reaches(2, 'outside');
     }
-    expect(world.switches[1]!.at - world.switches[0]!.at).to.be.closeTo(15_000, 100);
+    const [first, second] = world.switches.filter(({ action }) => action === 'reboot');
+    expect(second!.at - first!.at).to.be.closeTo(15_000, 100);
   });
 
   describe('one of two nodes that has fenced the other', () => {

@@ -1,3 +1,4 @@
+import { switchesOf } from './configuration.js';
 import type { Daemon } from './daemon.js';
 import type { Action } from './history.js';
 import type { Host } from './host.js';
@@ -34,7 +35,7 @@ export class Checker implements Observer {
   /** The first one. Later ones could be its consequences. */
   violation: Violation | undefined;
   readonly power: PowerChecker;
-  /** The daemons against which an agent has started, with that time. */
+  /** The daemons against which an agent has started, with the earliest end of that attempt. */
   private readonly attempts = new Map<Daemon, number>();
   /** By `pairOf`: since when the first host's daemon has run within reach of the second host. */
   private readonly reachableSince = new Map<string, number>();
@@ -91,10 +92,11 @@ export class Checker implements Observer {
     if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (setting.rule !== 'majority' || setting.method === 'fabric' || by.isBesideRelease) return;
     const isGoing = ({ daemon, switchedOff }: Host): boolean =>
-      daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity) + AGENT_MS;
+      daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity);
     const voters = by.ring.filter((host) => host === victim || !isGoing(host));
     if (2 * voters.length <= setting.size) this.violate(Property.OWN_QUORUM, text);
-    if (victim.daemon) this.attempts.set(victim.daemon, now);
+    const agents = this.world.fenceDevice.works(by, victim) ? switchesOf(setting).length : 1;
+    if (victim.daemon) this.attempts.set(victim.daemon, now + agents * AGENT_MS);
   }
 
   changed(): void {
@@ -130,9 +132,9 @@ export class Checker implements Observer {
     if (victim.hasPower && this.world.setting.method !== 'fabric') this.power.cutting(victim, by);
     if (this.knowsStop(by.ring, victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
     if (daemon === undefined) return;
+    if (this.isHealthy(victim)) this.power.fencingHealthy(victim, by);
     const isReachable = this.hasLasted(this.reachableSince, pairOf(victim, by), REJOIN_MS);
     if (isReachable && this.isHealthy(victim)) this.violate(Property.NO_HEALTHY_VICTIM, text);
-    if (this.isHealthy(victim)) this.power.fencingHealthy(victim, by);
     // A power cycle that began with quorum runs to its end.
     const isCycle = ['reboot', 'dual'].includes(this.world.setting.method);
     if (!by.isQuorate && !isCycle) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);

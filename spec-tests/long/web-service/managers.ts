@@ -41,7 +41,7 @@ export class ChoraleManager implements Manager {
     );
     const text = `<cluster name="lab" config_version="${++this.version}">
       <cman transport="udpu"/><totem host_timeout="400"/><clusternodes>${nodes.join('')}</clusternodes>
-      <fence_daemon post_join_delay="60"/>
+      <fence_daemon post_join_delay="60" post_fail_delay="0"/>
       <fencedevices><fencedevice name="switch" agent="${this.site.fenceAgent}" vouched="yes"/></fencedevices>
       <logging to_stderr="yes" to_syslog="no" to_logfile="no" timestamp="hires"/><system sched_rr="no"/>
       <service name="chorale/fence"/><service name="chorale/rgmanager"/>
