@@ -1,6 +1,6 @@
 // @simulation
-// @minutes 48
-// @parts 4
+// @minutes 70
+// @parts 6
 import { expect } from 'chai';
 import { needsReleases } from '../../long/releases.js';
 import { RUN_SEED, range } from '../../support/effort.js';
