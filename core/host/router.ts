@@ -336,7 +336,8 @@ class RoutedRing implements ServiceRing {
   orderLog(owner: LogOwner): CausalLog {
     const { gate, router } = this;
     const run = (callback: () => void): void => gate.run(callback, 'an entry that has waited');
-    return (gate.log = new CausalLog(router.causal, this.tag || this.service, owner, run));
+    const isDeferring = (): boolean => gate.inbox?.isBehind === true;
+    return (gate.log = new CausalLog(router.causal, this.tag || this.service, owner, run, isDeferring));
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {

@@ -2,7 +2,7 @@ import { Fifo } from '../../base/fifo.js';
 import type { CausalOrder } from './causal-order.js';
 import { isBeyond, isLaterFrame } from './stamp.js';
 import type { LogPosition, Stamp } from './stamp.js';
-import type { WaitStart } from './waits.js';
+import type { WaitCause, WaitStart } from './waits.js';
 
 /** The longest time for which local reads wait for a log that something has overtaken. */
 export const MAX_READ_WAIT_MS = 3000;
@@ -17,6 +17,8 @@ export interface LogOwner {
   standing(): 'current' | 'returning' | 'unavailable';
   /** The last entry that it could apply without a further message. */
   committed(): number;
+  /** Whether the leader of the current epoch has sent this entry, and it has yet to arrive. */
+  isInTransit(position: LogPosition): boolean;
   /** Another node has applied this entry. */
   commit(position: LogPosition): void;
   /** `mayApply` has become true. */
@@ -62,12 +64,16 @@ export class CausalLog {
   private cachedChanges = 0;
   private isClosed = false;
 
-  /** @param run calls the service under its error isolation */
+  /**
+   * @param run calls the service under its error isolation
+   * @param isDeferring whether messages wait in the service's inbox
+   */
   constructor(
     readonly order: CausalOrder,
     private readonly service: number,
     readonly owner: LogOwner,
     private readonly run: (callback: () => void) => void,
+    private readonly isDeferring: () => boolean,
   ) {}
 
   /** The stamp of this node, without this log. It stays the same object while it is unchanged. */
@@ -163,8 +169,7 @@ export class CausalLog {
   delays(position: LogPosition, start: WaitStart | undefined): boolean {
     if (!isBeyond(position, this.completed)) return false;
     if (start !== undefined && !this.isLagging && this.owner.standing() === 'current') {
-      const isBusy = !this.isBlocked && this.owner.committed() >= position.index;
-      if (!this.order.waits.isOver(start, isBusy)) return true;
+      if (!this.order.waits.isOver(start, this.causeOfWait(position))) return true;
       this.isLagging = true;
     }
     this.owe(position);
@@ -189,6 +194,12 @@ export class CausalLog {
     this.isClosed = true;
     this.setKey(undefined);
     this.dependencies.clear();
+  }
+
+  private causeOfWait(position: LogPosition): WaitCause {
+    if (this.isDeferring()) return 'busy';
+    if (this.owner.isInTransit(position)) return 'in transit';
+    return !this.isBlocked && this.owner.committed() >= position.index ? 'busy' : 'missing';
   }
 
   private setKey(key: number | undefined): void {
@@ -233,7 +244,7 @@ export class CausalLog {
     const [oldest] = this.unfinished;
     if (oldest === undefined || (oldest.ring === ring ? isLaterFrame(oldest.frame, frame) : oldest.ring > ring))
       return true;
-    if (!this.order.waits.isOver(start, true)) return false;
+    if (!this.order.waits.isOver(start, 'busy')) return false;
     this.unfinished.clear();
     return true;
   }

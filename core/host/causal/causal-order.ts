@@ -8,7 +8,7 @@ import { HeldMessages } from './held-messages.js';
 import { OwnMessages } from './own-messages.js';
 import { bytesOfPositions, decodePositions, encodePositions, isBeyond, isLaterFrame, merged } from './stamp.js';
 import type { LogPosition, LogPositions } from './stamp.js';
-import { Waits } from './waits.js';
+import { MAX_MISSING_MS, Waits } from './waits.js';
 import type { WaitStart } from './waits.js';
 
 /** A queued stamp can outlast its ring, and Corosync and earlier releases ignore a group that they do not know. */
@@ -52,7 +52,9 @@ export class CausalOrder {
     private readonly isInUse: () => boolean,
   ) {
     this.source = ring.extensions.orderPosition ?? NO_POSITION;
-    this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame));
+    // An entry arrives unless a member fails, and the ring's next configuration then ends the wait. This limit must not come first.
+    const maxTransitMs = (): number => Math.max(MAX_MISSING_MS, 2 * (ring.extensions.contact?.timeoutMs ?? 0));
+    this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame), maxTransitMs);
     this.held = new HeldMessages(this.waits, (logs, start) => this.mustWait(logs, start));
     this.group = ring.join(STAMP_GROUP, (message, sender) => this.receive(message, sender));
   }

@@ -1,15 +1,18 @@
 import type { Clock, Timer } from '../../base/clock.js';
 
 const TICK_MS = 5;
-/** The longest wait for a change that this node has not received. It covers several retransmissions. */
+/** The longest wait for a log that waits itself: for an election, a catch-up or another log. */
 export const MAX_MISSING_MS = 1000;
 /** The longest wait for a service that has what it needs, and is only slow. */
 export const MAX_BUSY_MS = 50;
 
-/** The two clocks of `Waits` when a wait began. */
+export type WaitCause = 'busy' | 'in transit' | 'missing';
+
+/** The clocks of `Waits` when a wait began. */
 export interface WaitStart {
   readonly waitedMs: number;
   readonly busyMs: number;
+  readonly transitMs: number;
 }
 
 /**
@@ -18,9 +21,12 @@ export interface WaitStart {
  */
 export class Waits {
   waitedMs = 0;
-  /** The part of `waitedMs` in which a service was busy. */
+  /** The time in which a service was busy. */
   private busyMs = 0;
   private wasBusy = false;
+  /** The time in which an entry was in transit. It is no part of `waitedMs`, because the other waits may depend on that entry. */
+  private transitMs = 0;
+  private wasInTransit = false;
   private readonly attempts = new Set<() => boolean>();
   /** Created on first use, because recordings number the timers. */
   private timers: { readonly soon: Timer; readonly tick: Timer } | undefined;
@@ -28,15 +34,19 @@ export class Waits {
   constructor(
     private readonly clock: Clock,
     private readonly turnBegins: () => void,
+    private readonly maxTransitMs: () => number,
   ) {}
 
   get start(): WaitStart {
-    return { waitedMs: this.waitedMs, busyMs: this.busyMs };
+    return { waitedMs: this.waitedMs, busyMs: this.busyMs, transitMs: this.transitMs };
   }
 
   /** Whether a wait has reached its limit. */
-  isOver(start: WaitStart, isBusy: boolean): boolean {
+  isOver(start: WaitStart, cause: WaitCause): boolean {
+    const isBusy = cause === 'busy';
     this.wasBusy ||= isBusy;
+    this.wasInTransit ||= cause === 'in transit';
+    if (this.transitMs - start.transitMs >= this.maxTransitMs()) return true;
     return this.waitedMs - start.waitedMs >= MAX_MISSING_MS || (isBusy && this.busyMs - start.busyMs >= MAX_BUSY_MS);
   }
 
@@ -61,9 +71,10 @@ export class Waits {
   }
 
   private tick(): void {
-    this.waitedMs += TICK_MS;
+    if (this.wasInTransit) this.transitMs += TICK_MS;
+    else this.waitedMs += TICK_MS;
     if (this.wasBusy) this.busyMs += TICK_MS;
-    this.wasBusy = false;
+    this.wasBusy = this.wasInTransit = false;
     this.timers!.tick.start(TICK_MS);
     this.run();
   }

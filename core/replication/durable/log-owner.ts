@@ -17,6 +17,10 @@ export function logOwnerOf<S>(copy: LocalCopy<S>, requests: Requests, epochOf: (
       return requests.mayServe ? 'current' : 'returning';
     },
     committed: () => machine.committed,
+    isInTransit: ({ epoch, index }) => {
+      const current = epochOf();
+      return current?.plan.epoch === epoch && !current.isCatchingUp && index > current.lastIndex;
+    },
     commit: ({ epoch, index }) => {
       const current = epochOf();
       if (current?.plan.epoch === epoch) return current.direct?.commits.learn(index);

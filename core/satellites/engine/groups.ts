@@ -79,7 +79,7 @@ export class SatelliteGroups implements OutsideNodes {
     this.limit = new GroupLimit(this.outside.table, () =>
       [...this.ringMembers].filter((member) => !options.isChorale(member)),
     );
-    this.tunnelOrder = new TunnelOrder(options.clock, () => ring.extensions?.contact?.roundTripMs?.() ?? 0);
+    this.tunnelOrder = new TunnelOrder(options.clock, ring.extensions?.contact);
     this.tap = new OrderTap({
       clock: options.clock,
       position: () => ringExtension(ring, 'orderPosition').position,

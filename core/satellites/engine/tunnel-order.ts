@@ -1,9 +1,12 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
+import type { RingContact } from '../../base/ring.js';
 import { isAfter } from '../../relay/place.js';
+import { holderLeaseMs } from '../../replication/durable/epoch-lease.js';
 
-/** While a member fails, no message becomes safe. The tunnel also renews leases, so it waits only this long, and some round trips. */
-const MAX_WAIT_MS = 100;
+/** While a member fails, no message becomes safe. The tunnel also renews leases, so it waits only a part of one, and some round trips. */
+const LEASE_SHARE = 1 / 8;
+const MAX_WAIT_MS = 1000;
 const MAX_ROUND_TRIPS = 8;
 
 interface Waiting {
@@ -26,7 +29,7 @@ export class TunnelOrder {
 
   constructor(
     private readonly clock: Clock,
-    private readonly roundTripMs: () => number,
+    private readonly contact: RingContact | undefined,
   ) {}
 
   /** The frame after whose messages the oldest output belongs. */
@@ -40,7 +43,7 @@ export class TunnelOrder {
 
   send(satellite: number, send: () => void): void {
     if (!this.lastOf.has(satellite) && !this.hasPending(satellite)) return send();
-    const waitMs = MAX_WAIT_MS + MAX_ROUND_TRIPS * this.roundTripMs();
+    const { waitMs } = this;
     const output = { satellite, frame: this.lastFrame, dueAt: this.clock.now() + waitMs, send };
     this.waiting.push(output);
     this.lastOf.set(satellite, output);
@@ -60,6 +63,13 @@ export class TunnelOrder {
     this.isStalled = true;
     this.pending.clear();
     this.sendThrough(this.lastFrame);
+  }
+
+  private get waitMs(): number {
+    const { contact } = this;
+    if (contact === undefined) return MAX_WAIT_MS;
+    const shareMs = LEASE_SHARE * holderLeaseMs(contact, undefined);
+    return Math.min(MAX_WAIT_MS, shareMs) + MAX_ROUND_TRIPS * (contact.roundTripMs?.() ?? 0);
   }
 
   private hasPending(satellite: number): boolean {

@@ -10,12 +10,13 @@ import { keepRingOrder } from '../../durable/ring-order.js';
 import { CausalCluster, SATELLITE } from './causal-cluster.js';
 import type { Program } from './causal-cluster.js';
 import { CAUSAL } from './causal-run.js';
-import { ClusterRun } from './cluster-run.js';
+import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 const BOUNDED = 'causal order: a service that is behind delays others only for a limited time';
 const SYNCHRONY = 'causal order: a message that waits stays in its configuration';
 const SLACK_MS = 20;
+const MAX_TRANSIT_MS = 2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs);
 const KEY = 'cluster.key';
 
 /** Seed n runs the episode at position n. */
@@ -31,6 +32,9 @@ export const EPISODES = [
   'entryOnRing',
   'entryBehindMessage',
   'watchBetweenPolls',
+  'lateEntry',
+  'missingCommit',
+  'lateGroupMessage',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -50,7 +54,8 @@ class Episode extends ClusterRun {
   constructor(private readonly name: (typeof EPISODES)[number]) {
     super();
     const stepsPerTurn = (node: number): number => (node === 3 ? 8 : 512);
-    this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, name === 'stalledRing');
+    const hasSatellite = name === 'stalledRing' || name === 'lateGroupMessage';
+    this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, hasSatellite);
     this.cluster = this.world.cluster;
   }
 
@@ -64,7 +69,7 @@ class Episode extends ClusterRun {
   async missingEntry(): Promise<void> {
     const releases = [this.withhold('coordination'), this.withhold('journal')];
     await this.change();
-    await this.takes('the first message', MAX_MISSING_MS, this.message());
+    await this.takes('the first message', MAX_TRANSIT_MS, this.message());
     await this.change();
     await this.takes('a further message', 0, this.message());
     void this.world.sleep(100).then(() => releases.forEach((release) => release()));
@@ -142,7 +147,7 @@ class Episode extends ClusterRun {
     this.cluster.pause(3);
     await this.sender.cpg.multicast('never safe');
     await this.world.sleep(SLACK_MS);
-    await this.takes("a satellite's read", 200, client.map.get(KEY, { stale: true }));
+    await this.takes("a satellite's read", 500, client.map.get(KEY, { stale: true }));
   }
 
   /** The journal has a leader, and the map has none. */
@@ -197,6 +202,39 @@ class Episode extends ClusterRun {
     await sender.client.map.set('price', 4);
     await world.sleep(SLACK_MS);
     if (seen.join() !== '0,1,told 1,2,told 2,3,told 3,4') this.violate(CAUSAL, `a program has seen ${seen.join()}`);
+  }
+
+  /** A lossy line, or the removal of a failed leader, takes longer than the limits for a service that is behind. */
+  async lateEntry(): Promise<void> {
+    const delayMs = MAX_MISSING_MS + MAX_READ_WAIT_MS + 200;
+    void this.world.sleep(delayMs).then(this.withhold('journal'));
+    await this.change();
+    await this.message();
+    await this.expectChanges();
+  }
+
+  async missingCommit(): Promise<void> {
+    this.world.replica(3).direct!.commits.learn = () => undefined;
+    await this.change();
+    await this.takes('a message', MAX_MISSING_MS, this.message());
+  }
+
+  /** A group's message becomes safe as late as after a lost token. */
+  async lateGroupMessage(): Promise<void> {
+    const { cluster, world } = this;
+    const { client, cpg } = await world.programOn(SATELLITE);
+    await cpg.join('group');
+    await this.message();
+    await world.sleep(SLACK_MS);
+    let hasMessage = false;
+    cpg.listen((event) => void (hasMessage ||= event.kind === 'message' && event.data.length === 'late'.length));
+    cluster.pause(3);
+    void world.sleep(QUICK_RING.tokenRetransmitMs).then(() => cluster.resume(3));
+    await this.sender.cpg.multicast('late');
+    await world.sleep(SLACK_MS);
+    await client.map.get(KEY, { stale: true });
+    await world.sleep(1);
+    if (!hasMessage) this.violate(CAUSAL, "a satellite's read has overtaken a group message");
   }
 
   private async prepare(): Promise<void> {
