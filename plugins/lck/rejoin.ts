@@ -19,6 +19,8 @@ export function rejoinRules(
     harmless: new Map([Operations.open, Operations.close].map(({ id }) => [id, true])),
     reads: new Map<number, true | typeof asksForLimits>([
       [Operations.unlock.id, true],
+      // A new request is decided against the cluster's locks, and overwrites nothing. With `true`, one under way would be repeated too.
+      [Operations.lock.id, () => true],
       [Operations.purge.id, asksForLimits],
     ]),
     *handles(space) {

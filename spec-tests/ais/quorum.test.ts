@@ -141,17 +141,17 @@ describe('the SA Forum services and quorum', () => {
     expect([writing.outcome, await read(first), rejoins()]).to.deep.equal(['LIBRARY', 'old', 1]);
   });
 
-  it('tell the holder of a lock when quorum is lost, and keep an idle handle if nobody has served', async () => {
+  it('tell the holder of a lock when quorum is lost, and keep an idle handle', async () => {
     await start(lckPlugin, 'yes');
     const initialize = () => cluster.settled(new LckLibrary(cluster.program(3)).initialize({}, B_01_01));
     const [holder, idle] = [await initialize(), await initialize()];
     await cluster.settled(holder.resourceOpen('R', 1, END).then((one) => one.lock(LockMode.EX, 0, 0n, END)));
     const resource = await cluster.settled(idle.resourceOpen('R', 1, END));
     const dispatching = await watch(holder.dispatch(DispatchFlags.BLOCKING));
-    await split([1], [2], [3]);
+    await split([1, 2], [3]);
     const locking = await watch(resource.lock(LockMode.EX, 0, 0n, END));
     expect([dispatching.outcome, locking.outcome]).to.deep.equal(['LIBRARY', 'waits']);
-    await split([1, 3], [2]);
+    await split(NODES);
     await cluster.until(() => locking.outcome !== 'waits', 'the answer');
     expect(locking.outcome).to.equal('OK');
   });

@@ -10,7 +10,7 @@ const HANDLES_PER_MESSAGE = 200;
 export interface RejoinRules<S> {
   /** By id: the operations that change at most the handles, always or for some requests. */
   readonly harmless: ReadonlyMap<number, true | ((state: S, request: Uint8Array) => boolean)>;
-  /** The further operations that a stale client may use, because they only read, receive or release: see `StaleClients`. */
+  /** The further operations that a stale client may use, because they overwrite nothing: see `StaleClients`. */
   readonly reads?: RejoinRules<S>['harmless'];
   /** An object has at most one handle. */
   readonly areExclusive?: boolean;

@@ -4,7 +4,7 @@ import { Random } from '../../../core/sim/random.js';
 import ckptPlugin from '../../../plugins/ckpt/index.js';
 import evtPlugin from '../../../plugins/evt/index.js';
 import type { EvtCallbacks } from '../../../plugins/evt/index.js';
-import lckPlugin, { LockFlags, LockMode, LockStatus } from '../../../plugins/lck/index.js';
+import lckPlugin, { LockMode, LockStatus } from '../../../plugins/lck/index.js';
 import msgPlugin, { CreationFlags, OpenFlags } from '../../../plugins/msg/index.js';
 import { A1, RWC, text } from '../../ais/ckpt/cluster.js';
 import { outcomeName } from '../../ais/cluster.js';
@@ -48,12 +48,11 @@ async function open(name: string, program: LibraryBindings) {
     () => checkpoint.sectionOverwrite('s', name),
     () => event.publish(name),
     () => msg.messageSend('Q', { data: name, priority: 0 }, END),
-    // An orphan would show the request after its client has ended.
-    ...(name === 'holder' ? [] : [() => own.lock(LockMode.EX, LockFlags.ORPHAN, 0n, END)]),
+    ...(name === 'holder' ? [] : [() => own.lockPurge()]),
   ];
   const write = () => Promise.all(writes.map((one) => one().then(() => 'OK', outcomeName)));
   const read = async () => text((await checkpoint.read([{ sectionId: 's' }]))[0]);
-  return { name, checkpoint, channel, msg, lck, lock, events, write, read };
+  return { name, checkpoint, channel, msg, lock, own, events, write, read };
 }
 
 class StaleWriterRun extends ClusterRun {
@@ -138,13 +137,11 @@ class StaleWriterRun extends ClusterRun {
     if (last.some((name) => name !== 'next'))
       this.violate(NO_WRITE, `${fault}, ${moment}: the last writers are ${last.join()}`);
     // The earliest requests may have been ordered before the lock was lost.
-    if (moment !== 'as the fault begins') {
-      const resource = await cluster.settled(next.lck.resourceOpen('lockless', 1, END));
-      const { lockStatus } = await cluster.settled(resource.lock(LockMode.EX, LockFlags.NO_QUEUE, 0n, END));
-      await cluster.settled(resource.close());
-      if (lockStatus !== LockStatus.GRANTED || outcomes.some((outcome) => outcome !== 'LIBRARY'))
-        this.violate(NO_WRITE, `${fault}, ${moment}: the calls gave ${outcomes.join()}, and the lock ${lockStatus}`);
-    }
+    if (moment !== 'as the fault begins' && outcomes.some((outcome) => outcome !== 'LIBRARY'))
+      this.violate(NO_WRITE, `${fault}, ${moment}: the calls gave ${outcomes.join()}`);
+    const locking = reader.own.lock(LockMode.EX, 0, 0n, END).then(({ lockStatus }) => lockStatus, outcomeName);
+    const status = await cluster.settled(locking);
+    if (status !== LockStatus.GRANTED) this.violate(KEPT, `the lock of an idle handle gave ${status}`);
     await this.expectWrites(isLeftOut ? await start('new', node) : lockless);
   }
 
