@@ -134,6 +134,16 @@ describe('hosts with unused logs', () => {
     expect([1, 2].map(stateOf)).to.deep.equal(['serving', 'unavailable']);
   });
 
+  it('still wait if a reload takes the holders off the nodelist of a node that has missed all changes', async () => {
+    await cluster.append(2, 'data');
+    for (const node of [2, 3]) cluster.crash(node);
+    await cluster.together(1);
+    await cluster.run(1000);
+    listed = [1];
+    await cluster.run(5000);
+    expect(cluster.durability(1).status.text).to.match(/waiting for nodes 2.*3/);
+  });
+
   it('do not stand in for the voter whose id they take', async () => {
     await cluster.together(1, 2, 3);
     await cluster.append(1, 'data');

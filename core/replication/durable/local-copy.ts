@@ -42,7 +42,7 @@ export class LocalCopy<S> {
   damage: string | undefined;
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
-  /** See `Report.hasJoined`. */
+  /** It has joined an epoch since its engine started. */
   hasJoined = false;
   isRingForming = true;
   /** The log has caught up in memory only. As a voter, this node would hold up all commits until it is on disk. */

@@ -19,8 +19,8 @@ export function haveNothingToLose(reports: readonly Report[]): boolean {
   const isBlank = ({ used, damaged, metadata, charter }: Report): boolean =>
     !used && !damaged && metadata.seenHistory === undefined && charter === undefined;
   // The voters of a node that has kept running are of this cluster, even if a reload has taken them off the nodelist.
-  const missesNobody = ({ configured, voters, hasJoined }: Report): boolean =>
-    [configured, ...(hasJoined || configured.nodes.length === 0 ? voters : [])].every(({ nodes }) =>
+  const missesNobody = ({ configured, voters, keepsVoters }: Report): boolean =>
+    [configured, ...(keepsVoters || configured.nodes.length === 0 ? voters : [])].every(({ nodes }) =>
       nodes.every(present),
     );
   return knowRules(reports) && reports.every((report) => isBlank(report) && missesNobody(report));
