@@ -2,6 +2,7 @@
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
 import { FULL_LINES, runFullLine } from '../sim/mutations/full-line-run.js';
 import { runLossyNode } from '../sim/mutations/lossy-node-run.js';
 
@@ -17,6 +18,25 @@ describe('a member with a bad line', () => {
       expect((await runLossyNode(seed)).violations).to.deep.equal([]);
     });
   }
+
+  it('returns to a node that has not seen it fail, when that node needs it for a majority', async () => {
+    const cluster = new FaultyCluster({ nodes: [1, 2, 3], distanceMs: (from, to) => (from === to ? 0 : 4) });
+    cluster.useLongFrames();
+    cluster.start(1, 3);
+    await cluster.formed(1, 3);
+    const client = await cluster.settled(connect(cluster.program(1)));
+    cluster.faults.begin({ kind: 'loss', probability: 0.3, to: [2] });
+    void client
+      .topic('news')
+      .publish(new Uint8Array(60_000))
+      .catch(() => undefined);
+    await cluster.formed(3);
+    cluster.faults.clear();
+    cluster.crash(1);
+    cluster.start(2);
+    await cluster.until(() => cluster.node(3).status.members.includes(2), 'the merge', 10_000);
+    cluster.close();
+  });
 
   it('shows in the statistics, which name the sequencer and the leader', async () => {
     const cluster = new SimulatedCluster({ nodes: [1, 2, 3] });

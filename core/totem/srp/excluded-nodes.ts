@@ -35,6 +35,8 @@ const BACKOFF_RESET = 20;
 const PROBE_MS = 1000;
 /** While other nodes are silent, only one in this many probes goes to the accuser, which may merely repeat their failed lists. */
 const ACCUSER_PROBES = 30;
+/** A node that has restarted knows of no receive failure. So a ring without a majority pads one in this many of all its probes. */
+const PADDED_PROBES = 5;
 
 /**
  * The admission rule: two rings do not merge while the merged ring would break again. A flapping node excludes all others
@@ -65,6 +67,7 @@ export class ExcludedNodes {
   /** The member that failed to receive according to the token, or 0. Its JOIN, which says so, may reach only some members. */
   stalledNode = 0;
   private probes = 0;
+  private minorityProbes = 0;
   private readonly known = new Map<number, ExcludedNode>();
   /** The number of consecutive exclusions of each node, and the time of the last. */
   private readonly failures = new Map<number, { count: number; at: number; hasReceiveFailure: boolean }>();
@@ -289,10 +292,11 @@ export class ExcludedNodes {
     if (this.hasReceiveFailure || ring.isWaiting) return;
     const longest = ring.payloadBytes + MCAST_HEADER_BYTES;
     const isAccuserAsked = !this.hasSilentNode || ++this.probes % ACCUSER_PROBES === 0;
+    const padsAll = 2 * ring.members.length <= ring.nodes.size && ++this.minorityProbes % PADDED_PROBES === 0;
     for (const node of ring.nodes) {
       if (ring.members.includes(node)) continue;
       const probe = { sender: ring.nodeId, target: node, from: ring.nodeId, ringId: ring.ringId };
-      const bytes = receiveFailures.has(node) ? longest : HOLD_CANCEL_BYTES;
+      const bytes = padsAll || receiveFailures.has(node) ? longest : HOLD_CANCEL_BYTES;
       ring.sendControl(node, bytes, (offset) => encodeHoldCancel(ring.view, offset, probe, ring.littleEndian));
       if (known.has(node) && !(isAccuserAsked && node === this.accuser)) continue;
       ring.statistics.mergesSent++;
