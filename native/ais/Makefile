@@ -54,10 +54,11 @@ endif
 
 all: $(LIBRARIES)
 
+# nodelete: a handle that is still open at dlclose has a thread in the library.
 .SECONDEXPANSION:
 $(SERVICES): $(OUT)/libSa%: $$(call objects,$$*)
 	echo '$(call symbols,$(basename $(basename $*)))' > $@.map
-	$(CC) -shared -Wl,-soname,$(@F),--version-script=$@.map,-z,defs -o $@ $^ $(CFLAGS) $(LDFLAGS) $(LIBQB) -pthread
+	$(CC) -shared -Wl,-soname,$(@F),--version-script=$@.map,-z,defs,-z,nodelete -o $@ $^ $(CFLAGS) $(LDFLAGS) $(LIBQB) -pthread
 
 $(OUT)/%.o: src/%.c Makefile
 	@mkdir -p $(@D)
