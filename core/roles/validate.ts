@@ -12,6 +12,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 import { Source } from '../config/validation/faults.js';
 import type { Fault } from '../config/validation/faults.js';
+import { withoutRepeatedOverlap } from '../config/validation/quorum-faults.js';
 import type { Candidate } from '../config/validation/validator-process.js';
 import { claimantOf } from '../daemon/claimant.js';
 import { LocalMachine } from '../daemon/machine/local-machine.js';
@@ -61,7 +62,8 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
   if (hasAddon)
     faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
-  return installed?.isStartOnly ? faults : [...faults, ...(await pluginFaults(candidate, imported))];
+  if (installed?.isStartOnly) return faults;
+  return withoutRepeatedOverlap(config, [...faults, ...(await pluginFaults(candidate, imported))]);
 }
 
 /** A service that the file only implies gives way to a listed plugin with its name or id, which is no fault of the file. */

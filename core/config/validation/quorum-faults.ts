@@ -32,6 +32,18 @@ export function quorumFaults(config: ClusterConfig): Fault[] {
   return [fault('warning', setting, `${text}: set "wait_for_all: 1", unless they fence the others first`)];
 }
 
+/** Drops the general warning of an unsafe rule if a service, which knows the consequences, reports the same cause. */
+export function withoutRepeatedOverlap(config: ClusterConfig, faults: Fault[]): Fault[] {
+  const voting = votingIn(config);
+  const overlap = voting && overlapOf(voting);
+  if (overlap === undefined) return faults;
+  const reports = faults.filter(({ text }) => text.includes(overlap.cause));
+  const general = reports.find(
+    ({ source, severity }) => source === `quorum.${overlap.setting}` && severity === 'warning',
+  );
+  return reports.length > 1 ? faults.filter((one) => one !== general) : faults;
+}
+
 /** The plain mistakes, for which a push needs `--force`. Working clusters use the other unsafe rules, so those only get a warning. */
 function hazardsOf({ quorum, entries }: ClusterConfig, voting: Voting): Fault[] {
   const written = (key: string) => entries.find(({ path }) => path === `quorum.${key}`)?.value;
