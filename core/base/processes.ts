@@ -28,7 +28,7 @@ export interface ProcessCommand {
   readonly secrets?: readonly string[];
   /** With `output`: what its descendants print after it has ended is reported too, after `ended`. */
   readonly outputAfterEnd?: boolean;
-  /** @internal If descendants outlast the program, a second `ended` with `last` reports the exit of the last of them. */
+  /** @internal A second `ended` with `last` reports the exit of the last descendant that has outlasted the program, or that `none` has. */
   readonly reportsLastExit?: boolean;
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
@@ -63,7 +63,7 @@ export interface ProcessEnd {
   readonly signal?: string;
   readonly failure?: string;
   /** @internal See `reportsLastExit`. A `detached` process has left the program's session, as a daemon does. */
-  readonly last?: 'attached' | 'detached';
+  readonly last?: 'attached' | 'detached' | 'none';
 }
 
 export interface RunningProcess {

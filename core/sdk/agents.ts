@@ -13,6 +13,7 @@ export { History } from '../supervision/history.js';
 export { deadLinkOf, floatingAddressOf, readLinks } from '../supervision/links.js';
 export type { FloatingAddress } from '../supervision/links.js';
 export { FailureAges } from '../supervision/failure-ages.js';
+export { RESTART_GRACE_MS, hasProgramDied } from '../supervision/last-exit.js';
 export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
 export type { Supervised } from '../supervision/warnings.js';
 export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervision/recovery.js';

@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { ProcessCommand, ProcessEnd, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
+import { hasProgramDied } from './last-exit.js';
 import { OutputLines } from './output-lines.js';
 
 /** A program and the commands that control it. A command is an executable with its arguments; an empty one is not run. */
@@ -27,8 +28,6 @@ export type ActionDone = (ok: boolean, cause?: string) => boolean;
 
 /** The least time that the process helper gets to start or kill a program. It may have to start first, or be busy with others. */
 const HELPER_TIMEOUT_MS = 10_000;
-/** A detached process that lasts longer than this is a daemon, and not a brief job such as the delivery of a mail. */
-const DAEMON_MS = 2500;
 
 interface Deadline {
   /** Reports the outcome, unless that has been done. */
@@ -50,6 +49,8 @@ interface Run {
 
 /** Starts, stops and cleans up the programs of one node, with timeouts. Use it behind a `QuorumGate`. */
 export class ProgramSupervisor {
+  /** @internal Called when a successful start has left no lasting process, so that the program's end would go unnoticed. */
+  onUnmonitored: (name: string, runId: number) => void = () => undefined;
   private readonly runs = new Map<string, Run>();
   /** Programs that may have processes, each with the number of the last command started for it. */
   private readonly started = new Map<string, number>();
@@ -92,15 +93,13 @@ export class ProgramSupervisor {
     run.main = this.spawn(program, words, listener, !isForeground && !reportsReady);
   }
 
-  /** A start without a daemon, such as that of an address, may leave a brief job in the background. Its success is no failure. */
   private lastExited(run: Run, runId: number, end: ProcessEnd): void {
-    const { name, startTimeoutMs } = run.program;
-    if (run.backgroundSince === undefined || this.runs.get(name) !== run) return;
-    const isBrief = this.clock.now() - run.backgroundSince < (end.last === 'detached' ? DAEMON_MS : startTimeoutMs);
+    const { program, backgroundSince } = run;
+    if (backgroundSince === undefined || this.runs.get(program.name) !== run) return;
     run.backgroundSince = undefined;
-    if (isBrief && end.exitCode === 0)
-      this.log.log('notice', `${name} is not monitored: its start has left no lasting process`);
-    else this.exited(name, runId, `its last process ${processEndText(end)}`);
+    if (hasProgramDied(end, this.clock.now() - backgroundSince))
+      this.exited(program.name, runId, `its last process ${processEndText(end)}`);
+    else this.onUnmonitored(program.name, runId);
   }
 
   /** Stops a program gracefully, then kills the processes that it has left. */

@@ -1,5 +1,5 @@
 import type { Workload } from 'chorale/sdk/engine';
-import type { Application, Component } from './model/entities.js';
+import type { Application, Component, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { waitsForProxy } from './model/proxies.js';
@@ -39,15 +39,25 @@ function needsRepair(component: Component): boolean {
   return hasFailedToStop(component) || (isFailed(component) && !component.unit.state.pauses);
 }
 
+/** The names of the active components whose end would go unnoticed. */
+export function unmonitoredOf(units: readonly Unit[]): string[] {
+  const isUnmonitored = ({ configuration, state }: Component): boolean =>
+    configuration.agent?.monitorInterval === 0 || (state.life !== undefined && state.life === state.unmonitoredLife);
+  const components = units.flatMap((unit) => unit.components.filter(isUnmonitored));
+  return [...new Set(components.map(({ configuration }) => configuration.name))];
+}
+
 /** An application is down if any SI that is wanted runs nowhere. */
 export function workloadOf(
   { name: fullName, instances, isFrozen }: Application,
   circumstances: Circumstances,
 ): Workload {
   const name = fullName.slice('safApp='.length);
-  const nodes = [...new Set(instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
+  const units = instances.flatMap((one) => runningUnitsOf(one, circumstances));
+  const nodes = [...new Set(units.map(hostOf))];
+  const note = unmonitoredOf(units).length > 0 ? ' (not monitored)' : '';
   const idle = instances.length === 0 || instances.some(isWanted) ? 'not running' : 'locked';
-  const state = nodes.length > 0 ? `${isFrozen ? 'frozen' : 'running'} on ${nodes.join(', ')}` : idle;
+  const state = nodes.length > 0 ? `${isFrozen ? 'frozen' : 'running'} on ${nodes.join(', ')}${note}` : idle;
   for (const instance of instances) {
     const cause = outageOf(instance, circumstances);
     if (cause === undefined) continue;

@@ -18,15 +18,17 @@ describe('a program that its start command leaves in the background', function (
   const helper = new ProcessHelper(`background-${process.pid}`);
   let user: EngineUser;
   let supervisor: ProgramSupervisor;
+  let processes: LocalProcesses;
   let lines: string[];
   let now: number;
 
   beforeEach(() => {
     [user, lines, now] = [new EngineUser(), [], 0];
-    const processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
+    processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
     const clock = { now: () => now, timer: nodeClock.timer.bind(nodeClock) };
     const log = { ...silentLogger, log: (_severity: string, line: string) => void lines.push(line) };
     supervisor = new ProgramSupervisor(processes, clock, log, (_name, _run, cause) => void lines.push(cause));
+    supervisor.onUnmonitored = (name) => void lines.push(`${name} is not monitored`);
   });
   afterEach(() => user.end());
 
@@ -40,7 +42,7 @@ describe('a program that its start command leaves in the background', function (
       startCommand: ['sh', '-c', script],
       stopCommand: [],
       cleanupCommand: [],
-      startTimeoutMs: TIMEOUT_MS,
+      startTimeoutMs: 20_000,
       stopTimeoutMs: TIMEOUT_MS,
       cleanupTimeoutMs: TIMEOUT_MS,
       reportsReady: false,
@@ -55,7 +57,7 @@ describe('a program that its start command leaves in the background', function (
     ['setsid', 3000, 'SIGTERM', 'its last process exited with code 0'],
     ['setsid', 1000, 'SIGTERM', 'is not monitored'],
     ['env', 0, 'SIGUSR1', 'its last process exited with code 3'],
-    ['env', 3000, 'SIGTERM', 'is not monitored'],
+    ['env', 30_000, 'SIGTERM', 'is not monitored'],
     ['env', TIMEOUT_MS, 'SIGTERM', 'its last process exited with code 0'],
   ] as const)
     it(`with ${prefix}, and ${signal} after ${afterMs} ms: ${outcome}`, async () => {
@@ -71,6 +73,25 @@ describe('a program that its start command leaves in the background', function (
     await start(`setsid ${SERVER} &`);
     await succeeds((done) => supervisor.cleanup(program, false, done));
     expect(lines).to.deep.equal([]);
+  });
+
+  it('is not monitored if the command leaves no process, as when another daemon starts it', async () => {
+    await start('echo pid 0');
+    expect(await user.until(() => lines[0])).to.equal('web is not monitored');
+  });
+
+  it('has not ended with the process helper if it outlives that', async () => {
+    const ends: unknown[] = [];
+    const options = { name: 'db', outlives: true, abortOnStop: true, reportsLastExit: true };
+    const script = `tail --pid=${(await start(`setsid ${SERVER} &`)).pid} -f /dev/null &`;
+    processes.start({ program: 'sh', arguments: ['-c', script], ...options }, (event) => {
+      if (event.kind === 'ended') ends.push(event.last ?? event.exitCode);
+    });
+    await user.until(() => ends.length > 0 || undefined);
+    helper['child']!.kill('SIGKILL');
+    await user.until(() => lines[0]);
+    await new Promise<void>((resolve) => processes.end('web', resolve));
+    expect(ends).to.deep.equal([0]);
   });
 
   it('has failed when the process helper dies', async () => {

@@ -49,8 +49,8 @@ export class LocalProcesses implements Processes {
     const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
     const id = this.helper.ask({ kind: 'start', command, ...mark, ...guarded }, (event) => {
       if (event.kind === 'last') return port.emit({ kind: 'ended', ...event.end });
-      // Only the helper's death ends a program twice. Its successor kills the remaining processes.
-      if (event.kind === 'ended' && hasEnded && command.reportsLastExit)
+      // Only the helper's death ends a program twice. Its successor kills the remaining processes, unless they outlive it.
+      if (event.kind === 'ended' && hasEnded && command.reportsLastExit && !command.outlives)
         port.emit({ kind: 'ended', signal: 'SIGKILL', last: 'detached' });
       if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);
       if (masked !== undefined && event.kind === 'ended' && !hasEnded)

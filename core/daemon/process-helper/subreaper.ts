@@ -59,6 +59,7 @@ export class Subreaper {
   private readonly control: Socket;
   private readonly output: OutputLimit;
   private hasEnded = false;
+  private hasLastEnded = false;
   private isKilled = false;
   private isInLine = false;
   private holdsInput = true;
@@ -140,8 +141,9 @@ export class Subreaper {
     const when = (emitter: NodeJS.EventEmitter, ...events: string[]): Promise<unknown> =>
       new Promise<void>((resolve) => events.forEach((event) => emitter.once(event, () => afterNextPoll(resolve))));
     const exited = Promise.all([when(control, 'close'), when(child, 'exit', 'error')]).then(() => {
-      // The helper kills the processes that a dead subreaper has left.
-      if (this.hasEnded && child.exitCode !== 0) this.endLast({ signal: 'SIGKILL', last: 'detached' });
+      if (this.hasEnded && child.exitCode === 0) this.endLast({ exitCode: 0, last: 'none' });
+      // The helper kills the processes that a dead subreaper has left, unless they were released.
+      else if (this.hasEnded && !this.isReleased) this.endLast({ signal: 'SIGKILL', last: 'detached' });
       // A request to kill that comes after the subreaper's exit breaks the socket, and its last report is lost.
       this.end(this.isKilled ? { signal: 'SIGKILL' } : { failure: 'the subreaper of the program has died' });
       listener.exited(child.exitCode === 0 || child.pid === undefined);
@@ -173,6 +175,8 @@ export class Subreaper {
   }
 
   private endLast(end: ProcessEnd): void {
+    if (this.hasLastEnded) return;
+    this.hasLastEnded = true;
     if (this.launch.command.reportsLastExit) this.listener.event({ kind: 'last', end });
   }
 

@@ -75,7 +75,7 @@ export interface ResourceAction {
   readonly confirmStop?: boolean;
   /** With `outlives`: the processes that remain after this `stop` keep running. Otherwise they are ended, unless `confirmStop` is false. */
   readonly keepsProcesses?: boolean;
-  /** @internal Called when the last of the processes that the action has left behind has ended. */
+  /** @internal Called when the last of the processes that the action has left behind has ended, or it has left none. */
   readonly onLastExit?: ((end: ProcessEnd) => void) | undefined;
   /** Gets each line of the output, for a log. */
   readonly onLine?: (line: string) => void;

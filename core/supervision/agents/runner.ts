@@ -51,6 +51,11 @@ export class AgentRunner {
     });
   }
 
+  /** @internal Whether this is an init script whose `status` is not known ever to fail. */
+  isUnproven(action: ResourceAction): boolean {
+    return action.agent.kind === 'lsb' && this.history.lastCheckOf(action) === undefined;
+  }
+
   /**
    * Has `stop` run if the engine stops, the daemon dies or its lease expires. Killing processes does not remove an address, a mount or
    * a systemd unit. Start the resource when the guard is ready, and cancel the guard when the resource has stopped.
@@ -142,7 +147,7 @@ class Run implements RunningAction {
       directory: '/',
       cleanEnvironment: true,
       output: true,
-      ...(call.onLastExit && { reportsLastExit: true }),
+      ...(call.onLastExit && isQuery !== true && { reportsLastExit: true }),
       ...(secrets.length > 0 && { secrets }),
       ...(call.outlives === true && {
         outlives: true,

@@ -1,4 +1,10 @@
-import { hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
+import {
+  RESTART_GRACE_MS,
+  hasProgramDied,
+  hasSucceeded,
+  parseResourceAgent,
+  resourceStateOf,
+} from 'chorale/sdk/agents';
 import type {
   ActionResult,
   AgentAdvice,
@@ -7,7 +13,8 @@ import type {
   RunningAction,
   StopGuard,
 } from 'chorale/sdk/agents';
-import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
+import { processEndText } from 'chorale/sdk/engine';
+import type { ActionDone, Clock, Logger, ProcessEnd, Processes } from 'chorale/sdk/engine';
 import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';
 import { Resource } from './resource.js';
@@ -27,6 +34,7 @@ interface Dependencies {
   readonly log: Logger;
   /** Called after a successful start. */
   failed(component: string, life: number, cause: string): void;
+  unmonitored(component: string, life: number): void;
   /** A probe has changed `evidence`. */
   probed(): void;
 }
@@ -99,17 +107,35 @@ export class AgentResource extends Resource {
     this.guard = this.dependencies.runner.guard(this.callOf('stop', this.timeoutOf('cleanupTimeout')), {
       ready: this.current(() => {
         this.timer.stop();
-        this.run(this.callOf('start', instantiateTimeout), (result) =>
-          this.trial !== undefined && hasSucceeded('start', result)
-            ? this.confirmStart(result, started)
-            : started(result),
-        );
+        const { clock } = this.dependencies;
+        const { freezes } = this;
+        let startedAt = Infinity;
+        const onLastExit = this.current((end: ProcessEnd) => {
+          // The operator may have restarted the program by hand during a freeze.
+          const hasDied = this.freezes === freezes && hasProgramDied(end, clock.now() - startedAt);
+          this.lastExited(hasDied ? end : undefined, fail);
+        });
+        this.run({ ...this.callOf('start', instantiateTimeout), onLastExit }, (result) => {
+          startedAt = clock.now();
+          if (this.trial !== undefined && hasSucceeded('start', result)) this.confirmStart(result, started);
+          else started(result);
+        });
       }),
       ended: () => fail('the process that would stop it after a failure of the daemon has ended'),
     });
     this.after(Math.max(instantiateTimeout, HELPER_TIMEOUT_MS), () =>
       fail('the process that would stop it after a failure of the daemon does not start'),
     );
+  }
+
+  /** The start has no process left. The agent's check decides what that means, unless it always succeeds. */
+  private lastExited(death: ProcessEnd | undefined, fail: (cause: string) => void): void {
+    const { dependencies, definition, intervalMs, checks } = this;
+    const isUnproven = dependencies.runner.isUnproven(this.callOf('monitor', 0));
+    if (death === undefined || intervalMs === 0) {
+      if (isUnproven) dependencies.unmonitored(definition.name, definition.life);
+    } else if (isUnproven) fail(`its last process ${processEndText(death)}`);
+    else if (checks !== undefined && intervalMs > RESTART_GRACE_MS) this.after(RESTART_GRACE_MS, checks.run);
   }
 
   private get trial() {

@@ -145,6 +145,7 @@ export class NodeDuty {
       },
       changed: () => this.leftoversChanged(),
       failed: (component, life, cause) => failed(component, RecommendedRecovery.NO_RECOMMENDATION, cause, life),
+      unmonitored: (component, life) => command(Operations.reported, { reports: [], unmonitored: { component, life } }),
       forget: (component) => this.monitors.forget(component),
     });
     this.resources = this.supervisor.resources;

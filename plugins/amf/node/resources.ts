@@ -26,6 +26,8 @@ export interface ResourcesDependencies {
   wasStartedByProxy(component: string): boolean;
   /** Multicasts that a component has exited. `life` is the order that started it. */
   failed(component: string, life: number, cause: string): void;
+  /** Multicasts that the end of a component's program would go unnoticed. */
+  unmonitored(component: string, life: number): void;
   /** The leftovers or the state of the records may have changed. */
   changed(): void;
 }
@@ -60,6 +62,7 @@ export class Resources {
     this.runner = new AgentRunner(processes, clock, store);
     this.advice = new AgentAdvice(this.runner);
     this.programs = new ProgramSupervisor(processes, clock, log, (...exit) => dependencies.failed(...exit));
+    this.programs.onUnmonitored = dependencies.unmonitored;
     this.records = new StartRecords<Definition>({
       disk,
       clock,

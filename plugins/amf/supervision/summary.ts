@@ -1,6 +1,6 @@
 import { supervisionWarnings } from 'chorale/sdk/agents';
 import type { FailureAges, Supervised } from 'chorale/sdk/agents';
-import { workloadOf } from '../health.js';
+import { unmonitoredOf, workloadOf } from '../health.js';
 import type { Application } from '../model/entities.js';
 import { faultOf } from '../model/policy.js';
 import type { ApplicationSummary } from '../model/tree.js';
@@ -35,7 +35,8 @@ export function summaryOf(
     last(...kinds: ApplicationEvent['kind'][]): ApplicationEvent | undefined;
   },
 ): ApplicationSummary {
-  const nodes = [...new Set(application.instances.flatMap((one) => runningUnitsOf(one, circumstances).map(hostOf)))];
+  const units = application.instances.flatMap((one) => runningUnitsOf(one, circumstances));
+  const nodes = [...new Set(units.map(hostOf))];
   const summary = (state: ApplicationSummary['state'], event?: ApplicationEvent, reason = event?.reason ?? '') => ({
     ...{ state, nodes, reason },
     ...(event && { sinceMs: event.timeMs }),
@@ -48,5 +49,9 @@ export function summaryOf(
   if (application.isFrozen) return summary('frozen', last('frozen'));
   if (nodes.length === 0) return summary(application.instances.some(isWanted) ? 'down' : 'locked', stop);
   const [warning] = supervisionWarnings([supervisedOf(application)], ages);
-  return summary(warning || isLooping ? 'degraded' : 'running', last('started'), warning?.text);
+  const start = last('started');
+  const unmonitored = unmonitoredOf(units).join(', ');
+  const note = unmonitored && `not monitored: AMF cannot tell whether ${unmonitored} still runs`;
+  const reason = [note, warning?.text ?? start?.reason].filter(Boolean).join('; ');
+  return summary(warning || isLooping ? 'degraded' : 'running', start, reason);
 }

@@ -1,10 +1,7 @@
-import { OcfCode } from 'chorale/sdk/agents';
+import { OcfCode, hasProgramDied } from 'chorale/sdk/agents';
 import type { Clock } from 'chorale/sdk/engine';
 import { outlastsStop } from '../configuration/resource-type.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../node/types.js';
-
-/** A process that succeeds within this time was a job, and not the program. Daemons usually leave the script's session. */
-const BRIEF_MS = { detached: 2500, attached: 60_000 };
 
 /**
  * Stands in for a `status` that always succeeds, and so would show a dead program as running for ever. It fails the check when the
@@ -45,7 +42,7 @@ export class BlindChecks implements ResourceAgents {
       let startedAt = Infinity;
       if (isUnproven === true) this.blind.set(call.resource.id, run);
       const onLastExit: AgentCall['onLastExit'] = (end) => {
-        run.hasDied = end.exitCode !== 0 || this.clock.now() - startedAt > BRIEF_MS[end.last!];
+        run.hasDied = hasProgramDied(end, this.clock.now() - startedAt);
         call.onLastExit?.(end);
       };
       kill = this.agents.run({ ...call, onLastExit }, (result) => {

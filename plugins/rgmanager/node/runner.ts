@@ -1,3 +1,4 @@
+import { RESTART_GRACE_MS } from 'chorale/sdk/agents';
 import { turnsOf } from 'chorale/sdk/engine';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { EMPTY_CONFIGURATION } from '../configuration/types.js';
@@ -11,8 +12,6 @@ import type { Migration, Outcome, Presence, ResourceAgents, RunnerEvents } from 
 
 const CANCELLED = 'the service is being stopped';
 const NOT_RUNNING = 'the service is not running on this node';
-/** The check that follows a program's end waits this long, because logrotate or an operator may be restarting it. */
-const RESTART_MS = 2500;
 
 interface LocalService {
   readonly name: string;
@@ -215,7 +214,7 @@ export class LocalRunner {
   private treeOf({ name, root }: Service): Tree {
     return new Tree(name, root, this.calls, this.clock, this.log, () => {
       const poll = this.services.get(name)?.poll;
-      if (poll?.running === true) poll.start(Math.min(RESTART_MS, this.pollMs));
+      if (poll?.running === true) poll.start(Math.min(RESTART_GRACE_MS, this.pollMs));
     });
   }
 

@@ -4,7 +4,7 @@ import type { Clock, Logger } from 'chorale/sdk/engine';
 import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
 import { outlastsStop } from '../configuration/resource-type.js';
 import type { Action, Resource } from '../configuration/types.js';
-import type { Calls, Work } from './calls.js';
+import type { Calls, Step, Work } from './calls.js';
 import { Instance } from './instance.js';
 import type { AgentResult, Migration, Presence } from './types.js';
 
@@ -75,7 +75,8 @@ export class Tree {
     let failure: Failure;
     if (!instance.isRunning) {
       instance.isRefused = instance.isUnstarted = instance.hasExited = false;
-      const onLastExit = (): void => {
+      const onLastExit: Step['onLastExit'] = ({ last }) => {
+        if (last === 'none') return;
         instance.hasExited = true;
         this.checkSoon();
       };

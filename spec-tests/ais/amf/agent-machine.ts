@@ -1,5 +1,6 @@
 import type { Processes } from 'chorale/sdk';
 import type { SimulatedCluster, SimulatedProcess, SimulatedProcesses } from 'chorale/testing';
+import type { ProcessEnd } from '../../../core/base/processes.js';
 import { AmfMachine } from './machine.js';
 
 type User = Parameters<SimulatedProcesses['capability']>[0];
@@ -55,6 +56,12 @@ export class AgentMachine {
   get killedActions(): string[] {
     const killed = this.machine.processes.started.filter(({ signals }) => signals.length > 0);
     return killed.flatMap(({ command }) => command.arguments!.filter((word, at) => at === 0 && /^st/.test(word)));
+  }
+
+  /** Reports the end of the last process that the latest start has left. */
+  endLastProcess(end: ProcessEnd): void {
+    const starts = this.machine.processes.started.filter(({ command }) => command.reportsLastExit);
+    starts.at(-1)?.['emit']({ kind: 'ended', ...end });
   }
 
   powerOff(): void {
