@@ -109,20 +109,23 @@ describe('cli: chorale demo', function () {
     try {
       await shows(/\u001b\[\?1049h/, 0);
       await shows(/is killed[^]*goes on from the checkpoint/, 0);
-      await shows(/is restarted/, 0);
+      await shows(/node \d is restarted/, 0);
       await shows(ALL_THREE, seen.length);
       let mark = seen.length;
       demo.stdin.write('3');
-      await shows(/node 3 is killed/, mark);
+      // Scrolling draws the events of the first failover again, so only the keys and the digests tell the current state.
+      await shows(/1 2 kill +3 start/, mark);
+      await shows(/since ring \S+ with 1 2(?= ?\u001b)/, mark);
       await shows(/Failed to receive the leave message\. failed: 3/, mark);
       mark = seen.length;
       demo.stdin.write('3');
-      await shows(/node 3 is restarted/, mark);
+      await shows(/1 2 3 kill/, mark);
       await shows(ALL_THREE, mark);
       mark = seen.length;
       demo.stdin.write('t');
       await shows(/Which node leaves gracefully/, mark);
       demo.stdin.write('2');
+      await shows(/1 3 kill +2 start/, mark);
       await shows(/Members left: 2/, mark);
       mark = seen.length;
       demo.stdin.write('q');
