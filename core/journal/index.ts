@@ -83,7 +83,7 @@ async function openLog(path: string, options: ReadLogOptions): Promise<AsyncIter
   }
   const { begin, lines } = text;
   const read = await lineReader(path, begin);
-  const isCircular = begin.split(/\r?\n/, 1)[0] === CIRCULAR_HEADER.trim();
+  const isCircular = begin.split('\n', 1)[0]!.trimEnd() === CIRCULAR_HEADER.trim();
   if (isCircular && !options.follow) return circularEntries(path, lines, options.notice);
   if (read === undefined) text.close();
   if (read === undefined && !isCircular && !begin.startsWith(RECORDING)) {

@@ -79,7 +79,7 @@ export function openFlightRecorder(
 
 function textOf(values: readonly unknown[]): string {
   const text = values
-    .map((value) => (typeof value === 'string' ? value : inspect(value, { breakLength: Infinity })))
+    .map((value) => (typeof value === 'string' ? value : inspect(value, { breakLength: Infinity, compact: true })))
     .join(' ');
   return text.length <= MAX_TEXT_LENGTH ? text : `${text.slice(0, MAX_TEXT_LENGTH)} ...`;
 }

@@ -42,6 +42,13 @@ describe("a program's flight recorder", () => {
     expect(`${await read(`${path}.1`)}`).to.match(/^first,third,.*1 of its records/);
   });
 
+  it('reports a damaged last record, and ignores spaces at the ends of lines', async () => {
+    using recorder = openFlightRecorder(path);
+    for (const value of [Array(7).fill(0), 'last']) recorder.record('info', 'TEST', value);
+    writeFileSync(path, readFileSync(path, 'utf8').replace('last', 'lost').replaceAll('\n', ' \r\n'));
+    expect(`${await read()}`).to.match(/^\[ (0, ){6}0 \],.*1 of its records/);
+  });
+
   it('outlasts a disk that takes no more, and shows chorale log an uncaught exception', () => {
     const script = `const recorder = (await import(process.argv[1])).openFlightRecorder(process.argv[2]);
       for (const text of ['small', 'x'.repeat(4000), 'x'.repeat(4000)]) recorder.record('info', 'TEST', text);
