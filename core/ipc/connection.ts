@@ -106,6 +106,11 @@ export class Connection implements ClientChannel {
     return `client ${this.credentials.pid} (${this.procname}) of service ${this.service}`;
   }
 
+  /** False as soon as messages are discarded, which precedes the removal of a dropped client. */
+  get isWritable(): boolean {
+    return this.open && !this.cut;
+  }
+
   get queuedBytes(): number {
     return this.backlog.bytes;
   }

@@ -1,9 +1,10 @@
 import { rejects } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { connectIpc, listenIpc } from '../../core/ipc/standalone/index.js';
 import type { IpcPeer, IpcServer } from '../../core/ipc/standalone/index.js';
@@ -50,6 +51,53 @@ describe('chorale/ipc', () => {
     client.close();
     await eventually('the disconnect', () => gone.includes(peer));
     expect([await peer.send('late'), await client.closed, server.peers.size]).to.deep.equal([false, undefined, 0]);
+  });
+
+  it('serves requests beside a sender that never has to wait', async () => {
+    server = listenIpc(path, { onRequest });
+    const client = await connectIpc(path);
+    let isAnswered = false;
+    const answer = client.request('').then(() => (isAnswered = true));
+    for (let sent = 0; sent < 2000 && !isAnswered; sent++) {
+      // The work that produces an event.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+      await [...server.peers][0]!.send('');
+    }
+    expect(isAnswered).to.equal(true);
+    await answer;
+  });
+
+  it('confirms only the events that a dropped client gets', async () => {
+    const lines: string[] = [];
+    let got = 0;
+    server = listenIpc(path, { onRequest, log: (line) => lines.push(line) });
+    const client = await connectIpc(path, { onEvent: () => got++ });
+    const [peer, event] = [[...server.peers][0]!, Buffer.alloc(1_000_000)];
+    const results = await Promise.all(Array.from({ length: 75 }, () => peer.send(event)));
+    await client.closed;
+    expect(results.filter(Boolean)).to.have.length(got);
+    expect(`${lines}`).to.match(/bytes are queued$/);
+  });
+
+  it('tells another user that only a server of root can serve it', async function () {
+    if (process.getuid!() !== 0) this.skip();
+    chmodSync(directory, 0o777);
+    // The first server loads the addon, which the other users may be unable to read.
+    const script = `const { connectIpc, listenIpc } = await import(process.argv[1]);
+      const options = { onRequest: () => '', accept: () => true };
+      listenIpc(process.argv[2] + '.first', options).close();
+      process.setuid(Number(process.argv[3]));
+      if (process.argv[4]) console.log(listenIpc(process.argv[2], options).peers.size);
+      else await connectIpc(process.argv[2], { timeoutMs: 60_000 }).catch((error) => console.log(error.message));`;
+    const start = (...words: string[]) =>
+      spawn(process.execPath, ['--input-type=module', '-e', script, BUILT.href, path, ...words], { timeout: 120_000 });
+    const child = start('65534', 'server');
+    try {
+      await once(child.stdout, 'data');
+      expect(await text(start('65533').stdout)).to.match(/ERR_ACCESS.*runs as root/);
+    } finally {
+      child.kill();
+    }
   });
 
   it('refuses a client that is not accepted, a second server, and a path with a file', async () => {

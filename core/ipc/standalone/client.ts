@@ -35,7 +35,7 @@ export async function connectIpc(path: string, options: IpcClientOptions = {}): 
       if (error.code !== CsErrorCode.ERR_ACCESS) throw error;
       throw new CsError(
         'ERR_ACCESS',
-        `this user may not connect to ${name}: see its directory, and the server's option "accept"`,
+        `this user may not connect to ${name}: see its directory, and the server's option "accept". Only a server that runs as root serves other users`,
       );
     },
   );

@@ -1,11 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
-import type { ClientChannel, ClientPort } from '../../host/client-transport.js';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { CsErrorCode, messageOf } from '../../base/errors.js';
+import type { ClientPort } from '../../host/client-transport.js';
 import { REQUEST_HEADER_BYTES, responseMessage } from '../../protocol/client-message.js';
+import type { Connection } from '../connection.js';
 import { SERVICE, bodyOf } from './messages.js';
 
 /** A client does not signal that it has read from shared memory, so a full buffer is polled. */
 const POLL_MS = 2;
+const TURN_MS = 2;
 const MAX_ERROR_LENGTH = 4000;
 
 /** A client's process, as the kernel reports it. */
@@ -38,10 +40,11 @@ export class Peer implements IpcPeer, ClientPort {
   readonly gid: number;
   private state: 'idle' | 'answering' | 'closed' = 'idle';
   private draining: Promise<boolean> | undefined;
+  private yieldedAt = 0;
 
   constructor(
     credentials: IpcCredentials,
-    private readonly channel: ClientChannel,
+    private readonly channel: Connection,
     private readonly host: PeerHost,
   ) {
     ({ pid: this.pid, uid: this.uid, gid: this.gid } = credentials);
@@ -49,11 +52,18 @@ export class Peer implements IpcPeer, ClientPort {
 
   async send(event: Uint8Array | string): Promise<boolean> {
     this.channel.event([responseMessage(0, bodyOf(event, 'an event'))]);
-    return this.isBehind ? (this.draining ??= this.drain()) : this.state !== 'closed';
+    if (this.isBehind) return (this.draining ??= this.drain());
+    const isSent = this.channel.isWritable;
+    // A loop of sends to a client that keeps up would otherwise never let the event loop serve a request.
+    if (performance.now() - this.yieldedAt > TURN_MS) {
+      await nextTurn();
+      this.yieldedAt = performance.now();
+    }
+    return isSent;
   }
 
   disconnect(): void {
-    this.channel.end(new CsError('ERR_LIBRARY', 'the server has ended the connection'));
+    this.channel.end();
     this.close();
   }
 
@@ -74,13 +84,13 @@ export class Peer implements IpcPeer, ClientPort {
   }
 
   private get isBehind(): boolean {
-    return this.state !== 'closed' && this.channel.load!.queued > 0;
+    return this.channel.load.queued > 0;
   }
 
   private async drain(): Promise<boolean> {
     while (this.isBehind) await sleep(POLL_MS);
     this.draining = undefined;
-    return this.state !== 'closed';
+    return this.channel.isWritable;
   }
 
   private async answer(request: Buffer): Promise<void> {

@@ -1,5 +1,6 @@
 import { CsError, messageOf } from '../../base/errors.js';
 import type { ClientGate } from '../../host/client-transport.js';
+import type { Connection } from '../connection.js';
 import { LibqbServer } from '../server.js';
 import { SERVICE, socketOf } from './messages.js';
 import { Peer } from './peer.js';
@@ -7,6 +8,8 @@ import type { IpcCredentials, IpcPeer } from './peer.js';
 
 /** The events that may wait for one client, beyond its shared memory. */
 const QUEUE_BYTES = 64 * 2 ** 20;
+/** The shared code names the daemon's directive for a limit. */
+const DIRECTIVE = / \(system\.\w+\)/;
 
 export interface IpcServerOptions {
   /** Returns the response. A client's requests come one at a time, in order. The message of an exception goes to the client. */
@@ -39,7 +42,10 @@ export function listenIpc(path: string, options: IpcServerOptions): IpcServer {
   const log = options.log?.bind(options) ?? ((line: string) => process.emitWarning(`${socket}: ${line}`));
   const server = new LibqbServer({
     gate: gateOf(options, peers),
-    log: { enabled: () => true, log: (severity, text) => void (severity === 'info' || log(text)) },
+    log: {
+      enabled: () => true,
+      log: (severity, text) => void (severity === 'info' || log(text.replace(DIRECTIVE, ''))),
+    },
     nameOf: () => socket,
     // The gate decides who may connect, so the daemon's rules let everybody pass.
     rules: { u8: () => 1, ownUid: process.geteuid!() },
@@ -74,7 +80,9 @@ function gateOf(options: IpcServerOptions, peers: Set<Peer>): ClientGate {
       const credentials = { pid, uid, gid };
       if ((options.accept ?? isOwnUser).call(options, credentials) !== true)
         throw new CsError('ERR_ACCESS', 'the option "accept" has not returned true');
-      const peer = new Peer(credentials, channel, {
+      if (!isOwnUser(credentials) && process.geteuid!() !== 0)
+        throw new CsError('ERR_ACCESS', 'only a server that runs as root can give shared memory to another user');
+      const peer = new Peer(credentials, channel as Connection, {
         answer: (request, from) => options.onRequest(request, from),
         closed,
       });
