@@ -250,6 +250,6 @@ export class Executor {
     }
     if (failures === 0) log.log('notice', `fencing node ${node.name}`);
     const race = this.raceWith(nodeId);
-    this.attempts.run(attempt, node, race?.awaitTurn.bind(race));
+    this.attempts.run(attempt, node, race?.awaitTurn.bind(race), failures > 0);
   }
 }

@@ -43,8 +43,13 @@ export class LastRun {
     if (this.awaitedPeer === undefined && !this.wasGraceful) this.save('running');
   }
 
-  fenced(peer: number): void {
+  /** The function returned withdraws the record. */
+  fenced(peer: number): () => void {
+    const before = this.record;
     this.save(peer);
+    return () => {
+      if (this.record === peer) this.save(before);
+    };
   }
 
   /** Call it after every change of the present ring's domain. */

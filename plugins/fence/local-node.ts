@@ -95,7 +95,7 @@ export class LocalNode {
       watchdogMs: () => this.watchdog.configuredMs,
       isQuorateWithout: (nodes) => obstacleWithout(context, nodes) === undefined,
       awaitsPeer: (peer) => this.awaitsPeer(peer),
-      switched: (peer) => hasRivalPair(context) && this.lastRun.fenced(peer),
+      switched: (peer) => (hasRivalPair(context) ? this.lastRun.fenced(peer) : undefined),
       rules: () => context.cluster?.rules(),
     });
     this.work = new OwnWork(context);

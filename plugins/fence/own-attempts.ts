@@ -1,3 +1,4 @@
+import type { Timer } from 'chorale/sdk/engine';
 import { fenceNode } from './agents/actions.js';
 import type { Outcome } from './agents/actions.js';
 import { AttemptProgress } from './agents/power-cycle.js';
@@ -9,14 +10,17 @@ import { NodeOperations } from './operations.js';
 import { PowerRestorer } from './power-restorer.js';
 
 export interface AttemptDependencies extends Dependencies {
-  /** A method of this node has succeeded, whether or not that counts. */
-  switched(nodeId: number): void;
+  /** This node has switched that one, whether or not that counts. The function returned withdraws the statement. */
+  switched(nodeId: number): (() => void) | undefined;
 }
 
 interface RunningAttempt {
   readonly node: ConfiguredNode;
   readonly progress: AttemptProgress;
   kill?: () => void;
+  /** It fires when the victim may have booted, and be about to fence this node. */
+  readonly bootTimer: Timer;
+  withdraw?: (() => void) | undefined;
   /** Its success no longer proves anything: the victim may have booted and entered a domain on another ring. */
   isVoid: boolean;
 }
@@ -44,13 +48,22 @@ export class OwnAttempts {
 
   /** The names of the machines that this node may have to switch on. */
   get awaitingPower(): string[] {
-    const cycling = [...this.running.values()].filter(({ progress }) => progress.isCycling);
+    const cycling = [...this.running.values()].filter(
+      ({ progress }) => progress.isCycling || progress.unfinished.size > 0,
+    );
     return [...new Set([...cycling.map(({ node }) => node.name), ...this.restorer.names])];
   }
 
-  run(id: number, node: ConfiguredNode, gate: MethodGate | undefined): void {
-    const { agents, inventory, clock } = this.dependencies;
-    const attempt: RunningAttempt = { node, progress: new AttemptProgress(clock), isVoid: false };
+  run(id: number, node: ConfiguredNode, gate: MethodGate | undefined, followsFailure: boolean): void {
+    const { agents, inventory, clock, configuration, switched } = this.dependencies;
+    // A victim can boot and switch this node off before a slow agent reports its success, so the record cannot wait for that.
+    // After a failure, a slow agent is more probably hanging, and a record would keep this node from starting alone.
+    const bootTimer = clock.timer(() => (attempt.withdraw = switched(node.nodeId)));
+    const progress = new AttemptProgress(clock, (delayMs) => {
+      const { postJoinDelayMs } = configuration();
+      if (!followsFailure && postJoinDelayMs < Infinity) bootTimer.start(delayMs + postJoinDelayMs);
+    });
+    const attempt: RunningAttempt = { node, progress, bootTimer, isVoid: false };
     this.running.set(id, attempt);
     attempt.kill = agents.run(fenceNode(node, inventory, attempt.progress, gate), (outcome) =>
       this.ended(id, attempt, outcome),
@@ -95,15 +108,17 @@ export class OwnAttempts {
    */
   acknowledged(nodeId: number): void {
     this.restorer.forget(nodeId);
-    for (const [id, { node, progress, kill }] of this.running) {
+    for (const [id, { node, progress, kill, bootTimer, withdraw }] of this.running) {
       if (node.nodeId !== nodeId) continue;
       kill?.();
+      bootTimer.stop();
+      withdraw?.();
       this.running.delete(id);
       if (progress.isCycling) this.restorer.add(node, [...progress.unfinished], 0);
     }
   }
 
-  private ended(id: number, { node, progress, isVoid }: RunningAttempt, outcome: Outcome): void {
+  private ended(id: number, { node, progress, isVoid, bootTimer, withdraw }: RunningAttempt, outcome: Outcome): void {
     const { command, log, switched } = this.dependencies;
     this.running.delete(id);
     if (progress.unfinished.size > 0) this.restorer.add(node, [...progress.unfinished]);
@@ -113,7 +128,9 @@ export class OwnAttempts {
         'error',
         `an outlet of ${node.name} has not come on again after its fencing: ${error}. Check that device`,
       );
+    bootTimer.stop();
     if (outcome.ok) switched(node.nodeId);
+    else withdraw?.();
     const ok = outcome.ok && !isVoid;
     const cancelled = progress.isEnding && !ok;
     const hasRebooted = outcome.ok && isVoid;

@@ -263,7 +263,10 @@ export class FenceCluster {
         return {
           ...inner,
           start: (command, listener) => {
-            const running = inner.start(command, listener);
+            // A daemon that has crashed does not see its agent end.
+            const running = inner.start(command, (event) => {
+              if (command.input === undefined || this.up.has(nodeId)) listener(event);
+            });
             if (command.program === '/work') this.workStarted(nodeId);
             if (command.input !== undefined) this.runAgent(nodeId, processes.started.at(-1)!);
             // A real process reports its end after the call has returned.

@@ -86,6 +86,45 @@ describe('fence: the power of the victims', () => {
     expect(second!.at - first!.at).to.be.closeTo(15_000, 100);
   });
 
+  it('leaves the domain at a stop, although the device does not answer after a cancelled reboot', async () => {
+    const fence = (id: number) => [methods([device('power', { port: `${id}`, delay: '30' })])];
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence });
+    await world.cluster.run(3000);
+    world.behaviour = () => 'hangs';
+    world.freeze(3);
+    await world.until(() => world.switches.length > 0, 'the agent');
+    let isPrepared = false;
+    void world.cluster
+      .node(1)
+      .host.prepareStop()
+      .then(() => (isPrepared = true));
+    await world.until(() => isPrepared, 'the handover', 60_000);
+    expect(world.engine(2).status.nodes[0]!.state).to.equal('outside');
+  });
+
+  it('ends the loop of two nodes that boot before the agent of their reboot has ended', async () => {
+    world = await FenceCluster.started(PAIR);
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'late' : 'works');
+    world.cluster.partition([1], [2]);
+    for (let seconds = 0; seconds < 90; seconds++) {
+      await world.cluster.run(1000);
+      world.start(...world.ids.filter((id) => !world.up.has(id)));
+    }
+    expect([words(), world.engine(2).mayStartWork]).to.deep.equal([['power reboot 2', 'power reboot 1'], true]);
+  });
+
+  it('starts one of two nodes alone whose attempts had timed out before its own power failed', async () => {
+    world = await FenceCluster.started({ ...PAIR, daemon: { agent_timeout: '20' } });
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'hangs' : 'works');
+    world.powerOff(2);
+    await world.until(() => world.switches.length === 2, 'a second attempt', 90_000);
+    await world.cluster.run(15_000);
+    world.powerOff(1);
+    world.behaviour = () => 'works';
+    world.start(1);
+    await world.until(() => world.engine(1).mayStartWork, 'work');
+  });
+
   describe('one of two nodes that has fenced the other', () => {
     beforeEach(async () => {
       world = await FenceCluster.started(PAIR);

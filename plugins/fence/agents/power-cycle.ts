@@ -43,7 +43,11 @@ export class AttemptProgress {
   readonly powerOnErrors: string[] = [];
   private switchesAt = Infinity;
 
-  constructor(private readonly clock: Pick<Clock, 'now'>) {}
+  /** `began` is called when the first agent of the first cycle starts, with its `delay`. */
+  constructor(
+    private readonly clock: Pick<Clock, 'now'>,
+    private began?: (delayMs: number) => void,
+  ) {}
 
   /** The machine may be off, and the running agent or a later one would switch it on. */
   get isCycling(): boolean {
@@ -54,6 +58,8 @@ export class AttemptProgress {
   switching(cycle: PowerCycle, use: DeviceUse): void {
     this.unfinished.add(cycle);
     this.switchesAt = Math.min(this.switchesAt, this.clock.now() + delayMsOf(use));
+    this.began?.(delayMsOf(use));
+    this.began = undefined;
   }
 
   cycleEnded(): void {
