@@ -7,7 +7,7 @@ import { repairOf } from './steps.js';
 import type { World } from './world.js';
 
 /** The releases that share a ring with this checkout in some histories. */
-export const MIXED_RELEASES = ['e5bd3d22', 'd0e71a93'];
+export const MIXED_RELEASES = ['f1d3a497', 'e5bd3d22', 'd0e71a93'];
 
 /** Small clusters are more frequent: they cost less, and fewer faults bring them to their limits. */
 const SIZES: Record<Setting['rule'], readonly number[]> = {
