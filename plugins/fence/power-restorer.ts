@@ -85,7 +85,9 @@ export class PowerRestorer {
     // Work that needs no agent would otherwise end within `update`.
     yield { waitMs: 0 };
     let error: string | undefined;
-    for (const cycle of cycles) error = (yield* restorePower(cycle, name, this.dependencies.inventory)) ?? error;
+    // A stop must not wait behind a monitor that hangs. At other times, the fencing of another node comes first.
+    for (const cycle of cycles)
+      error = (yield* restorePower(cycle, name, this.dependencies.inventory, this.isStopping)) ?? error;
     return error;
   }
 }

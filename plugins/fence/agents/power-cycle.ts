@@ -77,17 +77,18 @@ export function* restorePower(
   cycle: PowerCycle,
   nodeName: string,
   inventory: Inventory,
+  isUrgent: boolean,
 ): AgentWork<string | undefined> {
   for (const use of cycle.off) {
     if (!hasStatus(inventory.knownMetadata(use.device))) return undefined;
-    const result = yield { use, nodeName, action: 'status', timeoutMs: STATUS_TIMEOUT_MS };
+    const result = yield { use, nodeName, action: 'status', isUrgent, timeoutMs: STATUS_TIMEOUT_MS };
     if (portStateOf(result) === 'on') return undefined;
     if (portStateOf(result) === undefined && !cycle.hasCutPower) return result.text;
   }
   let error: string | undefined;
   for (const use of cycle.on) {
     const action = actionFor('on', inventory.knownMetadata(use.device));
-    const result = action === undefined ? undefined : yield { use, nodeName, action };
+    const result = action === undefined ? undefined : yield { use, nodeName, action, isUrgent };
     if (result?.exitCode !== 0) error ??= result?.text;
   }
   return error;
