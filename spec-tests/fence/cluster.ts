@@ -41,6 +41,8 @@ export interface FenceClusterOptions {
   readonly fence?: (nodeId: number) => ClusterElement[];
   /** AMF runs one program, on one node at a time. */
   readonly amf?: boolean;
+  /** A daemon that crashes does not see its processes end. */
+  readonly hasAbruptCrashes?: boolean;
   readonly plugins?: (nodeId: number) => Plugin[];
   readonly capabilities?: (nodeId: number) => Capabilities;
   /** The engine of an earlier release, for the nodes that run one. */
@@ -263,9 +265,8 @@ export class FenceCluster {
         return {
           ...inner,
           start: (command, listener) => {
-            // A daemon that has crashed does not see its agent end.
             const running = inner.start(command, (event) => {
-              if (command.input === undefined || this.up.has(nodeId)) listener(event);
+              if (!this.options.hasAbruptCrashes || this.up.has(nodeId)) listener(event);
             });
             if (command.program === '/work') this.workStarted(nodeId);
             if (command.input !== undefined) this.runAgent(nodeId, processes.started.at(-1)!);
