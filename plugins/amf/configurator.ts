@@ -143,6 +143,7 @@ export class Configurator {
       state: () => this.replica.state(),
       rules: this.replica.rules,
       hasState: () => this.replica.participants().has(this.replica.context.nodeId) && !this.replica.isTransferring(),
+      isOnlyMember: () => this.replica.participants().size === 1,
       isFirstMember: () => [...this.replica.participants().keys()][0] === this.replica.context.nodeId,
       candidates: () => this.candidates.nodes.join(),
       check: (source, done) => this.loader.validate(source, done),

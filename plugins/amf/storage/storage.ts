@@ -1,5 +1,6 @@
 import type { PluginContext, Timer } from 'chorale/sdk/engine';
 import type { ConfigurationText } from '../messages.proto.js';
+import { nodelistOf } from '../nodelist.js';
 import type { AmfState } from '../replicated-state.js';
 import { isSameStamp } from './definition.js';
 import type { DefinitionRecord, Source, Stamp } from './definition.js';
@@ -28,6 +29,7 @@ interface Dependencies {
   /** This node has the state of the current ring. */
   hasState(): boolean;
   isFirstMember(): boolean;
+  isOnlyMember(): boolean;
   /** The value for `ConfigurationText.nodes`. */
   candidates(): string;
   check(source: ConfigurationText, done: (problem: string | undefined) => void): void;
@@ -110,7 +112,8 @@ export class Storage {
 
   /** Whether the store is about to get the last change. */
   get isSaving(): boolean {
-    return this.obstacle === undefined && !isSameStamp(this.store!.record?.stamp, this.definition.record?.stamp);
+    if (this.obstacle !== undefined || this.awaitsOtherNodes) return false;
+    return !isSameStamp(this.store!.record?.stamp, this.definition.record?.stamp);
   }
 
   synchronized(): void {
@@ -236,6 +239,7 @@ export class Storage {
     const { record, source } = definition;
     if (store?.condition.state !== 'serving' || record === undefined || isSameStamp(record.stamp, store.record?.stamp))
       return void (this.unsavedSince = undefined);
+    if (this.awaitsOtherNodes) return;
     const now = this.context.clock.now();
     this.unsavedSince ??= now;
     if (!dependencies.isFirstMember() && now - this.unsavedSince < TAKEOVER_MS) return;
@@ -271,6 +275,18 @@ export class Storage {
   /** The store and the memory are compared only when both belong to the same ring. */
   private get isSynchronized(): boolean {
     return this.dependencies.hasState() && (this.store === undefined || !this.context.ring.synchronizing);
+  }
+
+  /**
+   * Without a nodelist, each new node begins a history before it meets the others, and two histories with data cannot merge. So such a
+   * node does not store a definition that its file would give it again.
+   */
+  private get awaitsOtherNodes(): boolean {
+    const { record, source } = this.definition;
+    const isOnlyFile = record?.stamp.count === 1 && source !== undefined && source.text === this.ownFile.valid?.text;
+    return (
+      isOnlyFile && this.waiters.length === 0 && this.dependencies.isOnlyMember() && nodelistOf(this.context).size === 0
+    );
   }
 
   private get awaitsStore(): boolean {
