@@ -8,6 +8,8 @@ const OWN_OID = '2.25.10079929596018845035636865715462256778';
 const Arc = { ATTRIBUTE_TYPES: 1, OBJECT_CLASSES: 2 } as const;
 const SYNTAX = 'SYNTAX 1.3.6.1.4.1.1466.115.121.1';
 const AGENT_CLASS = 'choraleAgent';
+/** The suite's example directory has these earlier names of three classes. */
+const EARLIER_CLASSES = { rhcsNode: 'clusternode', rhcsFenceMethod: 'method', rhcsFenceAgent: 'device' };
 const HEADER = "# The LDAP schema of cluster.conf. Chorale's build generates this file.";
 
 /** Without an assigned number, the name gives one, so that it stays the same when the table grows. */
@@ -52,6 +54,7 @@ function objectClasses(): string[] {
         ELEMENT_NUMBERS.get(name),
       ),
     ),
+    ...Object.entries(EARLIER_CLASSES).map(([name, element]) => objectClass(name, ldapNameOf(element), [])),
   ];
 }
 

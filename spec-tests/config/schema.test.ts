@@ -89,6 +89,12 @@ describe('the schema of cluster.conf', () => {
       expect(`${spawnSync('ldapadd', server, { input: ldifText(cluster, BASE) }).stderr}`).to.equal('');
       const content = await new LdapSource(`${directory.url}/${BASE}`, fakeHost()).read(new Report());
       expect('cluster' in content && nodeOf(content.cluster)).to.deep.equal(nodeOf(cluster));
+      // The suite's example has the classes of its first schema.
+      await directory.add({
+        [`name=a,${BASE}`]: { objectClass: 'rhcsNode', name: 'a', rhcsNodeid: '1' },
+        [`name=b,${BASE}`]: { objectClass: 'rhcsFenceMethod', name: 'b' },
+        [`name=c,${BASE}`]: { objectClass: 'rhcsFenceAgent', name: 'c', rhcsPort: '4' },
+      });
     } finally {
       await directory.stop();
     }
