@@ -140,6 +140,7 @@ function isSecretSetting(name: string, written: string): boolean {
  * @param isResource the element is inside `<rm>`
  */
 export function maskedAttribute(element: string, isResource: boolean, key: string, value: string): string {
+  if (element === 'totem' && key === 'key') return MASK;
   const isOfAgent = isResource || ['fencedevice', 'device', 'service'].includes(element);
   // Elsewhere, `token` is a timeout.
   return maskedValue(isOfAgent || PASSWORD.test(key) ? key : '', value);

@@ -1,5 +1,5 @@
-import { CsErrorCode } from '../base/errors.js';
-import type { MessageView } from '../base/message-view.js';
+import { CsErrorCode, attempt } from '../base/errors.js';
+import { MessageView } from '../base/message-view.js';
 import { response } from './packet.js';
 
 /* The messages of confdb, which are Chorale's own. native/confdb/message.h has the same numbers. */
@@ -99,6 +99,14 @@ export function readFields(message: MessageView): Fields {
     key: charactersOf(message.subarray(keyAt, message.u32(48))),
     value: message.copy(keyAt + message.u32(48), message.u32(52)),
   };
+}
+
+/** A request as a recording has it. The program that starts the daemon writes its environment to confdb, with this password. */
+export function withoutLdapPassword(request: Uint8Array): Uint8Array {
+  const fields = attempt(() => readFields(MessageView.over(request)));
+  if (fields?.key !== 'COROSYNC_LDAP_BINDPWD') return request;
+  const valueAt = FIXED_BYTES + fields.name.length + fields.key.length;
+  return Uint8Array.from(request, (byte, at) => (at < valueAt || byte === 0 ? byte : '*'.charCodeAt(0)));
 }
 
 /** A name as a segment of a path: a dot, or a byte that cmap does not allow, becomes %XX. */

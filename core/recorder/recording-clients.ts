@@ -1,4 +1,5 @@
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
+import { withoutLdapPassword } from '../protocol/confdb.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
 import { ToClient } from './output-digest.js';
@@ -27,7 +28,7 @@ export class RecordingClients implements ClientGate {
     const port = recorder.input(grant ? Tag.OPEN_GRANTED : Tag.OPEN, fields, () =>
       openDigesting(open, number, isDigested(service) ? digest : () => undefined, resume, channel),
     );
-    return new (isOutside ? OutsidePort : RecordingPort)(port, recorder, number);
+    return new (isOutside ? OutsidePort : service === 'confdb' ? ConfdbPort : RecordingPort)(port, recorder, number);
   }
 }
 
@@ -135,7 +136,7 @@ class RecordingPort extends OutsidePort {
     try {
       if (recorder.on) {
         recorder.number(this.number);
-        if (!this.waiting) recorder.field(bytes, offset, length);
+        if (!this.waiting) this.record(bytes, offset, length);
       }
       const done = this.port.request(bytes, data, offset, length, shared);
       this.waiting = !done;
@@ -144,5 +145,15 @@ class RecordingPort extends OutsidePort {
     } finally {
       recorder.end();
     }
+  }
+
+  protected record(bytes: Uint8Array, offset: number, length: number): void {
+    this.recorder.field(bytes, offset, length);
+  }
+}
+
+class ConfdbPort extends RecordingPort {
+  protected override record(bytes: Uint8Array, offset: number, length: number): void {
+    super.record(withoutLdapPassword(bytes.subarray(offset, offset + length)), 0, length);
   }
 }

@@ -42,12 +42,25 @@ static cs_error_t store(const struct fields *response, const struct results *to)
     return CS_OK;
 }
 
+/*
+ * The library of releases up to 0.6.0 could only find the object "cman_private" and list its keys, and always allocated their values.
+ * A program for it may pass a pointer that is uninitialized or freed.
+ */
+static void keep_allocating(struct session *session, const struct fields *request, hdb_handle_t found, void **value) {
+    static const char name[] = "cman_private";
+    if (request->id != CURSOR_NEXT) return;
+    if (request->name.length == strlen(name) && memcmp(request->name.data, name, strlen(name)) == 0) session->cman_private = found;
+    if (value != NULL && request->object == session->cman_private) *value = NULL;
+}
+
 static cs_error_t call(confdb_handle_t handle, const struct fields *request, const struct results *results) {
     struct session *session = instance_enter(handle);
     if (session == NULL) return CS_ERR_BAD_HANDLE;
     struct fields response;
     cs_error_t error = session_call(session, request, &response);
-    return instance_leave(&session->instance, error == CS_OK && results != NULL ? store(&response, results) : error);
+    if (error != CS_OK || results == NULL) return instance_leave(&session->instance, error);
+    keep_allocating(session, request, response.object, results->long_value);
+    return instance_leave(&session->instance, store(&response, results));
 }
 
 static struct bytes text(const char *string) { return (struct bytes){string, string == NULL ? 0 : strlen(string)}; }

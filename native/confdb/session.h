@@ -10,6 +10,8 @@ struct session {
     /* In standalone mode: the process that has the tree, and the socket to it. Otherwise the pid is 0. */
     pid_t helper;
     int helper_socket;
+    /* The object of this name, once the program has found it. No object has the handle 0. */
+    hdb_handle_t cman_private;
     /* For older_daemon_call. */
     bool has_listed_key;
 };

@@ -177,5 +177,6 @@ describe('libconfdb and libevs', function () {
     await Promise.all([program, cluster.daemons[0]!.ended()]);
     const { code, stderr } = await cluster.command(1, 'replay', '--verify', '--plugins', file('flight'));
     expect(code, stderr).to.equal(0);
+    expect(readFileSync(file('flight')).includes('sesame'), 'a password is recorded').to.equal(false);
   });
 });

@@ -103,6 +103,14 @@ static void change_settings(void) {
     OK(confdb_object_create(db, ROOT, NAME("cman_private"), &variables));
     OK(confdb_key_create_typed(db, variables, "COROSYNC_LDAP_BINDPWD", NAME("sesame"), CONFDB_VALUETYPE_STRING));
     print_keys(find(ROOT, "cman_private"), "");
+
+    /* A program for a release up to 0.6.0 need not initialize this pointer. */
+    char key[256];
+    void *value = (void *)1;
+    size_t length;
+    confdb_value_types_t type;
+    OK(confdb_key_iter_start(db, variables));
+    while (confdb_key_iter_typed2(db, variables, key, &value, &length, &type) == CS_OK) free(value);
 }
 
 static void created(confdb_handle_t handle, hdb_handle_t object, hdb_handle_t parent, const void *name, size_t length) {

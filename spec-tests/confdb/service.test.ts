@@ -196,6 +196,14 @@ describe('the confdb service', () => {
     }
   });
 
+  scenario("hides the ring's key in a cluster.conf from other users", async () => {
+    file = ['cluster', {}, [['totem', { key: 'sesame' }, []]]];
+    load();
+    const other = await openConfdb(programOf(cluster, 1, { uid: 7 }));
+    expect(await other.object('cluster.totem').keyGet('key', 'string')).to.equal('***');
+    expect(await other.object('cluster').keyGet('document', 'string')).not.to.include('sesame');
+  });
+
   scenario('gives a client the rights of its grant for cmap', async () => {
     const program = programOf(cluster, 1, { uid: 7, grant: [rule('cmap', { write: ['app.own.'], read: ['totem.'] })] });
     for (const key of ['totem.key', 'totem.shown', 'app.other.key', 'app.key']) map().setString(key, 'x');

@@ -6,6 +6,8 @@ import { membersLacking } from '../../core/daemon/members-lacking.js';
 import { currentIndices } from '../../core/daemon/durable-state.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import { DURABLE } from '../../core/replication/durable/mode.js';
+import { cfgPlugin } from '../../core/services/cfg/index.js';
+import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { DeployingCluster, serviceOf } from './simulated.js';
 
 const NODES = [1, 2, 3];
@@ -28,6 +30,16 @@ describe('the deployment service', () => {
     rig.sim.crash(3);
     rig.sim.start(3);
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
+  });
+
+  it('leaves the name confdb to a service that an earlier release has deployed', async () => {
+    const builtIn = [cfgPlugin({} as never, {} as never)];
+    await start(builtIn);
+    await settled(rig.deploy(1, { ...FIRST, name: 'confdb' }));
+    rig.sim.crash(3);
+    builtIn.push(confdbPlugin(() => ({ keys: {} })));
+    rig.sim.start(3);
+    expect(await settled(rig.add(3, 'confdb'))).to.include({ count: 1 });
   });
 
   it("gives the host the revision of a service's latest deployment", async () => {

@@ -1,4 +1,4 @@
-import { SHARED_SERVICE_ID } from '../../base/service-table.js';
+import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { Plugin } from '../../host/plugin.js';
 import { describeRelease } from '../../protocol/deployment.js';
@@ -94,7 +94,9 @@ export class DeployedService {
         return engine?.current.services.get(name)?.revision;
       },
     } as const;
-    host.exchange(replacesFile ? [name] : [], [request], 'is being upgraded');
+    // Up to release 0.6.0, a service could be deployed under the name "confdb", and it keeps that name.
+    const replacesBuiltIn = host.service(name)?.id === SERVICE_IDS.confdb;
+    host.exchange(replacesFile || replacesBuiltIn ? [name] : [], [request], 'is being upgraded');
     if (replacesFile) {
       const remedy = 'remove its "service" section, if it has one';
       log.log('warning', `Node ${nodeId} no longer runs service ${name} from a file: ${remedy}`);

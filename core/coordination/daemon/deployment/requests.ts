@@ -150,7 +150,7 @@ export class Requests {
     const outline = await deployments.bundles.tryImport(id, chunks).catch((error: unknown) => {
       throw new Error(`the bundle does not load: ${messageOf(error)}`, { cause: error });
     });
-    if (RESERVED_NAMES.includes(outline.name))
+    if (RESERVED_NAMES.includes(outline.name) && !deployments.host().isDeployed(outline.name))
       throw new Error(`Chorale has a service "${outline.name}": choose another name`);
     progress.waiting = 'the ring to form';
     const outdated = outline.effects ? await membersLacking(deployments.daemon.node, 'effects', closed) : [];
