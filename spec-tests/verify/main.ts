@@ -67,5 +67,6 @@ async function test(): Promise<void> {
     `Of ${names.length} units, ${count('passed')} passed, ${count('INCOMPLETE')} skipped some tests, ${count('FAILED')} failed, ` +
       `and ${left.length} did not run. This took ${process.uptime().toFixed(0)} s.`,
   );
-  if (count('FAILED') > 0) process.exitCode ??= 1;
+  // Without the quick tests, the absence of a failure says nothing.
+  if (count('FAILED') > 0 || left.includes(quick.name)) process.exitCode ??= 1;
 }
