@@ -209,7 +209,7 @@ describe('the HTTP routes before the gateway', () => {
   });
 
   it('take a target in absolute form, and an idempotency key in quotes', async () => {
-    const { port, calls } = await serve();
+    const { port, calls, answerAll } = await serve();
     const socket = connect(port, '127.0.0.1');
     cleanUps.push(() => socket.destroy());
     for (const [origin, key] of [
@@ -220,7 +220,11 @@ describe('the HTTP routes before the gateway', () => {
         `DELETE ${origin}/v1/map/a/../b HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer one\r\nIdempotency-Key: ${key}\r\n\r\n`,
       );
     await eventually('2 calls', () => calls.length === 2);
-    expect(calls[1]!.body).to.deep.equal(calls[0]!.body);
+    // The key in quotes first asks whether release 0.5.0 has kept a result for it.
+    const plain = calls.find(({ kind }) => kind === 'change')!;
+    answerAll();
+    await eventually('the second change', () => calls.length === 1);
+    expect(calls[0]!.body).to.deep.equal(plain.body);
   });
 
   it('limit the rate of each token, and that of wrong tokens apart', async () => {
