@@ -29,7 +29,13 @@ function environmentOf(context: PluginContext): Environment {
       loadConfiguration(source, host, (configuration) => done(source.root, configuration));
     },
     createRunner: (events, isWatched) =>
-      new LocalRunner(new BlindChecks(new InstalledAgents(host, isWatched), clock), clock, log, events, context.turns),
+      new LocalRunner(
+        new BlindChecks(new InstalledAgents(host, isWatched), clock, log),
+        clock,
+        log,
+        events,
+        context.turns,
+      ),
   };
 }
 
