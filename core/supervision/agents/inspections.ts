@@ -8,6 +8,8 @@ import type { ResourceAction } from './agent.js';
 export interface Inspection {
   readonly script: string;
   readonly variables: Readonly<Record<string, string>>;
+  /** The script does not know every form of the resource, so finding nothing does not overrule the agent. */
+  readonly isIncomplete?: boolean;
 }
 
 export const FOUND = 100;
@@ -59,13 +61,13 @@ for path in $directories; do
   ! listed || found "$path exported to $client"
 done`;
 
-// VirtualDomain takes a machine for stopped if it cannot read the definition.
+// VirtualDomain takes a machine for stopped if it cannot read the definition, and vm.sh if virsh fails or reports a rare state.
 const MACHINE = `
 pid=$(LC_ALL=C cat "/run/libvirt/qemu/$domain.pid" 2>&1)
 case $pid in *"No such file"*) exit 0 ;; "" | *[!0-9]*) echo "the pid file of $domain is unreadable: \${pid:-it is empty}"; exit 1 ;; esac
 [ ! -d "/proc/$pid" ] || found "the machine $domain running as process $pid"`;
 
-/** By the end of the agent's path: Debian's resource-agents, and the Red Hat cluster suite's agents whose resources are never shared. */
+/** By the end of the agent's path: Debian's resource-agents, and the Red Hat cluster suite's agents whose stop always removes the resource. */
 const INSPECTIONS: Readonly<Record<string, (values: Values) => Inspection | undefined>> = {
   '/heartbeat/IPaddr2': (values) => address(values['ip'], values),
   '/heartbeat/IPaddr': (values) => address(values['ip'], values),
@@ -73,16 +75,14 @@ const INSPECTIONS: Readonly<Record<string, (values: Values) => Inspection | unde
   '/heartbeat/Filesystem': (values) => mount(values['directory'], values),
   '/heartbeat/LVM-activate': ({ vgname, lvname }) => volumes(vgname, lvname),
   '/heartbeat/LVM': ({ volgrpname }) => volumes(volgrpname),
-  '/heartbeat/exportfs': ({ directory, clientspec }) =>
-    inspection(EXPORTS, {
-      directories: directory,
-      specification: clientspec,
-      client: clientspec?.replace(/^\[(.*:.*)\]/, '$1'),
-    }),
+  '/heartbeat/exportfs': ({ directory, clientspec }) => exported(directory, clientspec),
   '/heartbeat/VirtualDomain': ({ domain_name: domain }) => inspection(MACHINE, { domain }),
   '/ip.sh': (values) => address(values['address'], {}),
   '/fs.sh': (values) => mount(values['mountpoint'], values),
   '/lvm.sh': ({ vg_name: group, lv_name: volume }) => volumes(group, volume),
+  // The table of exports may have another name for the host, and a machine may be Xen's.
+  '/nfsclient.sh': ({ path, target }) => incomplete(exported(path, target)),
+  '/vm.sh': ({ name }) => incomplete(inspection(MACHINE, { domain: name })),
 };
 
 /** Undefined if only the agent can tell whether its resource is there. */
@@ -96,6 +96,18 @@ function inspection(body: string, variables: Values): Inspection | undefined {
   if (Object.values(variables).includes(undefined)) return undefined;
   const script = `PATH=$PATH:/usr/sbin:/sbin; found() { echo "$1"; exit ${FOUND}; }${body}`;
   return { script, variables: variables as Inspection['variables'] };
+}
+
+function incomplete(one: Inspection | undefined): Inspection | undefined {
+  return one && { ...one, isIncomplete: true };
+}
+
+function exported(directory: string | undefined, clientspec: string | undefined): Inspection | undefined {
+  return inspection(EXPORTS, {
+    directories: directory,
+    specification: clientspec,
+    client: clientspec?.replace(/^\[(.*:.*)\]/, '$1'),
+  });
 }
 
 function address(text: string | undefined, values: Values): Inspection | undefined {

@@ -21,7 +21,8 @@ function* probe(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   if (!hasSucceeded('monitor', result)) return inspection ? yield* inspect(inspection, result, false) : result;
   // The Red Hat cluster suite never asks about a resource that it has not started, so nobody has noticed the scripts that always succeed.
   if (call.agent.kind !== 'lsb' && call.dialect !== 'cluster-suite') return result;
-  if (inspection === undefined) return lastCheck === undefined ? { ...result, isUnproven: true } : result;
+  if (inspection === undefined || inspection.isIncomplete === true)
+    return lastCheck === undefined ? { ...result, isUnproven: true } : result;
   const { exitCode } = yield stepOf(inspection, false);
   if (exitCode !== 0) return result;
   return { code: OcfCode.NotRunning, remains: 'possible', outcome: 'succeeded, but the kernel lacks the resource' };
@@ -34,14 +35,18 @@ function* stop(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {
   const result = yield* stepsOf(call);
   const inspection = inspectionOf(call);
   const isStopped = (one: Outcome): boolean => hasSucceeded('stop', one);
+  const patienceMs = call.timeoutMs / 2;
   if (inspection !== undefined) {
     if (!isStopped(result)) return yield* inspect(inspection, result, false);
-    return yield* repeated(() => inspect(inspection, result, true), isStopped, Math.min(SETTLE_MS, call.timeoutMs / 2));
+    const { isIncomplete = false } = inspection;
+    // An incomplete inspection gets as long as the check that follows it: vm.sh returns while QEMU is still shutting down.
+    const limitMs = isIncomplete ? patienceMs : Math.min(SETTLE_MS, patienceMs);
+    const inspected = yield* repeated(() => inspect(inspection, result, true), isStopped, limitMs);
+    if (!isIncomplete || !isStopped(inspected)) return inspected;
   }
   if (!isStopped(result) || call.confirmStop === false || call.agent.kind === 'systemd') return result;
   // A check that has just said "not running" is not repeated, so that a recovery takes no longer.
   const asksAgent = lastCheck === 'succeeded' || lastCheck === 'failed';
-  const patienceMs = call.timeoutMs / 2;
   if (asksAgent && call.outlives !== true) yield { endsProcesses: true };
   // Many scripts only send a signal, and return.
   const confirmed = asksAgent ? yield* repeated(() => confirm(call, result, lastCheck), isStopped, patienceMs) : result;

@@ -13,6 +13,7 @@ import { prepare } from './queries.js';
 const ADVISED_TIMEOUT_MS = 60_000;
 /** Any interval tells an OCF agent that a check is not a probe. */
 const ADVISED_INTERVAL_MS = 10_000;
+const IMPOSSIBLE_FILE = '/dev/null/none';
 const OCF_ACTIONS: Readonly<Record<string, string>> = { status: 'monitor', migrate: 'migrate_to' };
 
 type Command = Pick<
@@ -105,7 +106,9 @@ export class InstalledAgents implements ResourceAgents {
         dialect: 'cluster-suite',
         action: action === 'status' ? 'monitor' : action,
         arguments: target === undefined ? [] : [target],
-        parameters,
+        // This agent's status starts the database if its lock file exists, as on a node that has crashed and is now a standby.
+        parameters:
+          type === 'orainstance' && call.isProbe === true ? { ...parameters, lockfile: IMPOSSIBLE_FILE } : parameters,
         depth,
         environment: { ...variablesOf(call), OCF_RA_VERSION_MAJOR: major, OCF_RA_VERSION_MINOR: minor },
       };
@@ -157,6 +160,8 @@ function withoutColors(text: string): string {
 
 /** A stop may leave a resource running if another service uses it, if it is never checked, or if that is its agent's way. */
 function isConfirmed({ resource, references }: AgentCall): boolean {
+  // Its status may read a cache that is 30 s old, and takes a client for any other whose name begins alike.
+  if (resource.agent.kind === 'rgmanager' && resource.type === 'nfsclient') return false;
   const isChecked = resource.actions.some(({ name, intervalMs }) => name === 'status' && intervalMs > 0);
   return references === 0 && isChecked && !outlastsStop(resource);
 }

@@ -22,6 +22,7 @@ const ofPackage = (name: string, program = name): Need => ({
   programs: [program],
   remedy: `install the package ${name}`,
 });
+const atPath = (programs: string[]): Need => ({ programs, remedy: 'install it, or link it there' });
 const isOn = (name: string) => (resource: Resource) => flagOf(resource.parameters[name]) === true;
 const isCifs = ({ parameters }: Resource): boolean => parameters['fstype'] === 'cifs';
 
@@ -45,6 +46,9 @@ const NEEDS: readonly Need[] = [
   { ...ofPackage('ethtool'), applies: ({ parameters }) => flagOf(parameters['monitor_link']) !== false },
   { ...ofPackage('psmisc', 'fuser'), applies: isOn('force_unmount') },
   ofPackage('procps', 'ps'),
+  ...['/etc/init.d/nfs', '/etc/init.d/rpcgssd', '/etc/init.d/rpcidmapd', '/usr/sbin/tomcat6'].map((path) =>
+    atPath([path]),
+  ),
   {
     ...ofPackage('nfs-kernel-server', 'exportfs'),
     applies: (one) => !one.type.endsWith('fs') || isOn('nfsrestart')(one),
@@ -79,7 +83,7 @@ export function missingProgramsOf(resource: Resource): string[] {
       ({ programs, types, applies }) =>
         (types?.includes(type) ?? programs.some(isNamed)) && applies?.(resource) !== false,
     ),
-    ...assignedPrograms(code, parameters).map((programs) => ({ programs, remedy: 'install it, or link it there' })),
+    ...assignedPrograms(code, parameters).map(atPath),
   ];
   const lacking = needs.filter(({ programs }) => !programs.some((program) => isInstalled(program, path)));
   return [

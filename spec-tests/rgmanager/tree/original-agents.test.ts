@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -7,6 +7,7 @@ import type { Service } from '../../../plugins/rgmanager/configuration/types.js'
 import { RealAgents } from './real-agents.js';
 
 const METADATA = `<resource-agent name="any"><parameters><parameter name="name" primary="1"/><parameter name="mountpoint"/>
+  <parameter name="path"/><parameter name="target"/>
   <parameter name="vg_name"/><parameter name="no_unmount"/><parameter name="server"/></parameters><longdesc>see clusvcadm </longdesc>
   <actions><action name="start"/><action name="stop" timeout="1"/><action name="status" interval="1h"/></actions></resource-agent>`;
 
@@ -24,6 +25,14 @@ describe("agents with the habits of rgmanager's own", () => {
 
   async function serviceOf(children: string): Promise<Service> {
     return (await real.services(`<service name="s">${children}</service>`, `agent_directory="${directory}"`))[0]!;
+  }
+
+  /** Has the inspections read libvirt's and NFS's files in the test's directory. */
+  function redirectInspections(): void {
+    const edit = `sed 's,/run/libvirt/qemu,${directory},g; s,/var/lib/nfs,${directory},g; s,exportfs,false,'`;
+    const wrapper = `[ "$4" != inspection ] || exec sh -c "$(printf %s "$3" | ${edit})" "$4" "$5"; exec "$@"`;
+    real.runner.close();
+    real = new RealAgents(['/bin/sh', '-c', wrapper, 'sh']);
   }
 
   beforeEach(() => {
@@ -71,6 +80,52 @@ describe("agents with the habits of rgmanager's own", () => {
       presences.push(await real.probe(await serviceOf(`<${type} name="a"/>`)));
     }
     expect(presences).to.deep.equal(['unproven', 'dead', 'running', 'running']);
+  });
+
+  it('take a machine in an unknown state for stopped', async () => {
+    redirectInspections();
+    agent('vm', { status: 1 });
+    const service = await serviceOf('<vm name="a"/>');
+    expect([await real.probe(service), await real.act('stop', service)]).to.deep.equal(['dead', 'ok']);
+    writeFileSync(join(directory, 'a.pid'), `${process.pid}`);
+    expect(await real.probe(service)).to.equal('mixed');
+    expect(await real.act('stop', service)).to.contain('has the machine a running');
+  });
+
+  it("find a machine that is not QEMU's", async () => {
+    redirectInspections();
+    agent('vm');
+    const service = await serviceOf('<vm name="a"/>');
+    await real.probe(service);
+    agent('vm', { status: 0 });
+    expect(await real.probe(service)).to.equal('running');
+    expect(await real.act('stop', service)).to.contain('its check still finds it running');
+  });
+
+  it('report an export that they have removed', async () => {
+    redirectInspections();
+    agent('nfsclient');
+    const service = await serviceOf('<nfsclient name="a" path="/exported" target="192.0.2.1"/>');
+    await real.probe(service);
+    agent('nfsclient', { status: 0 });
+    writeFileSync(join(directory, 'etab'), '/exported\t192.0.2.10(rw)\n');
+    expect([await real.probe(service), await real.act('stop', service)]).to.deep.equal(['running', 'ok']);
+    writeFileSync(join(directory, 'etab'), '/exported\t192.0.2.1(rw)\n');
+    expect(await real.act('stop', service)).to.contain('has /exported exported to 192.0.2.1');
+  });
+
+  it('start a database in their status if a crash has left its lock file', async () => {
+    agent('orainstance');
+    const service = await serviceOf('<orainstance name="a"/>');
+    writeFileSync(join(directory, 'orainstance.sh'), '#!/bin/sh\n[ -f "${OCF_RESKEY_lockfile:-$0}" ] || exit 3\n');
+    expect([await real.probe(service), await real.act('start', service)]).to.deep.equal(['stopped', 'ok']);
+  });
+
+  it('call init scripts and servers by their path', async () => {
+    const programs = ['/etc/init.d/nfs', '/usr/sbin/tomcat6'];
+    agent('web', {}, `${programs[0]} start; su -c "${programs[1]} start"`);
+    const texts = missingProgramsOf((await serviceOf('<web name="a"/>')).root.children[0]!);
+    expect(texts.map((text) => text.split(/[ ,]/)[2])).to.deep.equal(programs.filter((one) => !existsSync(one)));
   });
 
   it('claim a file system or volume group that the kernel lacks', async () => {
