@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
 import { closeSync, ftruncateSync, lstatSync, openSync, renameSync, writeSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { messageOf } from '../base/errors.js';

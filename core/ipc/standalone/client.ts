@@ -3,20 +3,21 @@ import { connectLibqb } from '../../client/libqb/connect.js';
 import { isAbsentDaemon } from '../../client/libqb/daemon-user.js';
 import { RESPONSE_HEADER_BYTES, requestMessage } from '../../protocol/client-message.js';
 import { SERVICE, bodyOf, socketOf } from './messages.js';
+import type { IpcBytes } from './types.js';
 
 /** The offset of the error code in a response. */
 const ERROR_AT = 16;
 
 export interface IpcClientOptions {
   /** Gets the server's events, in order. */
-  onEvent?(event: Buffer): void;
+  onEvent?(event: IpcBytes): void;
   /** The time within which the server has to accept the connection. Default: 5000. */
   readonly timeoutMs?: number;
 }
 
 export interface IpcClient extends Disposable {
   /** Resolves to the response. Rejects with CS_ERR_FAILED_OPERATION if the handler throws, or CS_ERR_LIBRARY if the connection ends. */
-  request(data: Uint8Array | string): Promise<Buffer>;
+  request(data: Uint8Array | string): Promise<IpcBytes>;
   /** Resolves when the connection has ended: to undefined after `close`, and otherwise to the reason. */
   readonly closed: Promise<Error | undefined>;
   /** Ends the connection, and rejects the requests that wait. */

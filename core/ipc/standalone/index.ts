@@ -6,6 +6,6 @@
  */
 export { connectIpc } from './client.js';
 export type { IpcClient, IpcClientOptions } from './client.js';
-export type { IpcCredentials, IpcPeer } from './peer.js';
+export type { IpcBytes, IpcCredentials, IpcPeer } from './types.js';
 export { listenIpc } from './server.js';
 export type { IpcServer, IpcServerOptions } from './server.js';

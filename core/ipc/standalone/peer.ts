@@ -4,29 +4,12 @@ import type { ClientPort } from '../../host/client-transport.js';
 import { REQUEST_HEADER_BYTES, responseMessage } from '../../protocol/client-message.js';
 import type { Connection } from '../connection.js';
 import { SERVICE, bodyOf } from './messages.js';
+import type { IpcCredentials, IpcPeer } from './types.js';
 
 /** A client does not signal that it has read from shared memory, so a full buffer is polled. */
 const POLL_MS = 2;
 const TURN_MS = 2;
 const MAX_ERROR_LENGTH = 4000;
-
-/** A client's process, as the kernel reports it. */
-export interface IpcCredentials {
-  readonly pid: number;
-  readonly uid: number;
-  readonly gid: number;
-}
-
-/** A client, as its server sees it. */
-export interface IpcPeer extends IpcCredentials {
-  /**
-   * Sends an event. Resolves to true when the client's shared memory has it, and to false if the client is gone.
-   * Await it to send no faster than the client reads.
-   */
-  send(event: Uint8Array | string): Promise<boolean>;
-  /** Ends the client's connection. */
-  disconnect(): void;
-}
 
 interface PeerHost {
   answer(request: Buffer, peer: Peer): Uint8Array | string | Promise<Uint8Array | string>;

@@ -4,7 +4,7 @@ import type { Connection } from '../connection.js';
 import { LibqbServer } from '../server.js';
 import { SERVICE, socketOf } from './messages.js';
 import { Peer } from './peer.js';
-import type { IpcCredentials, IpcPeer } from './peer.js';
+import type { IpcBytes, IpcCredentials, IpcPeer } from './types.js';
 
 /** The events that may wait for one client, beyond its shared memory. */
 const QUEUE_BYTES = 64 * 2 ** 20;
@@ -13,7 +13,7 @@ const DIRECTIVE = / \(system\.\w+\)/;
 
 export interface IpcServerOptions {
   /** Returns the response. A client's requests come one at a time, in order. The message of an exception goes to the client. */
-  onRequest(request: Buffer, peer: IpcPeer): Uint8Array | string | Promise<Uint8Array | string>;
+  onRequest(request: IpcBytes, peer: IpcPeer): Uint8Array | string | Promise<Uint8Array | string>;
   /** Is called before the client's first request. */
   onConnect?(peer: IpcPeer): void;
   /** Is called however the connection has ended. */
