@@ -28,7 +28,8 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
 
   for (const kinds of [['chorale', 'corosync'], ...(LONG ? [['chorale', 'chorale'] as const] : [])] as const) {
     it(`${kinds.join(' and ')}: one is cut in a flood from both sides, then the other; nobody notices`, async () => {
-      const daemons = await cluster(kinds);
+      // The links' timeouts follow the token's. If a busy machine delays a pong beyond them, libknet takes the link for a new one.
+      const daemons = await cluster(kinds, { ...SETTINGS, token: 10_000 });
       // libknet multiplies the timeout of a new link by 10 and lowers that factor by one each second. It reports this nowhere.
       // Its second is five sleeps of a thread, which take longer on a busy machine.
       if (daemons.some(({ kind }) => kind === 'corosync')) await sleep(15_000);
