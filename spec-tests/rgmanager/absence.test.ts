@@ -46,7 +46,8 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     await accept();
     await world.reaches('web', 'started', 2);
     expect(await accept()).to.contain('waits for no node');
-    world.powerOff(2);
+    // After a crash, the fence service would wait for the peer that this node has fenced.
+    await world.shutDown(2);
     world.start(2);
     await world.reaches('web', 'started', 2);
   });
