@@ -58,6 +58,33 @@ function assumedContact(clock: Clock): RingContact {
   return { ...unknown, leaseMs: 0, timeoutMs: CHECK_MS, confirmedAt: () => clock.now() };
 }
 
+type Handlers = Record<(typeof Fn)[keyof typeof Fn], (body: Uint8Array, sender: number) => void>;
+
+/** The host numbers the receivers by their position. The values of `Fn` have no gap, and an object lists integer keys ascending. */
+function receiversOf(handlers: Handlers): MessageReceiver[] {
+  return Object.values(handlers).map((handle) => (message, sender) => handle(bodyOf(message), sender));
+}
+
+/**
+ * In a round, each member multicasts a report on its log, and all compute the same election from the reports. A successful election
+ * begins an epoch, in which the log grows.
+ *
+ * | from | event | to |
+ * | --- | --- | --- |
+ * | electing | the round's reports allow an epoch with this node | joining |
+ * | electing | they allow none, or one without this node | excluded |
+ * | joining | this node has applied all that is committed, which includes the epoch's first entry | serving |
+ * | any | the ring ends, or a member's `RESTART` is delivered | electing |
+ */
+type Phase<S> =
+  | { readonly name: 'electing'; readonly epoch?: never }
+  /** `observed` follows the others' epoch, if they have one, so that this node can tell whether a member may be stopped. */
+  | { readonly name: 'excluded'; readonly epoch?: never; readonly observed: ObservedEpoch | undefined }
+  /** The node promises, fetches what it lacks and stores entries. Its state may be outdated, so its clients wait. */
+  | { readonly name: 'joining'; readonly epoch: Epoch<S> }
+  /** The state has every change of earlier epochs. Clients are served, unless `verdict` or a divergence forbids it. */
+  | { readonly name: 'serving'; readonly epoch: Epoch<S> };
+
 /** Takes one node through the rounds and epochs of a service. core/replication/durable/README.md describes the protocol. */
 export class Replica<S> implements Durability {
   /** The handlers of the ring functions, from `Fn.REPORT` on. */
@@ -79,12 +106,15 @@ export class Replica<S> implements Durability {
   private readonly handover: Handover;
   private readonly timer: Timer;
   private readonly reading: ReadRunner;
-  private epoch: Epoch<S> | undefined;
-  private observed: ObservedEpoch | undefined;
-  private isServing = false;
-  /** Why there is no epoch. It stays until the next round has ended. */
+  private phase: Phase<S> = { name: 'electing' };
+  /**
+   * Why clients are refused: the result of the last election, or a loss of quorum since then. A loss must be reported before the next
+   * round, and a new round is no reason to trust the node again. So this is set in any phase, and only a new epoch clears it.
+   */
   private verdict: Availability | undefined;
+  /** This node has sent a `RESTART` for the current round. */
   private wantsRound = false;
+  /** By the last round's reports, some node has or may have data of a program. Only then does an outage need the operator. */
   private isUsed = false;
 
   constructor(
@@ -123,55 +153,18 @@ export class Replica<S> implements Durability {
     const { rounds, founding, handover, divergence } = this;
     this.candidacy = new Candidacy(this.copy, this.epochLease, { rounds, contact, founding, handover, divergence });
     this.reading = new ReadRunner(turnsOf(context), this.requests, this.copy.machine);
-    const inEpoch =
-      (
-        handle: (epoch: Epoch<S>, body: Uint8Array, sender: number) => void,
-        otherwise?: (body: Uint8Array, sender: number) => void,
-      ): MessageReceiver =>
-      (message, sender) => {
-        const body = bodyOf(message);
-        if (this.epoch?.plan.epoch === doubleAt(body, 0)) handle(this.epoch, body, sender);
-        else otherwise?.(body, sender);
-      };
-    this.messages = [
-      (message, sender) => {
-        if (this.rounds.add(decodeReport(bodyOf(message)), sender)) this.decide();
-      },
-      (message) => this.onRestart(Round.decode(bodyOf(message))),
-      (message, sender) => {
-        if (this.epoch?.plan.epoch === Promised.decode(bodyOf(message)).epoch) this.epoch.onPromise(sender);
-        this.update();
-      },
-      inEpoch((epoch, body, sender) => epoch.onEntry(body, sender)),
-      inEpoch(
-        (epoch, body, sender) => this.onAcknowledgement(epoch, body, sender),
-        (body, sender) => {
-          if (doubleAt(body, 0) === NO_EPOCH) this.progress.steps++;
-          else this.observed?.onAcknowledgement(body, sender);
-        },
-      ),
-      inEpoch((epoch, body, sender) => {
-        if (doubleAt(body, EPOCH_BYTES) === COMPARISON) return this.onComparison(epoch, body, sender);
-        const reads = body[PAIR_BYTES] === 1 ? this.requests.probes : this.requests.reads;
-        if (sender === nodeId) reads.delivered(doubleAt(body, EPOCH_BYTES), epoch.committed);
-        this.reading.run();
-      }),
-      (message, sender) => {
-        const fetch = decodeFetch(bodyOf(message));
-        if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.onFetch(fetch, sender);
-      },
-      inEpoch(
-        (epoch, body, sender) => {
-          this.progress.steps++;
-          this.divergence.onPart(body, sender);
-          this.deadlineImport.onPart(body, sender);
-          epoch.onPart(body, sender);
-        },
-        () => this.progress.steps++,
-      ),
-      inEpoch((epoch, body, sender) => epoch.direct?.onLead(body, sender)),
-      inEpoch((epoch, body, sender) => epoch.direct?.links.receive(body, sender)),
-    ];
+    this.messages = receiversOf({
+      [Fn.REPORT]: (body, sender) => this.onReport(body, sender),
+      [Fn.RESTART]: (body) => this.onRestart(Round.decode(body)),
+      [Fn.PROMISED]: (body, sender) => this.onPromised(body, sender),
+      [Fn.ENTRY]: (body, sender) => this.epochOf(body)?.onEntry(body, sender),
+      [Fn.ACK]: (body, sender) => this.onAcknowledgement(body, sender),
+      [Fn.BARRIER]: (body, sender) => this.onBarrier(body, sender),
+      [Fn.FETCH]: (body, sender) => this.onFetch(body, sender),
+      [Fn.PART]: (body, sender) => this.onPart(body, sender),
+      [Fn.LEAD]: (body, sender) => this.epochOf(body)?.direct?.onLead(body, sender),
+      [Fn.DATAGRAM]: (body, sender) => this.epochOf(body)?.direct?.links.receive(body, sender),
+    });
   }
 
   /** @internal */
@@ -214,7 +207,7 @@ export class Replica<S> implements Durability {
     return this.copy.machine.start;
   }
 
-  /** @internal It has resigned before a shutdown. */
+  /** @internal This node has resigned before a shutdown. */
   get isStopping(): boolean {
     return this.handover.isStopping;
   }
@@ -429,6 +422,18 @@ export class Replica<S> implements Durability {
     this.decide();
   }
 
+  private get epoch(): Epoch<S> | undefined {
+    return this.phase.epoch;
+  }
+
+  private get observed(): ObservedEpoch | undefined {
+    return this.phase.name === 'excluded' ? this.phase.observed : undefined;
+  }
+
+  private get isServing(): boolean {
+    return this.phase.name === 'serving';
+  }
+
   private get isTwoNode(): boolean {
     return this.cluster.rules().tieBreaker?.by === 'fencing';
   }
@@ -451,6 +456,7 @@ export class Replica<S> implements Durability {
     if (this.handover.isPending) this.update();
   }
 
+  /** An election holds only for the reports that it was made from, so a node whose report would now differ asks for another. */
   private checkStanding(): void {
     if (this.candidacy.isOutdated(this.epoch !== undefined)) this.requestRound();
   }
@@ -473,6 +479,50 @@ export class Replica<S> implements Durability {
     this.outbox.send(Fn.RESTART, Round.encode(this.rounds.current));
   }
 
+  /** The current epoch, if the message belongs to it. The send queue outlasts an epoch, so messages of earlier ones still arrive. */
+  private epochOf(body: Uint8Array): Epoch<S> | undefined {
+    const { epoch } = this;
+    return epoch?.plan.epoch === doubleAt(body, 0) ? epoch : undefined;
+  }
+
+  private onReport(body: Uint8Array, sender: number): void {
+    const isRoundComplete = this.rounds.add(decodeReport(body), sender);
+    if (isRoundComplete) this.decide();
+  }
+
+  private onPromised(body: Uint8Array, sender: number): void {
+    if (this.epoch?.plan.epoch === Promised.decode(body).epoch) this.epoch.onPromise(sender);
+    this.update();
+  }
+
+  /** Only its sender waits for a barrier. Its reads may run once all that was committed before the barrier is applied. */
+  private onBarrier(body: Uint8Array, sender: number): void {
+    const epoch = this.epochOf(body);
+    if (epoch === undefined) return;
+    const barrier = doubleAt(body, EPOCH_BYTES);
+    if (barrier === COMPARISON) return this.onComparison(epoch, body, sender);
+    const isProbe = body[PAIR_BYTES] === 1;
+    const reads = isProbe ? this.requests.probes : this.requests.reads;
+    if (sender === this.context.nodeId) reads.delivered(barrier, epoch.committed);
+    this.reading.run();
+  }
+
+  private onFetch(body: Uint8Array, sender: number): void {
+    const fetch = decodeFetch(body);
+    if (this.epoch?.plan.epoch === fetch.epoch) this.epoch.onFetch(fetch, sender);
+  }
+
+  /** A part belongs to a repair, an import of deadlines or a catch-up. Each of them ignores the parts of the others. */
+  private onPart(body: Uint8Array, sender: number): void {
+    const epoch = this.epochOf(body);
+    this.progress.steps++;
+    if (epoch === undefined) return;
+    this.divergence.onPart(body, sender);
+    this.deadlineImport.onPart(body, sender);
+    epoch.onPart(body, sender);
+  }
+
+  /** Several members may ask at once. The first request ends the round, so the others name an old one and are ignored. */
   private onRestart(round: Round): void {
     if (!this.rounds.isCurrent(round)) return;
     this.endRound();
@@ -485,12 +535,16 @@ export class Replica<S> implements Durability {
     this.epoch?.close();
     this.divergence.endEpoch();
     this.departures.endRound();
-    this.epoch = this.observed = this.candidacy.reported = undefined;
+    this.phase = { name: 'electing' };
+    this.candidacy.reported = undefined;
     this.wantsRound = false;
     this.outbox.forget();
-    this.setServing(undefined);
+    this.requests.proposals.close();
+    this.requests.probes.close();
+    this.requests.reads.close();
   }
 
+  /** Ends a round with its election. The reports are ordered messages, so all members reach the same outcome. */
   private decide(): void {
     const { service, context } = this;
     const reports = withoutRemovedStates(this.rounds.close());
@@ -509,7 +563,7 @@ export class Replica<S> implements Durability {
     else if (!this.candidacy.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
-    if (plan !== undefined && this.epoch === undefined) this.observed = new ObservedEpoch(plan);
+    if (this.phase.name === 'electing') this.phase = { name: 'excluded', observed: plan && new ObservedEpoch(plan) };
     const { verdict } = this;
     const epoch = this.epoch ?? this.observed;
     this.departures.decided({ ringMembers: this.rounds.ringMembers, reports, epoch, verdict });
@@ -533,7 +587,7 @@ export class Replica<S> implements Durability {
     this.divergence.beginEpoch(plan);
     this.causal?.adopted(plan.last);
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
-    this.epoch = new Epoch(
+    const epoch = new Epoch(
       {
         ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
         ring: context.ring,
@@ -561,6 +615,7 @@ export class Replica<S> implements Durability {
       },
       plan,
     );
+    this.phase = { name: 'joining', epoch };
   }
 
   private storeCatchUp(): void {
@@ -590,15 +645,19 @@ export class Replica<S> implements Durability {
     else epoch.direct.inLogOrder({ needsIndex: comparison.request, handle });
   }
 
-  private onAcknowledgement(epoch: Epoch<S>, message: Uint8Array, sender: number): void {
+  private onAcknowledgement(body: Uint8Array, sender: number): void {
+    if (doubleAt(body, 0) === NO_EPOCH) return void this.progress.steps++;
+    const epoch = this.epochOf(body);
+    if (epoch === undefined) return this.observed?.onAcknowledgement(body, sender);
     const isFirst = !epoch.durable.has(sender);
     const failing = epoch.failing.size;
-    epoch.onAcknowledgement(message, sender);
+    epoch.onAcknowledgement(body, sender);
     if (failing !== epoch.failing.size) this.update();
     if (!isFirst || !epoch.durable.has(sender)) return;
+    // A member acknowledges only after its catch-up, so the snapshot that was kept for it is no longer needed.
     this.transfers.forget(sender);
     if (sender !== this.context.nodeId) return;
-    // This node has caught up, and can now become a voter.
+    // This node has caught up. The voters are constant within an epoch, so it needs another one to become a voter.
     if (epoch.plan.latecomers.includes(sender) && !this.candidacy.reported!.resigns) this.requestRound();
   }
 
@@ -606,21 +665,16 @@ export class Replica<S> implements Durability {
     const { epoch } = this;
     const { completed: applied, committed } = this.copy.machine;
     if (!this.isServing) {
-      if (epoch?.isCatchingUp === false && applied >= epoch.first && applied === committed) this.setServing(epoch);
+      if (epoch?.isCatchingUp === false && applied >= epoch.first && applied === committed) this.serve(epoch);
       this.checkStanding();
       this.update();
     }
     this.reading.run();
   }
 
-  private setServing(epoch: Epoch<S> | undefined): void {
+  private serve(epoch: Epoch<S>): void {
     const { proposals, reads, probes } = this.requests;
-    this.isServing = epoch !== undefined;
-    if (epoch === undefined) {
-      proposals.close();
-      probes.close();
-      return reads.close();
-    }
+    this.phase = { name: 'serving', epoch };
     this.epochLease.committed(epoch.plan, this.rounds.ringMembers);
     proposals.open(epoch.plan.epoch, epoch.direct?.forwarder);
     reads.open(
@@ -634,6 +688,7 @@ export class Replica<S> implements Durability {
     this.copy.machine.saveIfSkipped();
   }
 
+  /** Tells the clients' requests whether they run, wait or fail. */
   private update(): void {
     const { epoch, requests } = this;
     if (this.verdict?.state === 'unavailable') this.divergence.giveUp(this.verdict.text);
