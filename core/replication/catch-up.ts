@@ -2,7 +2,7 @@ import { invariant } from '../base/invariant.js';
 import type { Guarantee } from '../base/ring.js';
 import type { TurnTask, Turns } from '../base/turns.js';
 import type { ServiceRing } from '../host/service-engine.js';
-import type { StateTransfer } from './state-transfer.js';
+import type { RingTransfer } from './transfer/ring-transfer.js';
 
 interface OwnMessage {
   readonly fn: number;
@@ -30,7 +30,7 @@ export class CatchUp {
   constructor(
     private readonly ring: ServiceRing,
     private readonly turns: Turns,
-    private readonly transfer: Pick<StateTransfer<unknown>, 'step' | 'resume'>,
+    private readonly transfer: () => Pick<RingTransfer<unknown>, 'step' | 'resume'> | undefined,
   ) {
     this.task = turns.task(() => this.proceed());
   }
@@ -90,14 +90,14 @@ export class CatchUp {
   private proceed(): boolean {
     if (!this.blocks || this.isWithheld) return false;
     let hasMore = this.frozen && !this.ring.synchronizing;
-    while (hasMore && (hasMore = this.transfer.step()) && !this.turns.shouldYield());
+    while (hasMore && (hasMore = this.transfer()?.step() ?? false) && !this.turns.shouldYield());
     if (this.ring.synchronizing || !this.send()) this.schedule();
     return hasMore;
   }
 
   /** Returns false if the ring's queue is full. */
   private send(): boolean {
-    if (this.frozen) return this.transfer.resume();
+    if (this.frozen) return this.transfer()?.resume() ?? true;
     const refused = this.unsent.findIndex(({ fn, body, guarantee }) => !this.ring.multicast(fn, [body], guarantee));
     this.unsent = refused < 0 ? [] : this.unsent.slice(refused);
     return refused < 0;

@@ -100,7 +100,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       deliveredAt: () => this.backlog.current?.at,
     });
     this.transfer = new StateTransfer(context, engine, this);
-    this.catchUp = new CatchUp(ring, turns, this.transfer);
+    this.catchUp = new CatchUp(ring, turns, () => this.transfer.current);
     this.backlog = new Backlog(turns, {
       fullChanged: () => this.join?.reportProgress(),
       drained: () => {
@@ -214,18 +214,18 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     // A change of the ring can lose a message.
     this.queuedExpiries = 0;
     this.isSynchronizing = true;
-    this.transfer.init(transitional, members, ringId);
+    this.transfer.begin(transitional, members, ringId);
   }
 
   syncProcess(): boolean {
-    return this.transfer.process();
+    return this.transfer.current!.takeTurn();
   }
 
   syncActivate(): void {
-    this.transfer.considerRejoin();
-    if (!this.transfer.needsCatchUp) return this.activate();
+    const transfer = this.transfer.current!;
+    if (transfer.endTurn() === 'finished') return this.activate();
     this.catchUpLog = new TransferLog(this.context, this.engine.name, '; its requests wait until that is done');
-    this.lineages = this.transfer.lineages;
+    this.lineages = transfer.hellos.nodesByLineage;
     this.catchUp.begin();
   }
 
@@ -257,7 +257,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private checkCatchUp(remains: (node: number) => boolean): DepartureAnswer {
     const { holders } = this;
     const catchingUp = [...(this.lineages.get('') ?? []), ...(holders.length > 1 ? holders.flat() : [])];
-    const answer = { catchingUp: catchingUp.sort((a, b) => a - b), progress: this.transfer.bytes };
+    const answer = { catchingUp: catchingUp.sort((a, b) => a - b), progress: this.transfer.current?.bytes ?? 0 };
     const lost = holders.find((nodes) => !nodes.some(remains));
     if (lost === undefined) return answer;
     return { ...answer, obstacle: `its state is still being transferred from ${nodeList(lost)}`, losesState: true };
@@ -280,7 +280,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
 
   private onHello(hello: Hello, sender: number): void {
     if (this.quorum?.isRequired === true) this.stale.helloArrived(hello, this.quorum.servedSeq);
-    this.transfer.hello(hello, sender);
+    this.transfer.current?.onHello(hello, sender);
   }
 
   private discardStaleWrites(wasLeftOut: boolean): void {
@@ -369,13 +369,15 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       return;
     }
     if (this.join !== undefined) return this.join.receive(chunk, sender);
-    this.transfer.chunk(chunk, message.length, sender);
+    const transfer = this.transfer.current;
+    if (transfer === undefined) return;
+    transfer.onChunk(chunk, message.length, sender);
     // After a transitional configuration, the next ring's transfer takes over.
     if (!this.catchUp.frozen || (ring.synchronizingAtDelivery ?? ring.synchronizing)) return;
-    const { bytes, isCaughtUp } = this.transfer;
-    if (isCaughtUp) {
+    const { bytes, areAllReady } = transfer;
+    if (areAllReady) {
       this.catchUpLog?.ended(bytes);
-      this.lineages = this.transfer.lineages;
+      this.lineages = transfer.hellos.nodesByLineage;
       return this.activate();
     }
     this.catchUpLog?.progressed(bytes);

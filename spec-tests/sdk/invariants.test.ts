@@ -29,8 +29,8 @@ function receiver(load: () => void = () => undefined): StateTransfer<object> {
   const expiries = new Expiries({ clock: new ManualClock(), rank: () => 0, announce: () => undefined });
   const source = { sequence: 0, isUntouched: true, resends: false, mayCatchUp: false, expiries };
   const transfer = new StateTransfer(context as unknown as PluginContext, engine as EnginePort<object>, source);
-  transfer.init([1], [1, 2], RING);
-  transfer.hello({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }, 2);
+  transfer.begin([1], [1, 2], RING);
+  transfer.current!.onHello({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }, 2);
   return transfer;
 }
 
@@ -39,26 +39,25 @@ const WHOLE_STATE = { ...Chunk.decode(EMPTY), ...RING, records: [Uint8Array.of(1
 describe('replication: a node with corrupt state stops', () => {
   it('before it activates a state that no member of its lineage sent', () => {
     const transfer = receiver();
-    transfer.chunk(WHOLE_STATE, 1, 2);
-    transfer['hellos'].get(2)!.lineage = 'b';
+    transfer.current!.onChunk(WHOLE_STATE, 1, 2);
+    transfer.current!.hellos.byNode.get(2)!.lineage = 'b';
     expect(() => transfer.activate()).to.throw(InvariantViolation, 'a state comes from a member of its lineage');
   });
 
   it('when an invariant is violated while a record is loaded, but not for any other error', () => {
     const violating = receiver(() => invariant(false, 'the state is intact'));
-    expect(() => violating.chunk(WHOLE_STATE, 1, 2)).to.throw(InvariantViolation, 'the state is intact');
+    expect(() => violating.current!.onChunk(WHOLE_STATE, 1, 2)).to.throw(InvariantViolation, 'the state is intact');
     const failing = receiver(() => {
       throw new RangeError('too short');
     });
-    expect(() => failing.chunk(WHOLE_STATE, 1, 2)).to.throw('node 2 sent state that cannot be loaded: too short');
+    expect(() => failing.current!.onChunk(WHOLE_STATE, 1, 2)).to.throw(
+      'node 2 sent state that cannot be loaded: too short',
+    );
   });
 
   it('when a skipped message would never be retransmitted', () => {
     const ring: Partial<ServiceRing> = { multicast: () => true, whenRoom: () => undefined };
-    const catchUp = new CatchUp(ring as ServiceRing, turnsOf({ clock: new ManualClock() }), {
-      step: () => false,
-      resume: () => true,
-    });
+    const catchUp = new CatchUp(ring as ServiceRing, turnsOf({ clock: new ManualClock() }), () => undefined);
     catchUp.begin();
     catchUp.skip(0, EMPTY, Guarantee.AGREED);
     catchUp.frozen = false;

@@ -156,7 +156,7 @@ export const serviceMutations: readonly Mutation[] = [
     id: 'sides-not-told-apart',
     breaks: 'members who came on different ways are taken to have different states',
     file: 'core/replication/state-transfer.ts',
-    find: "if (this.lineage !== '') this.lineage += `|${transitional.join()}`;",
+    find: 'if (lineage !== NO_STATE) lineage += `|${transitional.join()}`;',
     replace: 'void transitional;',
     properties: AIS,
     options: { nodes: 4 },
