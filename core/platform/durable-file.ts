@@ -21,6 +21,11 @@ export async function replaceFile(
   await syncDirectory(dirname(path));
 }
 
+/** Several nodes may share a state directory, and one must not rename another's unfinished file. Each thus has its own temporary name. */
+export function temporaryOfNode(path: string, nodeId: number): string {
+  return `${path}.${nodeId}.new`;
+}
+
 /** Rejects with EEXIST if the file exists. */
 export async function createFile(path: string, bytes: Uint8Array, attributes: FileAttributes): Promise<void> {
   await writeNew(path, bytes, attributes);

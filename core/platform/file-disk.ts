@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
-import { replaceFile } from './durable-file.js';
+import { replaceFile, temporaryOfNode } from './durable-file.js';
 import { open, stat, using } from './file-system.js';
 import type { OpenFile } from './file-system.js';
 
@@ -67,8 +67,7 @@ export class FileDisk implements Disk {
     await checkMounted(this.directory, this.device);
     await this.writer?.holdLock?.();
     if (await overwrite(path, bytes)) return;
-    // Nodes that share the directory also share some keys, and one must not rename another's unfinished file.
-    await replaceFile(path, bytes, this.writer && { temporary: `${path}.${this.writer.nodeId}.new` });
+    await replaceFile(path, bytes, this.writer && { temporary: temporaryOfNode(path, this.writer.nodeId) });
   }
 }
 

@@ -83,6 +83,20 @@ describe('file disk', () => {
     expect(readdirSync(directory)).to.deep.equal(['fdata']);
   });
 
+  it('logs an error while it encodes the data for corosync-blackbox, and writes the next time', async () => {
+    const warnings: string[] = [];
+    const log = { log: (_severity, text) => void warnings.push(text) } as Logger;
+    const lines = (): [] => {
+      if (warnings.length === 0) throw new RangeError('no memory');
+      return [];
+    };
+    const writer = new FlightData(directory, 1, lines, log);
+    await writer.keep();
+    expect(warnings.join()).to.contain('no memory');
+    await writer.keep();
+    expect(readdirSync(directory)).to.deep.equal(['fdata']);
+  });
+
   it('waits for no pipe, and puts a file in its place', async () => {
     execFileSync('mkfifo', [join(directory, 'ringid_1')]);
     expect(() => disk.read('ringid_1')).to.throw(/not a regular file/);

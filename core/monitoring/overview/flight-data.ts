@@ -4,6 +4,7 @@ import { Writer } from '../../base/writer.js';
 import type { Logger } from '../../base/logger.js';
 import { messageOf } from '../../base/errors.js';
 import type { RecentLine } from '../../log/recent-lines.js';
+import { temporaryOfNode } from '../../platform/durable-file.js';
 
 /** The file in the state directory that corosync-blackbox passes to qb-blackbox. */
 const FLIGHT_DATA_FILE = 'fdata';
@@ -33,14 +34,16 @@ export class FlightData {
     if (this.writing) return;
     this.writing = true;
     const path = join(this.directory, FLIGHT_DATA_FILE);
-    // Several nodes may share the directory.
-    const temporary = `${path}.${this.nodeId}.new`;
-    await writeFile(temporary, flightData(this.lines()), { mode: 0o600 })
-      .then(() => rename(temporary, path))
-      .catch((error: unknown) => {
-        this.log.log('warning', `Cannot write ${path} for corosync-blackbox: ${messageOf(error)}`);
-      })
-      .finally(() => (this.writing = false));
+    const temporary = temporaryOfNode(path, this.nodeId);
+    try {
+      // corosync-blackbox reads the file right after its request, so there is no time for the syncs of `replaceFile`.
+      await writeFile(temporary, flightData(this.lines()), { mode: 0o600 });
+      await rename(temporary, path);
+    } catch (error) {
+      this.log.log('warning', `Cannot write ${path} for corosync-blackbox: ${messageOf(error)}`);
+    } finally {
+      this.writing = false;
+    }
   }
 }
 
