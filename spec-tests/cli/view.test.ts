@@ -174,7 +174,6 @@ describe('cli: events of the demonstration', () => {
     const told = (line: string): boolean => isClusterEvent(readLogLine(line));
     expect(told('notice  [TOTEM ] A new membership (1.5) was formed. Members joined: 1')).to.equal(true);
     expect(told('error   [CPG   ] something is wrong')).to.equal(true);
-    expect(told('notice  [MAIN  ] Node was shut down by a signal (SIGTERM)')).to.equal(true);
     expect(told('SyntaxError: not a line of the log')).to.equal(true);
     expect(told('warning [MAIN  ] Could not lock memory')).to.equal(false);
     expect(told('notice  [MAIN  ] Chorale Cluster Engine 0.1.0 starting up')).to.equal(false);

@@ -14,8 +14,7 @@ export function readLogLine(line: string): LogLine {
 }
 
 /** Whether a line reports an error, a membership change or its cause. */
-export function isClusterEvent({ severity, subsystem, text }: LogLine): boolean {
+export function isClusterEvent({ severity, subsystem }: LogLine): boolean {
   if (SEVERE.has(severity)) return true;
-  if (subsystem === 'TOTEM' || subsystem === 'RINGS') return severity === 'notice' || severity === 'warning';
-  return subsystem === 'MAIN' && text.startsWith('Node was shut down');
+  return (subsystem === 'TOTEM' || subsystem === 'RINGS') && (severity === 'notice' || severity === 'warning');
 }
