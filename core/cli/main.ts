@@ -4,6 +4,7 @@ import { CommandError } from '../command/context.js';
 import { CommandExit } from '../command/exit-codes.js';
 import { flushAndExit } from '../platform/process-end.js';
 import { refusalOf } from '../protocol/refusals.js';
+import { exitsAfterAction } from './commands/exit-after-action.js';
 import { checkPlatform, loadFamilies } from './commands/families.js';
 import { choraleProgram } from './commands/program.js';
 import { styleFor } from '../command/style.js';
@@ -30,16 +31,15 @@ export async function main(args: readonly string[]): Promise<void> {
     throw error;
   });
 
-  let command: string | undefined;
+  let mustExit = false;
   try {
     const program = choraleProgram(io, (exitCode) => (process.exitCode = exitCode), await loadFamilies(args));
-    program.hook('preAction', (_program, action) => void (command = action.name()));
+    program.hook('preAction', (_program, action) => void (mustExit = exitsAfterAction(action)));
     await program.hook('preAction', () => checkPlatform(args)).parseAsync(args, { from: 'user' });
   } catch (error) {
     process.exitCode = endWith(error, args);
   }
-  // A replayed plugin may keep the event loop alive. On Node.js 20, the thread of its module hooks sometimes does too.
-  if (command === 'replay') await flushAndExit();
+  if (mustExit) await flushAndExit();
 }
 
 /** The first signal asks the command to stop; the second exits at once. */

@@ -36,7 +36,10 @@ export default {
 const COMMANDS = `
 import { writeFileSync } from 'node:fs';
 writeFileSync(new URL('./imported', import.meta.url), '');
-export default (program, { io }) => program.command('faulty').option('-s').action(() => io.out('ran'));`;
+export default (program, { io }) => {
+  const faulty = program.command('faulty').option('-s').action(() => io.out('ran'));
+  faulty.command('replay').action(() => void setTimeout(() => io.out('later')));
+};`;
 
 describe("cli: a third-party plugin's commands, status, metrics and HTTP operations", () => {
   let cluster: TestCluster;
@@ -97,7 +100,7 @@ describe("cli: a third-party plugin's commands, status, metrics and HTTP operati
       ['-i', 'n1', '-s', file('none'), 'counter'],
       cluster.configFile(1),
     );
-    const { program } = testProgram([{ heading: '', family: family! }]);
+    const { program } = testProgram([family!]);
     expect(program.commands.map((command) => command.name())).to.deep.equal(['counter']);
   });
 
@@ -131,6 +134,7 @@ describe("cli: a third-party plugin's commands, status, metrics and HTTP operati
     expect(stderr).to.contain(`another user can change ${file('commands.mjs')}`);
     chmodSync(file('commands.mjs'), 0o644);
     expect(await chorale('faulty', '-s')).to.equal('ran\n');
+    expect(await chorale('faulty', 'replay'), 'only the built-in replay exits after its action').to.equal('later\n');
   });
 
   it('all of it goes when the plugin is unloaded', async () => {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { loadFamilies } from '../../core/cli/commands/families.js';
-import type { LoadedFamily } from '../../core/cli/commands/families.js';
+import type { CommandFamily } from '../../core/command/command-io.js';
 import { choraleProgram } from '../../core/cli/commands/program.js';
 import { plainStyle } from '../../core/command/style.js';
 
@@ -18,7 +18,7 @@ export interface TestProgram {
 }
 
 /** `chorale` without a process: nothing is asked of a terminal, and what it writes is kept. */
-export function testProgram(families: readonly LoadedFamily[] = all): TestProgram {
+export function testProgram(families: readonly CommandFamily[] = all): TestProgram {
   const out: string[] = [];
   const err: string[] = [];
   const exitCodes: number[] = [];

@@ -24,7 +24,7 @@ describe('cli: chorale qdisk', () => {
   afterEach(() => rmSync(directory, { recursive: true }));
 
   const qdisk = async (...args: string[]): Promise<TestProgram> => {
-    const program = testProgram([{ heading: 'Quorum disk:', family: qdiskFamily }]);
+    const program = testProgram([qdiskFamily]);
     await program.run('qdisk', ...args);
     return program;
   };

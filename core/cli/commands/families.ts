@@ -3,33 +3,18 @@ import type { CommandFamily } from '../../command/command-io.js';
 import { isSupportedPlatform, loadNative } from '../../platform/native.js';
 import { bundledFamily } from './bundled-family.js';
 
-/** A family of commands and its heading in the help text. */
-export interface LoadedFamily {
-  readonly heading: string;
-  readonly family: CommandFamily;
-}
-
 interface Family {
-  readonly heading: string;
   readonly commands: readonly string[];
   load(): Promise<CommandFamily>;
 }
 
-const CLUSTER = 'Cluster:';
-const NODE = 'Node:';
-const TOOLS = 'Equivalents of the Corosync tools:';
-const SERVICES = 'Services:';
-const OFFLINE = 'Without a daemon:';
-
-const family = (heading: string, commands: string, load: Family['load']): Family => ({
-  heading,
+const family = (commands: string, load: Family['load']): Family => ({
   commands: commands.split(' '),
   load,
 });
 
-/** In the order of the help text. */
 const FAMILIES: readonly Family[] = [
-  family(CLUSTER, 'init join node recover', async () => {
+  family('init join node recover', async () => {
     const { addSetupCommands } = await import('../../management/cli/index.js');
     const { drainFamily } = await import('./drain.js');
     return (program, context) => {
@@ -42,38 +27,38 @@ const FAMILIES: readonly Family[] = [
       );
     };
   }),
-  family(CLUSTER, 'config', async () => {
+  family('config', async () => {
     const { addConfigCommand } = await import('./config.js');
     const { pushFamily } = await import('../../management/cli/index.js');
     return (program, context) => addConfigCommand(program, context, pushFamily);
   }),
-  family(CLUSTER, 'key', async () => (await import('../../management/cli/key.js')).keyFamily),
-  family(NODE, 'status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
-  family(NODE, 'list', async () => (await import('./list.js')).listFamily),
-  family(NODE, 'doctor', async () => (await import('./doctor.js')).doctorFamily),
-  family(NODE, 'satellites', async () => (await import('../../satellites/cli/index.js')).satellitesFamily),
-  family(NODE, 'rings', async () => (await import('../../rings/cli/index.js')).ringsFamily),
-  family(NODE, 'log', async () => (await import('./log.js')).logFamily),
-  family(NODE, 'accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
-  family(NODE, 'backup restore', async () => (await import('./backup.js')).backupFamily),
-  family(NODE, 'plugin', async () => (await import('./plugin.js')).pluginFamily),
-  family(TOOLS, 'quorum', async () => (await import('./quorum.js')).quorumFamily),
-  family(TOOLS, 'cmap', async () => (await import('./cmap.js')).cmapFamily),
-  family(TOOLS, 'cfg', async () => (await import('./cfg.js')).cfgFamily),
-  family(TOOLS, 'cpg', async () => (await import('./cpg.js')).cpgFamily),
-  family(SERVICES, 'map', async () => (await import('../../coordination/cli/map.js')).mapFamily),
-  family(SERVICES, 'lock', async () => (await import('../../coordination/cli/lock.js')).lockFamily),
-  family(SERVICES, 'queue', async () => (await import('../../coordination/cli/queue.js')).queueFamily),
-  family(SERVICES, 'service', async () => (await import('../../coordination/cli/service.js')).serviceFamily),
-  ...BUNDLED_COMMANDS.map(([command, plugin]) => family(SERVICES, command, () => bundledFamily(plugin, command))),
-  family(TOOLS, 'keygen', async () => (await import('./keygen.js')).keygenFamily),
-  family(TOOLS, 'notify', async () => (await import('./notify.js')).notifyFamily),
-  family(TOOLS, 'blackbox', async () => (await import('./log.js')).blackboxFamily),
-  family(OFFLINE, 'dev', async () => (await import('./dev.js')).devFamily),
-  family(OFFLINE, 'demo replay proto', async () => (await import('./offline.js')).offlineFamily),
-  family(OFFLINE, 'systemd', async () => (await import('./systemd.js')).systemdFamily),
-  family(OFFLINE, 'build-addon', async () => (await import('./build-addon.js')).buildAddonFamily),
-  family(OFFLINE, 'completion complete', async () => (await import('./completion.js')).completionFamily),
+  family('key', async () => (await import('../../management/cli/key.js')).keyFamily),
+  family('status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
+  family('list', async () => (await import('./list.js')).listFamily),
+  family('doctor', async () => (await import('./doctor.js')).doctorFamily),
+  family('satellites', async () => (await import('../../satellites/cli/index.js')).satellitesFamily),
+  family('rings', async () => (await import('../../rings/cli/index.js')).ringsFamily),
+  family('log', async () => (await import('./log.js')).logFamily),
+  family('accept-loss', async () => (await import('./accept-loss.js')).acceptLossFamily),
+  family('backup restore', async () => (await import('./backup.js')).backupFamily),
+  family('plugin', async () => (await import('./plugin.js')).pluginFamily),
+  family('quorum', async () => (await import('./quorum.js')).quorumFamily),
+  family('cmap', async () => (await import('./cmap.js')).cmapFamily),
+  family('cfg', async () => (await import('./cfg.js')).cfgFamily),
+  family('cpg', async () => (await import('./cpg.js')).cpgFamily),
+  family('map', async () => (await import('../../coordination/cli/map.js')).mapFamily),
+  family('lock', async () => (await import('../../coordination/cli/lock.js')).lockFamily),
+  family('queue', async () => (await import('../../coordination/cli/queue.js')).queueFamily),
+  family('service', async () => (await import('../../coordination/cli/service.js')).serviceFamily),
+  ...BUNDLED_COMMANDS.map(([command, plugin]) => family(command, () => bundledFamily(plugin, command))),
+  family('keygen', async () => (await import('./keygen.js')).keygenFamily),
+  family('notify', async () => (await import('./notify.js')).notifyFamily),
+  family('blackbox', async () => (await import('./log.js')).blackboxFamily),
+  family('dev', async () => (await import('./dev.js')).devFamily),
+  family('demo replay proto', async () => (await import('./offline.js')).offlineFamily),
+  family('systemd', async () => (await import('./systemd.js')).systemdFamily),
+  family('build-addon', async () => (await import('./build-addon.js')).buildAddonFamily),
+  family('completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
 
 /** Commands that can import plugins, or whose code would slow down the start of the others. */
@@ -105,16 +90,16 @@ const WITH_VALUE = ['-i', '--instance', '-s', '--socket', '--timeout'];
  * Loads only the family of the given command, to keep start-up fast. Help, completion and an unknown or missing command need all
  * families.
  */
-export async function loadFamilies(args: readonly string[] = []): Promise<LoadedFamily[]> {
+export async function loadFamilies(args: readonly string[] = []): Promise<CommandFamily[]> {
   const name = commandOf(args);
   const own = FAMILIES.filter(({ commands }) => name !== undefined && commands.includes(name));
   if (own.length === 0) {
     const family = await thirdPartyFamily(subjectOf(args), args);
-    if (family !== undefined) return [{ heading: SERVICES, family }];
+    if (family !== undefined) return [family];
   }
   const needsAll = own.length === 0 || name === 'completion';
   const wanted = /^(-v|--version)$/.test(args.join(' ')) ? [] : needsAll ? FAMILIES : own;
-  return Promise.all(wanted.map(async ({ heading, load }) => ({ heading, family: await load() })));
+  return Promise.all(wanted.map(({ load }) => load()));
 }
 
 async function thirdPartyFamily(name: string | undefined, args: readonly string[]): Promise<CommandFamily | undefined> {

@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import { MAX_LOOPBACK_RINGS } from '../../platform/loopback-layout.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { between, positive } from '../../command/options.js';
+import { exitAfterAction } from './exit-after-action.js';
 import type { ReplayOptions } from './replay.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
@@ -27,8 +28,8 @@ export const offlineFamily: CommandFamily = (program, { io, finish }) => {
       const good = await io.demo({ plain: plain === true, ...numbers });
       if (!good) finish(CommandExit.FAILED);
     });
-  program
-    .command('replay')
+  // A replayed plugin may keep the event loop alive. On Node.js 20, the thread of its module hooks sometimes does too.
+  exitAfterAction(program.command('replay'))
     .summary('replay a flight recorder file')
     .description(
       'Replays a flight recorder file in this process, and prints the log, the membership changes and the final state of the ' +

@@ -2,12 +2,12 @@ import { Command, Option } from 'commander';
 import { packageVersion } from '../../platform/version.js';
 import type { DaemonChoice } from '../../command/context.js';
 import { EXIT_MEANINGS } from '../../command/exit-codes.js';
-import type { LoadedFamily } from './families.js';
+import { groupByTask } from './help-groups.js';
 import { seconds } from '../../command/options.js';
-import type { CommandContext, Finish, CommandIo } from '../../command/command-io.js';
+import type { CommandContext, CommandFamily, Finish, CommandIo } from '../../command/command-io.js';
 
 /** Builds the `chorale` command line from `families`. A command rejects with an error to show to the user. */
-export function choraleProgram(io: CommandIo, finish: Finish, families: readonly LoadedFamily[]): Command {
+export function choraleProgram(io: CommandIo, finish: Finish, families: readonly CommandFamily[]): Command {
   const program = new Command('chorale')
     .description('Controls and monitors a running choraled.')
     .version(packageVersion(), '-v, --version', 'print the version')
@@ -28,10 +28,8 @@ export function choraleProgram(io: CommandIo, finish: Finish, families: readonly
   });
   for (const option of daemonOptions()) program.addOption(option);
   const context: CommandContext = { io, daemon: () => choice, finish };
-  for (const { heading, family } of families) {
-    program.commandsGroup(heading);
-    family(program, context);
-  }
+  for (const family of families) family(program, context);
+  groupByTask(program);
   for (const command of program.commands) takeDaemonOptions(command);
   return program;
 }
