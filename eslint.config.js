@@ -111,6 +111,8 @@ const programs = {
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // A test gets the bundle that the command deploys.
   'sim/service-code.ts': [...level1, 'host', 'coordination/defined', 'coordination/cli'],
+  // These nodes are built from the daemon's parts.
+  'sim/configured': [...upToLevel4, ...featureEngines, ...ofAllFeatures('daemon'), 'roles', 'sim'],
   // It takes only the types of the directives' names.
   'services/votequorum': [...buildingBlocks.services, 'services', 'config/directives'],
   // These files start or replay the daemon.

@@ -26,7 +26,7 @@ export interface PluginMachine {
 
 const NS_IN_MS = 1_000_000;
 /** The wall clock starts here if the store has no machine readings, as in the simulator. */
-const SIMULATED_EPOCH_MS = Date.UTC(2026, 0, 1);
+export const SIMULATED_EPOCH_MS = Date.UTC(2026, 0, 1);
 const decoder = new TextDecoder();
 
 /**

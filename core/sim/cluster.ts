@@ -10,6 +10,7 @@ import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
 import type { RingParameters } from '../totem/srp/parameters.js';
 import type { NetworkFault } from './conditions.js';
 import { Conditions } from './conditions.js';
+import type { ConfiguredCluster, ConfiguredClusterOptions } from './configured/types.js';
 import { simulatedAddress, withCoreServices } from './core-services.js';
 import { minLatencyMs, VirtualNetwork } from './network.js';
 import type { Latencies } from './network.js';
@@ -74,7 +75,7 @@ const POLL_MS = 5;
 const FIRST_PID = 1000;
 
 /**
- * Complete nodes in one process, on a virtual network and in virtual time, for tests of applications and plugins. A minute of cluster time takes
+ * Nodes in one process, on a virtual network and in virtual time, for tests of applications and plugins. A minute of cluster time takes
  * milliseconds, and a seed gives the same run each time. Time passes only in `run` and its callers. An exception in a plugin or a node
  * ends the run with an error that includes the last lines of all logs.
  */
@@ -102,7 +103,8 @@ export class SimulatedCluster {
   private readonly programs: Random;
   private programCount = 0;
   private ran = false;
-  private readonly realWork: Promise<unknown>[] = [];
+  /** @internal */
+  protected readonly realWork: Promise<unknown>[] = [];
   /** Capabilities answer from microtasks, so every step must yield to the event loop. */
   private readonly hasCapabilities: boolean;
 
@@ -149,6 +151,19 @@ export class SimulatedCluster {
       this.nodes.set(nodeId, node);
     }
     this.conditions = network.conditions;
+  }
+
+  /**
+   * A cluster with a machine for each node of a corosync.conf or a cluster.conf. Its nodes are built from the daemon's own parts, and so
+   * have the file's services, timeouts and quorum rule. Rejects if the file has errors. No node runs before `start`.
+   */
+  static async fromConfiguration(
+    text: string | Uint8Array,
+    options: ConfiguredClusterOptions = {},
+  ): Promise<ConfiguredCluster> {
+    // Imported here, because other tests need none of the daemon's modules.
+    const { configure } = await import('./configured/cluster.js');
+    return configure(SimulatedCluster, text, options);
   }
 
   /** Virtual milliseconds since the cluster was created. */
@@ -316,12 +331,13 @@ export class SimulatedCluster {
     this.conditions.begin((this.cut = { kind: 'cut', links }));
   }
 
-  private async awaitRealWork(): Promise<void> {
+  /** @internal */
+  protected async awaitRealWork(): Promise<void> {
     while (this.realWork.length > 0) await Promise.allSettled(this.realWork.splice(0)).then(turn);
   }
 
-  /** Fails as a connection to a daemon does. */
-  private connect(nodeId: number, service: string, pid: number): ServiceConnection {
+  /** @internal Fails as a connection to a daemon does. */
+  protected connect(nodeId: number, service: string, pid: number): ServiceConnection {
     const { node } = this.simulated(nodeId);
     if (node === undefined) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
     try {
@@ -343,7 +359,8 @@ export class SimulatedCluster {
     }
   }
 
-  private simulated(nodeId: number): SimNode {
+  /** @internal */
+  protected simulated(nodeId: number): SimNode {
     const node = this.nodes.get(nodeId);
     if (node === undefined) {
       throw new Error(`there is no node ${nodeId} in this cluster (it has ${[...this.nodes.keys()].join(', ')})`);

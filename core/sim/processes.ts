@@ -25,6 +25,11 @@ export class SimulatedProcess {
     private readonly emit: (event: ProcessEvent) => void,
   ) {}
 
+  /** @internal Whether it or a descendant runs. */
+  get isTreeRunning(): boolean {
+    return this.running || this.detached.some((descendant) => descendant.isTreeRunning);
+  }
+
   /** Makes the program write to its output. */
   print(text: string): void {
     if (this.running && this.command.output) this.emit({ kind: 'output', bytes: new TextEncoder().encode(text) });
@@ -55,7 +60,8 @@ export class SimulatedProcess {
     if (name === 'SIGTERM' || name === 'SIGKILL') this.end({ kind: 'ended', signal: name });
   }
 
-  private end(event: ProcessEnd & { readonly kind: 'ended' }): void {
+  /** @internal */
+  end(event: ProcessEnd & { readonly kind: 'ended' }): void {
     if (!this.running) return;
     this.running = false;
     const { outlives = false, abortOnStop } = this.command;

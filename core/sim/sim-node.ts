@@ -3,7 +3,7 @@ import { SEVERITIES } from '../base/logger.js';
 import { runTask } from '../base/workers.js';
 import type { Workers } from '../base/workers.js';
 import { PLUGIN_BUG } from '../host/errors.js';
-import { ChoraleNode } from '../node/node.js';
+import { ChoraleNode, type NodeBindings } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
@@ -72,6 +72,8 @@ export class SimNode {
   clock: VirtualClock | undefined;
   threadClock: VirtualClock | undefined;
   transport: SimTransport | undefined;
+  /** Called when an incarnation has ended. */
+  onEnd: (() => void) | undefined;
   private pauses = 0;
   private readonly used: SimFrameMemory[] = [];
 
@@ -98,41 +100,49 @@ export class SimNode {
   /** Starts a new incarnation. Does nothing if the node runs. */
   start(): void {
     if (this.node !== undefined) return;
-    const { options, scheduler, clockRate = 1, memory, recorder, random, plugins, capabilities } = this.dependencies;
+    const { options, plugins, capabilities } = this.dependencies;
+    const bindings = this.beginProcess(options.parameters?.hostTimeoutMs !== undefined);
+    this.guard(() => {
+      this.node = new ChoraleNode({
+        ...bindings,
+        options,
+        plugins: plugins(this.life!),
+        capabilities: { ...bindings.capabilities, ...capabilities?.() },
+      });
+      this.node.start();
+    });
+  }
+
+  /** Begins an incarnation, and returns its bindings. The caller builds `node` from them, or calls `finish`. */
+  beginProcess(hasFailureDetectors: boolean): Omit<NodeBindings, 'options' | 'plugins'> {
+    const { scheduler, clockRate = 1, memory, recorder, random } = this.dependencies;
     const { guard } = this;
     const life = (this.life = recorder.begin(this.nodeId));
     const clock = (this.clock = new VirtualClock(scheduler, clockRate, this.run));
     this.threadClock = new VirtualClock(scheduler, clockRate, guard);
-    const hosts = options.parameters?.hostTimeoutMs === undefined ? undefined : this.dependencies.hosts;
+    const hosts = hasFailureDetectors ? this.dependencies.hosts : undefined;
     const host = hosts?.begin(this.position, life.index, clock, this.threadClock);
     const frames = SimFrameMemory.take(...memory);
     frames.misused = (text) => recorder.problem('a frame has one owner', `node ${this.nodeId} ${text}`);
     const transport = this.dependencies.openTransport({ frames, clock, log: this.loggerOf('KNET'), guard });
     this.transport = transport;
     this.used.push(frames);
-    this.guard(() => {
-      this.node = new ChoraleNode({
-        transport,
-        clock,
-        entropy: random.split(`life ${life.life}`),
-        store: new WriteBehindStore(this.disk, clock, this.loggerOf('MAIN')),
-        loggerOf: (subsystem) => this.loggerOf(subsystem),
-        options,
-        plugins: plugins(life),
-        capabilities: {
-          workers: (user): Workers => ({
-            // Each task takes a millisecond of virtual time.
-            run: (task, input, done) =>
-              clock.timer(() => user.run('a task', () => done(runTask(task, input)))).start(1),
-          }),
-          disk: (user) => this.disk.volume.diskOf(user, clock),
-          recordDisk: (user) => this.disk.records.diskOf(user, clock),
-          ...capabilities?.(),
-        },
-        ...host,
-      });
-      this.node.start();
-    });
+    return {
+      transport,
+      clock,
+      entropy: random.split(`life ${life.life}`),
+      store: new WriteBehindStore(this.disk, clock, this.loggerOf('MAIN')),
+      loggerOf: (subsystem) => this.loggerOf(subsystem),
+      capabilities: {
+        workers: (user): Workers => ({
+          // Each task takes a millisecond of virtual time.
+          run: (task, input, done) => clock.timer(() => user.run('a task', () => done(runTask(task, input)))).start(1),
+        }),
+        disk: (user) => this.disk.volume.diskOf(user, clock),
+        recordDisk: (user) => this.disk.records.diskOf(user, clock),
+      },
+      ...host,
+    };
   }
 
   /** Kills the process. */
@@ -182,7 +192,8 @@ export class SimNode {
     for (const frames of this.used.splice(0)) frames.recycle();
   }
 
-  private finish(how: 'crash' | 'leave'): void {
+  /** The incarnation's process has ended. */
+  finish(how: 'crash' | 'leave'): void {
     this.disk.forgetHeld();
     this.dependencies.recorder.end?.(this.life!.index, how);
     this.threadClock!.close();
@@ -191,6 +202,7 @@ export class SimNode {
     this.node = undefined;
     this.clock = undefined;
     this.transport = undefined;
+    this.onEnd?.();
   }
 
   private readonly run = (callback: () => void): void => {

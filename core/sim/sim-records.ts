@@ -8,6 +8,15 @@ const LATENCY_MS = 0.2;
 export class SimRecords {
   /** As JSON, by service and name. */
   protected readonly stored = new Map<string, Map<string, string>>();
+  /** By service: the names of the records of earlier boots. */
+  private readonly earlier = new Map<string, Set<string>>();
+
+  /** @internal The machine gets another boot id. */
+  reboot(): void {
+    for (const [service, records] of this.stored)
+      this.earlier.set(service, new Set([...(this.earlier.get(service) ?? []), ...records.keys()]));
+    this.stored.clear();
+  }
 
   of(service: string): Map<string, string> {
     if (!this.stored.has(service)) this.stored.set(service, new Map());
@@ -30,12 +39,19 @@ export class SimRecords {
     };
   }
 
+  /** @internal */
+  protected takeExpired(service: string): string[] {
+    const expired = [...(this.earlier.get(service) ?? [])];
+    this.earlier.delete(service);
+    return expired;
+  }
+
   protected run(service: string, request: RecordRequest): RecordResult {
     const stored = this.of(service);
     if (request.op === 'load')
       return {
         records: [...stored].map(([name, json]) => ({ name, value: JSON.parse(json) as unknown })),
-        expired: [],
+        expired: this.takeExpired(service),
       };
     if (request.op === 'write' && request.json === undefined) stored.delete(request.name);
     else if (request.op === 'write') stored.set(request.name, request.json!);

@@ -5,6 +5,8 @@
  */
 export { SimulatedCluster } from './cluster.js';
 export type { SimulatedClusterOptions } from './cluster.js';
+export type { ConfiguredCluster, ConfiguredClusterOptions, SimulatedDaemon } from './configured/types.js';
+export type { SimulatedMachine } from './machine/types.js';
 export type { ServiceEnvironmentOptions, SimulatedEffect, SimulatedEffectContext } from './service-environment.js';
 export { SimulatedProgram } from './program.js';
 export { SimulatedProcess, SimulatedProcesses } from './processes.js';

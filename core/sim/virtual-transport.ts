@@ -56,7 +56,9 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
   }
 
   setPeers(peers: readonly Peer[]): void {
-    this.peers = peers.map((peer) => this.positionOf.get(peer.nodeId)!).filter((position) => position !== this.node);
+    this.peers = peers
+      .flatMap((peer) => this.positionOf.get(peer.nodeId) ?? [])
+      .filter((position) => position !== this.node);
   }
 
   multicast(frame: number, length: number, toSelf: boolean): void {

@@ -16,6 +16,7 @@ const PAGES = [
   'programming/replicated-engine.md',
   'programming/durable-engine.md',
   'programming/session-engine.md',
+  'programming/simulated-configuration.md',
   'programming/testing-services.md',
 ];
 /** A file of a page, and the output that follows it if it is the program. */

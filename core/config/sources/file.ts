@@ -52,6 +52,6 @@ export class FileSource implements ConfigSource {
 }
 
 /** The file name decides if the content is ambiguous, such as a nearly empty file or text above the root element. */
-function isXml(text: string, isCalledXml: boolean): boolean {
+export function isXml(text: string, isCalledXml: boolean): boolean {
   return /^\s*<|^[ \t]*<(?:cluster|\?xml)[\s>]/m.test(text) || (isCalledXml && !text.includes('{'));
 }

@@ -1,10 +1,9 @@
-import { link, readFile, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { messageOf } from '../../base/errors.js';
-import { modeFor, restrictIfSecret } from '../../config/file-mode.js';
+import { modeFor } from '../../config/file-mode.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
-import { replaceFile, syncDirectory } from '../../platform/durable-file.js';
 import { unlessMissing } from '../../state/lock.js';
+import { localConfigHost } from './config-host.js';
 
 /** The number of changes that rollbacks can undo. */
 const HISTORY_LENGTH = 10;
@@ -18,22 +17,25 @@ export type HistoryStep = 'add' | 'take' | 'keep' | 'clear';
  * All access is asynchronous, so that a hanging disk does not stall the ring.
  */
 export class ConfigFile {
-  constructor(private readonly named: string) {}
+  constructor(
+    private readonly named: string,
+    private readonly files = localConfigHost.files,
+  ) {}
 
   async read(): Promise<Buffer> {
-    const { size } = await stat(this.named);
+    const { size } = await this.files.stat(this.named);
     if (size > MAX_MANAGED_BYTES) throw tooLarge(this.named, size);
-    return readFile(this.named);
+    return this.files.readFile(this.named);
   }
 
   /** The highest version that was prepared and is neither installed nor discarded; 0 if there is none. */
   async promised(): Promise<number> {
-    return Math.max(0, ...(await preparedVersions(await this.path())));
+    return Math.max(0, ...(await this.preparedVersions(await this.path())));
   }
 
   /** Undefined if no change has replaced the file yet. */
   async previous(): Promise<Buffer | undefined> {
-    return readFile(`${await this.path()}.previous`).catch(unlessMissing);
+    return this.files.readFile(`${await this.path()}.previous`).catch(unlessMissing);
   }
 
   /** Writes a version durably. Resolves to its path. */
@@ -43,14 +45,14 @@ export class ConfigFile {
     await this.discard(version, path);
     await this.write(prepared, bytes);
     // Fails now where the rename would fail after the commit: for an immutable file, or one that is a mount point.
-    await link(path, `${prepared}.old`);
+    await this.files.link(path, `${prepared}.old`);
     return prepared;
   }
 
   /** Makes this the content of the file, and of `FILE.previous` once `version` is installed. Keeps other content as `FILE.edited`. */
   async restore(version: number, bytes: Buffer): Promise<void> {
     const path = await this.path();
-    const found = await readFile(path);
+    const found = await this.files.readFile(path);
     if (found.equals(bytes)) return;
     await this.write(`${path}.edited`, found);
     await this.write(`${preparedPath(path, version)}.old`, bytes);
@@ -60,15 +62,16 @@ export class ConfigFile {
   async alternates(): Promise<Map<number, Buffer>> {
     const path = await this.path();
     const texts = new Map<number, Buffer>();
-    for (const version of await versionsOf(path, 'alternate'))
-      texts.set(version, await readFile(`${path}.${version}.alternate`));
+    for (const version of await this.versionsOf(path, 'alternate'))
+      texts.set(version, await this.files.readFile(`${path}.${version}.alternate`));
     return texts;
   }
 
   async setAlternates(texts: ReadonlyMap<number, Buffer>): Promise<void> {
     const path = await this.path();
     for (const [version, bytes] of texts) await this.write(`${path}.${version}.alternate`, bytes);
-    for (const old of await versionsOf(path, 'alternate')) if (!texts.has(old)) await rm(`${path}.${old}.alternate`);
+    for (const old of await this.versionsOf(path, 'alternate'))
+      if (!texts.has(old)) await this.files.rm(`${path}.${old}.alternate`);
   }
 
   /** Rejects unless the version is installed. Resolves to a warning if only the files beside it could not be updated. */
@@ -76,16 +79,17 @@ export class ConfigFile {
     const path = await this.path();
     const prepared = preparedPath(path, version);
     // First, so that no crash or error leaves a file with which a rollback would undo several pushes.
-    if (step !== 'keep') await withdrawPrevious(path, version, step);
-    await rename(prepared, path);
-    await syncDirectory(dirname(path));
+    if (step !== 'keep') await this.withdrawPrevious(path, version, step);
+    await this.files.rename(prepared, path);
+    await this.files.syncDirectory(dirname(path));
     try {
       const replaced = `${prepared}.old`;
-      await restrictIfSecret(replaced);
-      const [older] = await olderFiles(path);
-      if (step === 'add') await rename(replaced, `${path}.previous`);
-      if (step === 'take' && older !== undefined) await rename(older, `${path}.previous`);
-      for (const old of [version, ...(await preparedVersions(path))]) if (old <= version) await this.discard(old, path);
+      await this.files.restrictIfSecret(replaced);
+      const [older] = await this.olderFiles(path);
+      if (step === 'add') await this.files.rename(replaced, `${path}.previous`);
+      if (step === 'take' && older !== undefined) await this.files.rename(older, `${path}.previous`);
+      for (const old of [version, ...(await this.preparedVersions(path))])
+        if (old <= version) await this.discard(old, path);
       return undefined;
     } catch (error) {
       return `version ${version} is installed, but a rollback may have to run on another node: ${messageOf(error)}`;
@@ -94,31 +98,59 @@ export class ConfigFile {
 
   async discard(version: number, path?: string): Promise<void> {
     const prepared = preparedPath(path ?? (await this.path()), version);
-    for (const file of [prepared, `${prepared}.old`]) await rm(file, { force: true });
+    for (const file of [prepared, `${prepared}.old`]) await this.files.rm(file, { force: true });
   }
 
   /** Renames the file, so that the daemon does not start with it again. Resolves to the new name. */
   async setAside(): Promise<string> {
     const path = await this.path();
     await this.setAlternates(new Map());
-    await rename(path, `${path}.removed`);
-    await syncDirectory(dirname(path));
-    await withdrawPrevious(path, 0, 'clear');
-    await restrictIfSecret(`${path}.removed`);
-    for (const version of await preparedVersions(path)) await this.discard(version, path);
+    await this.files.rename(path, `${path}.removed`);
+    await this.files.syncDirectory(dirname(path));
+    await this.withdrawPrevious(path, 0, 'clear');
+    await this.files.restrictIfSecret(`${path}.removed`);
+    for (const version of await this.preparedVersions(path)) await this.discard(version, path);
     return `${path}.removed`;
   }
 
   /** Writes atomically and durably, with the owner of the file in use, and its mode unless there are passwords. */
   private async write(target: string, bytes: Uint8Array): Promise<void> {
-    const owner = await stat(this.named);
+    const owner = await this.files.stat(this.named);
     const temporary = `${await this.path()}.partial`;
-    await replaceFile(target, bytes, { temporary, mode: modeFor(bytes, owner.mode), owner });
+    await this.files.replaceFile(target, bytes, { temporary, mode: modeFor(bytes, owner.mode), owner });
   }
 
   /** A symbolic link stays, and its target is replaced. */
   private path(): Promise<string> {
-    return realpath(this.named);
+    return this.files.realpath(this.named);
+  }
+
+  /** Takes `FILE.previous` away. The older files count only with it, since they would otherwise skip a change. */
+  private async withdrawPrevious(path: string, version: number, step: Exclude<HistoryStep, 'keep'>): Promise<void> {
+    const previous = `${path}.previous`;
+    const continues = step !== 'clear' && (await this.files.stat(previous).catch(unlessMissing)) !== undefined;
+    if (continues && step === 'add') await this.files.rename(previous, `${path}.${version}.previous`);
+    else await this.files.rm(previous, { force: true });
+    for (const old of (await this.olderFiles(path)).slice(continues ? HISTORY_LENGTH - 1 : 0)) await this.files.rm(old);
+    await this.files.syncDirectory(dirname(path));
+  }
+
+  /** The history before `FILE.previous`, the latest first. */
+  private async olderFiles(path: string): Promise<string[]> {
+    return (await this.versionsOf(path, 'previous'))
+      .sort((a, b) => b - a)
+      .map((version) => `${path}.${version}.previous`);
+  }
+
+  private preparedVersions(path: string): Promise<number[]> {
+    return this.versionsOf(path, 'prepared');
+  }
+
+  private async versionsOf(path: string, suffix: string): Promise<number[]> {
+    return (await this.files.readdir(dirname(path))).flatMap((name) => {
+      const [, file, version] = new RegExp(`^(.*)\\.(\\d{1,16})\\.${suffix}$`).exec(name) ?? [];
+      return file === basename(path) && Number.isSafeInteger(Number(version)) ? [Number(version)] : [];
+    });
   }
 }
 
@@ -126,28 +158,4 @@ export function tooLarge(name: string, size: number): Error {
   return new Error(`${name} has ${size} bytes, and a managed file may have ${MAX_MANAGED_BYTES}: shorten it`);
 }
 
-/** Takes `FILE.previous` away. The older files count only with it, since they would otherwise skip a change. */
-async function withdrawPrevious(path: string, version: number, step: Exclude<HistoryStep, 'keep'>): Promise<void> {
-  const previous = `${path}.previous`;
-  const continues = step !== 'clear' && (await stat(previous).catch(unlessMissing)) !== undefined;
-  if (continues && step === 'add') await rename(previous, `${path}.${version}.previous`);
-  else await rm(previous, { force: true });
-  for (const old of (await olderFiles(path)).slice(continues ? HISTORY_LENGTH - 1 : 0)) await rm(old);
-  await syncDirectory(dirname(path));
-}
-
-/** The history before `FILE.previous`, the latest first. */
-async function olderFiles(path: string): Promise<string[]> {
-  return (await versionsOf(path, 'previous')).sort((a, b) => b - a).map((version) => `${path}.${version}.previous`);
-}
-
 const preparedPath = (path: string, version: number): string => `${path}.${version}.prepared`;
-
-const preparedVersions = (path: string): Promise<number[]> => versionsOf(path, 'prepared');
-
-async function versionsOf(path: string, suffix: string): Promise<number[]> {
-  return (await readdir(dirname(path))).flatMap((name) => {
-    const [, file, version] = new RegExp(`^(.*)\\.(\\d{1,16})\\.${suffix}$`).exec(name) ?? [];
-    return file === basename(path) && Number.isSafeInteger(Number(version)) ? [Number(version)] : [];
-  });
-}

@@ -15,6 +15,7 @@ import { reloadPart } from '../../daemon/parts/reload.js';
 import { validationPart } from '../../daemon/parts/validation.js';
 import { managedConfigOf } from './capability.js';
 import type { ConfigWork } from './capability.js';
+import { type ConfigHost, localConfigHost } from './config-host.js';
 import { Invitations } from './join/invitations.js';
 import { NodeConfig } from './node-config.js';
 import type { Caller } from './node-config.js';
@@ -34,8 +35,8 @@ export function serviceOf(daemon: Composition, work?: ConfigWork): Part {
   };
 }
 
-export function managementOf(daemon: Composition): Part {
-  const management = new Management(daemon);
+export function managementOf(daemon: Composition, host = localConfigHost): Part {
+  const management = new Management(daemon, host);
   return {
     ...serviceOf(daemon, management.config),
     configChanged: () => management.config.reloaded(),
@@ -51,33 +52,39 @@ class Management {
   /** By ticket: what the request waits for. */
   private readonly progress = new Map<string, string>();
 
-  constructor(private readonly daemon: Composition) {
+  constructor(
+    private readonly daemon: Composition,
+    host: ConfigHost,
+  ) {
     const { log } = daemon;
     const { loadSource = loadConfig } = daemon.get(dependencies.options);
     const running = () => daemon.config;
-    this.config = new NodeConfig({
-      running,
-      log,
-      load: loadSource,
-      checkReload: async (next) => {
-        for (const part of daemon.parts) await part.checkReload?.(next);
-      },
-      validator: () => daemon.get(validationPart),
-      reloader: () => daemon.get(reloadPart),
-      connectivity: () => ({
-        members: daemon.node.members,
-        isUp: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.isUp === true,
-        pathMtu: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.pathMtu ?? 0,
-      }),
-      nodeReferences: () =>
-        daemon.node.host.services.flatMap((service) => {
-          const hook = service.plugin.nodeReferences;
-          return hook
-            ? [(...args: Parameters<typeof hook>) => service.watched('nodeReferences', () => hook(...args))]
-            : [];
+    this.config = new NodeConfig(
+      {
+        running,
+        log,
+        load: loadSource,
+        checkReload: async (next) => {
+          for (const part of daemon.parts) await part.checkReload?.(next);
+        },
+        validator: () => daemon.get(validationPart),
+        reloader: () => daemon.get(reloadPart),
+        connectivity: () => ({
+          members: daemon.node.members,
+          isUp: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.isUp === true,
+          pathMtu: (nodeId, link) => daemon.get(networkPart).links?.statistics(nodeId, link)?.pathMtu ?? 0,
         }),
-      shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
-    });
+        nodeReferences: () =>
+          daemon.node.host.services.flatMap((service) => {
+            const hook = service.plugin.nodeReferences;
+            return hook
+              ? [(...args: Parameters<typeof hook>) => service.watched('nodeReferences', () => hook(...args))]
+              : [];
+          }),
+        shutdown: (reason) => daemon.get(dependencies.shutdown)(0, reason),
+      },
+      host,
+    );
     const text = async () => (await this.config.textInUse()).bytes;
     const isMember = (nodeId: number) => daemon.node.members.includes(nodeId);
     this.invitations = new Invitations(

@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { ConfigText } from '../../config/config-text.js';
@@ -18,15 +17,14 @@ import type { Reloader } from '../../daemon/parts/reload.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import type { NodeReferences } from '../../host/node-references.js';
 import type { PushDifference } from '../../protocol/management.js';
-import { writeOwner } from '../../state/owner.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
 import { ChangeKind } from '../engine/messages.proto.js';
 import type { Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
-import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
 import type { ConfigWork } from './capability.js';
 import { ConfigFile } from './config-file.js';
 import type { HistoryStep } from './config-file.js';
+import type { ConfigHost } from './config-host.js';
 import { editNodelist, isStep, sequelOf, summaryOf } from './edits.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
 import type { Connectivity } from './risks.js';
@@ -89,8 +87,11 @@ export class NodeConfig implements ConfigWork {
   /** The file's configuration while the node runs another. */
   private displaced: ClusterConfig | undefined;
 
-  constructor(private readonly dependencies: NodeConfigDependencies) {
-    this.file = new ConfigFile(dependencies.running().file);
+  constructor(
+    private readonly dependencies: NodeConfigDependencies,
+    private readonly host: ConfigHost,
+  ) {
+    this.file = new ConfigFile(dependencies.running().file, host.files);
   }
 
   /** The configuration of the file in use, with the settings that wait for a restart. */
@@ -225,7 +226,7 @@ export class NodeConfig implements ConfigWork {
       while (this.displaced !== undefined) {
         await this.run(this.displaced).then(
           () => (this.displaced = this.dependencies.reloader().substitute = undefined),
-          () => delay(RETRY_MS, undefined, { ref: false }),
+          () => this.host.delay(RETRY_MS),
         );
       }
     });
@@ -265,8 +266,8 @@ export class NodeConfig implements ConfigWork {
         log.log('error', `this node has been removed: delete ${running().file} (${messageOf(error)})`),
     );
     const stop = (): void => shutdown('this node has been removed from the cluster');
-    void renamed.then(() => setTimeout(stop, RETIRE_DELAY_MS));
-    setTimeout(stop, 30 * RETIRE_DELAY_MS).unref();
+    void renamed.then(() => this.host.delay(RETIRE_DELAY_MS)).then(stop);
+    void this.host.delay(30 * RETIRE_DELAY_MS).then(stop);
   }
 
   private async historyStep(version: number, { missed, rollback }: Change, text: ConfigText): Promise<HistoryStep> {
@@ -285,9 +286,11 @@ export class NodeConfig implements ConfigWork {
     const [{ owner: before }, { owner }] = [claimantOf(this.stored), claimantOf(config)];
     const directory = this.dependencies.running().system.stateDir;
     if (owner.cluster === before.cluster && owner.name === before.name) return;
-    await writeOwner(directory, owner).catch((error: unknown) =>
-      this.dependencies.log.log('warning', `cannot record the new names in ${directory}: ${messageOf(error)}`),
-    );
+    await this.host
+      .writeOwner(directory, owner)
+      .catch((error: unknown) =>
+        this.dependencies.log.log('warning', `cannot record the new names in ${directory}: ${messageOf(error)}`),
+      );
   }
 
   private async run(config: ClusterConfig): Promise<void> {
@@ -346,8 +349,7 @@ export class NodeConfig implements ConfigWork {
       needsRestart: notApplied.length > 0,
       skipsPlugins,
     }).finally(() => clearInterval(timer));
-    const { keySource, cryptoCipher, cryptoHash } = next.totem;
-    const keyId = keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key));
+    const keyId = this.host.keyIdOf(next.totem);
     return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied, verdict };
   }
 
@@ -359,7 +361,7 @@ export class NodeConfig implements ConfigWork {
     const unknown = [...text.unknownDirectives()].filter(([path]) => !known?.has(path)).map(([, warning]) => warning);
     const risks = [
       ...verdict.risks,
-      ...risksNow(running, next, this.dependencies.connectivity()),
+      ...risksNow(running, next, this.dependencies.connectivity(), this.host.environment()),
       ...risksAtStart(running, this.stored, next),
     ];
     if (force) return risks;
@@ -380,7 +382,7 @@ export class NodeConfig implements ConfigWork {
         if (CANNOT_PREPARE.has((error as NodeJS.ErrnoException).code)) return 0;
         const text = `Changes of the configuration wait until its directory can be read: ${messageOf(error)}`;
         if (attempt === 1) this.dependencies.log.log('warning', text);
-        await delay(POLL_MS, undefined, { ref: false });
+        await this.host.delay(POLL_MS);
       }
     }
   }

@@ -36,7 +36,12 @@ export function changesCipher({ totem: a }: ClusterConfig, { totem: b }: Cluster
 }
 
 /** The reasons why a reload to `next` could separate this node from a listed one. */
-export function risksNow(running: ClusterConfig, next: ClusterConfig, connectivity: Connectivity): string[] {
+export function risksNow(
+  running: ClusterConfig,
+  next: ClusterConfig,
+  connectivity: Connectivity,
+  host = thisHost(),
+): string[] {
   const { members, isUp } = connectivity;
   const risks = [...mtuRisks(running, next, connectivity), ...deviceRisks(running, next, members)];
   // A trial need not form a new ring, so it would not notice this.
@@ -44,7 +49,7 @@ export function risksNow(running: ClusterConfig, next: ClusterConfig, connectivi
     risks.push('the next ring may not form: set totem.send_join below half of totem.consensus');
   for (const link of linksOf(next)) {
     const address = addressOn(next.localNode, link)!;
-    if (address !== addressOn(running.localNode, link) && !isLocalAddress(address, thisHost()))
+    if (address !== addressOn(running.localNode, link) && !isLocalAddress(address, host))
       risks.push(`the host does not have its ring${link}_addr, ${address}: correct it, or bring the interface up`);
   }
   for (const peer of peersOf(running)) {

@@ -8,15 +8,6 @@ import { SimRecords } from '../../../core/sim/sim-records.js';
 export class FaultyRecords extends SimRecords {
   /** `full` fails the writes, `unreadable` every request. */
   trouble: 'full' | 'unreadable' | 'hangs' | undefined;
-  /** By service: the names of the records of earlier boots. */
-  private readonly earlier = new Map<string, Set<string>>();
-
-  /** The machine gets another boot id. */
-  reboot(): void {
-    for (const [service, records] of this.stored)
-      this.earlier.set(service, new Set([...(this.earlier.get(service) ?? []), ...records.keys()]));
-    this.stored.clear();
-  }
 
   override diskOf(user: Pick<CapabilityUser, 'service' | 'run'>, clock: Clock): RecordDisk {
     const timer: Clock['timer'] = (complete) => {
@@ -34,12 +25,10 @@ export class FaultyRecords extends SimRecords {
         ? { error: 'the simulated disk is full' }
         : super.run(service, request);
     }
-    const expired = [...(this.earlier.get(service) ?? [])];
-    this.earlier.delete(service);
     const records = [...this.of(service)].map(([name, json]) =>
       json === '' ? { name, error: 'the simulated record is damaged' } : { name, value: JSON.parse(json) as unknown },
     );
-    return { records, expired };
+    return { records, expired: this.takeExpired(service) };
   }
 }
 
