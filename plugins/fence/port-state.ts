@@ -34,8 +34,10 @@ type Phase =
   | { readonly kind: 'checking'; readonly opening: Opening }
   /** The port may be closed, and the device gives no status. The node keeps its work, and the ring no longer waits. */
   | { readonly kind: 'unknown'; readonly opening: Opening }
-  /** The node is no member, and stops its work. `fenced`: the domain has recorded the fencing too. */
-  | { readonly kind: 'closed' | 'fenced'; readonly opening: 'due' };
+  /** The node is no member, and stops its work. The port is off without a record of a fencing, or open in spite of one. */
+  | { readonly kind: 'closed'; readonly opening: 'due' }
+  /** The domain has recorded a fencing, and the port does not contradict it. So the others need not wait until the work has stopped. */
+  | { readonly kind: 'fenced'; readonly opening: 'due' };
 
 /** The rest of the node at the time of a status. `isIdle` and `isActive` are those of `OwnWork`. */
 interface NodeFacts {
@@ -60,6 +62,19 @@ export function fabricPortOf({ kind }: PortState): FabricPort {
 
 const open = (opening: Opening): PortState => ({ kind: 'open', opening, doubt: {} });
 
+/** The port was open, and no change since then has given another node a reason to close it. */
+function hasStayedOpen({ kind, doubt }: PortState): boolean {
+  return (kind === 'open' || kind === 'checking') && doubt.change !== 'broken';
+}
+
+function close({ doubt }: PortState, kind: 'closed' | 'fenced' = doubt.wasFenced ? 'fenced' : 'closed'): StatusOutcome {
+  return { next: { kind, opening: 'due', doubt: { ...doubt, change: undefined } }, effect: 'resign' };
+}
+
+function gravestOf(earlier: Continuity | undefined, later: Continuity): Continuity {
+  return (['broken', 'orderly'] as const).find((one) => one === earlier || one === later) ?? 'majority';
+}
+
 /** All transitions of `PortState`, by event. */
 export const after = {
   /** `isAdded`: a reload has loaded the service into a quorate node. */
@@ -82,8 +97,7 @@ export const after = {
   /** The ring or quorum has changed. */
   change(state: PortState, continuity: Continuity, isQuorate: boolean): PortState {
     if (!hasPorts(state)) return state;
-    const earlier = state.doubt.change ?? continuity;
-    const change = continuity === 'majority' || earlier === 'broken' ? earlier : continuity;
+    const change = gravestOf(state.doubt.change, continuity);
     const doubt = { ...state.doubt, change, hasLostQuorum: state.doubt.hasLostQuorum || !isQuorate };
     // No other ring can have been quorate beside a majority, so the port still counts as open.
     if (continuity === 'majority') return { ...state, doubt };
@@ -91,7 +105,7 @@ export const after = {
     return continuity === 'broken' && next.opening === 'added' ? { ...next, opening: 'due' } : next;
   },
 
-  /** The domain has recorded a fencing of this node. */
+  /** The domain has recorded a fencing of this node. A merge can bring back an old record, so only the next status closes the port. */
   fencing(state: PortState): PortState {
     if (state.kind === 'none') return state;
     const doubt = { ...state.doubt, wasFenced: true };
@@ -100,20 +114,29 @@ export const after = {
 
   /** The device has answered the action `status`, or has failed to. */
   status(state: PortState, answer: OwnPortStatus['state'], node: NodeFacts): StatusOutcome {
-    const { kind, opening, doubt } = state;
-    const isUnanswered = answer === 'error' || answer === 'unsupported';
-    const wasOpen = doubt.change !== 'broken' && (kind === 'open' || kind === 'checking');
-    if (answer === 'error' && wasOpen && opening === 'done') return { next: after.presumption(), effect: 'repeat' };
-    // The managers may have written off the work of a fenced node, so that work stops even with an open port.
-    const isWrittenOff = answer === 'on' && doubt.wasFenced && node.isActive;
-    if (!isWrittenOff && (isUnanswered ? wasOpen : answer !== 'off')) return { next: open(opening) };
-    if (answer === 'error' && !doubt.wasFenced && !isClosed(state))
-      return { next: { kind: 'unknown', opening: node.isMember ? opening : 'due', doubt }, effect: 'retry' };
-    // If the agent has no status, work that has never lost quorum goes on, but the member's list no longer counts.
-    if (answer === 'unsupported' && opening === 'done' && !doubt.wasFenced && !doubt.hasLostQuorum && !node.isIdle)
-      return { next: open(opening), effect: 'resign' };
-    const closed = doubt.wasFenced && !isWrittenOff ? 'fenced' : 'closed';
-    return { next: { kind: closed, opening: 'due', doubt: { ...doubt, change: undefined } }, effect: 'resign' };
+    const { opening, doubt } = state;
+    switch (answer) {
+      case 'none':
+        // The node has unfence lines, but no method that could close their ports.
+        return { next: open(opening) };
+      case 'on':
+        // The managers may have written off the work of a fenced node, so that work stops even with an open port.
+        return doubt.wasFenced && node.isActive ? close(state, 'closed') : { next: open(opening) };
+      case 'off':
+        return close(state);
+      case 'error':
+        if (hasStayedOpen(state))
+          return opening === 'done' ? { next: after.presumption(), effect: 'repeat' } : { next: open(opening) };
+        if (doubt.wasFenced || isClosed(state)) return close(state);
+        // A node that is no member has no admission to lose, so a successful `on` can replace the status.
+        return { next: { kind: 'unknown', opening: node.isMember ? opening : 'due', doubt }, effect: 'retry' };
+      case 'unsupported': {
+        if (hasStayedOpen(state)) return { next: open(opening) };
+        // No answer will ever come. Work that has never lost quorum goes on, but the member's list no longer counts.
+        const keepsWork = opening === 'done' && !doubt.wasFenced && !doubt.hasLostQuorum && !node.isIdle;
+        return keepsWork ? { next: open(opening), effect: 'resign' } : close(state);
+      }
+    }
   },
 
   /** The ring has waited long enough for the status. After an orderly change, no node had a reason to close the port. */
@@ -131,6 +154,7 @@ export const after = {
     return open('done');
   },
 
+  /** The action `on` has failed. The device would give no status either, so nothing waits for one. */
   failedUnfencing(state: PortState): PortState {
     return state.kind === 'checking' ? { ...state, kind: 'unknown' } : state;
   },
