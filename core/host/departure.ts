@@ -15,7 +15,7 @@ export interface Departure {
 export interface DepartureAnswer {
   /** Why the others cannot go on, or why that is unknown. A clause, such as "only node 1 has the state". */
   readonly obstacle?: string;
-  /** Waiting cannot remove the obstacle, even if all listed nodes return and catch up. The obstacle then names the remedy. */
+  /** Waiting cannot remove the obstacle, even if all listed nodes return and catch up. For planned work, it then names the remedy. */
   readonly isPermanent?: boolean;
   /** The departure would lose state, and not only interrupt the service. */
   readonly losesState?: boolean;

@@ -180,7 +180,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   requestAbsent(nodeId: number, by: string, callers?: readonly number[]): boolean {
     const { domain, configuration } = this.local;
     // Without this rule, a request that is delivered on a later ring could hit a node that has returned.
-    if (!domain?.isComplete || !domain.rules.has('quorumBudget')) return false;
+    if (!domain?.isComplete || !domain.rules.has('guardsQuorum')) return false;
     if (domain.members.includes(nodeId) || this.stateOf(nodeId) !== 'outside' || this.hasStopped(nodeId)) return false;
     // A watchdog cannot fence a node that has left the domain.
     const hasMethod = configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);

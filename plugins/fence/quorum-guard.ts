@@ -5,7 +5,7 @@ const QUORUM_PROVIDERS = ['votequorum', 'cman'];
 
 /** Why the others would lack quorum if this member were fenced too. The quorum provider answers, so it holds for each of its rules. */
 export function quorumObstacle(context: PluginContext, domain: Domain, nodeId: number): string | undefined {
-  return obstacleWithout(context, [...lostMembers(domain), nodeId])?.split(';')[0];
+  return obstacleWithout(context, [...lostMembers(domain), nodeId]);
 }
 
 /** Why the ring would lack quorum if these nodes failed. */

@@ -11,7 +11,7 @@ export const SINCE = {
   /** The members' lists decide who is fenced, any quorate node fences, and a victim that returns is spared: see README.md. */
   memberLists: 3,
   /** A manager's request is void if the ring or its victims have changed since the votes were counted. */
-  quorumBudget: 4,
+  guardsQuorum: 4,
   /** Failed requests count for the executor's turn, and allow the acknowledgement of an absent node. */
   countsFailedRequests: 4,
   /** A reboot that has outlasted its executor's quorum answers its callers, and the victim gets time to join. */

@@ -35,8 +35,9 @@ export function checkVotes(
   const mayTie = options.twoNode || options.tieBreaker.kind !== 'none';
   const mayReachQuorum = 2 * best + Number(mayTie) > all - removed || best >= needed;
   const count = `the other nodes would have ${total} of the ${needed} votes that quorum needs`;
+  const remedy = departure.kind === 'failure' ? '' : '; add a node or a quorum device';
   if (!mayReachQuorum || (isQuorate && best === total))
-    return { obstacle: `${count}; add a node or a quorum device`, isPermanent: true };
+    return { obstacle: count + remedy, isPermanent: true };
   const causes = [
     isQuorate ? count : 'the ring is not quorate',
     ...(absent.length > 0 ? [`${nodeList(absent)} must return`] : []),

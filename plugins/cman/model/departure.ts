@@ -26,7 +26,7 @@ export function checkVotes(departure: Departure, membership: Membership, twoNode
   const shortage = `the other nodes would have ${total} of the ${quorum} votes that quorum needs`;
   if (best.total < best.quorum) {
     const remedy = 'add a node or a quorum disk, or use "chorale cman leave --remove"';
-    return { obstacle: `${shortage}; ${remedy}`, isPermanent: true };
+    return { obstacle: departure.kind === 'failure' ? shortage : `${shortage}; ${remedy}`, isPermanent: true };
   }
   const absent = staying.filter((node) => !members.includes(node)).map(({ name }) => name);
   const causes = [
