@@ -322,8 +322,11 @@ export class PluginHost {
     const { services } = this;
     const ballots = services.flatMap((service) => service.ballot(members) ?? []);
     const ballot = ballots.find(({ votes }) => votes.size > 0) ?? ballots[0];
-    if (ballot?.obstacle !== undefined || !services.some(({ engine }) => engine?.asksOutside === true)) return ballot;
-    return { ...(ballot ?? { votes: new Map(), needed: 1 }), obstacle: 'a quorum device is in use' };
+    const obstacle = services.some(({ engine }) => engine?.asksOutside === true)
+      ? 'a quorum device is in use'
+      : services.find(({ running, engine }) => running && engine.obstacleToLeases)?.engine.obstacleToLeases;
+    if (ballot?.obstacle !== undefined || obstacle === undefined) return ballot;
+    return { ...(ballot ?? { votes: new Map(), needed: 1 }), obstacle };
   }
 
   /** The other nodes learn of the failure from a new ring, on which this node does not synchronize the service. */

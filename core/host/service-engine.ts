@@ -124,8 +124,10 @@ export interface ServiceEngine {
   prepareUnload?(done: () => void): void;
   /** @internal The reason why no operator, reload or push may remove this service now, with the remedy. */
   readonly obstacleToUnload?: string | undefined;
-  /** @internal This node must not stay outside the ring when it flaps, because the others would switch it off meanwhile. */
+  /** @internal No node that works again may be kept outside the ring, because it would be switched off meanwhile. */
   readonly mustRejoinAtOnce?: boolean;
+  /** @internal The reason why this node must offer no leases. */
+  readonly obstacleToLeases?: string | undefined;
   /** The time that `prepareStop` may need, if that is more than 3 s. It is read when the shutdown begins. */
   readonly stopTimeoutMs?: number;
   /** The node is leaving (or the plugin is being unloaded): release everything. */

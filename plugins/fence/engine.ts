@@ -83,6 +83,7 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     const server = this.operationServer();
     this.local = new LocalNode(context, source, {
       state: () => this.state,
+      epochMs: () => this.localCause.timeMs,
       command: server.command,
       updated: () => this.watchers.forEach((listener) => listener()),
     });
@@ -259,11 +260,16 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   /** @internal */
   get mustRejoinAtOnce(): boolean {
-    return this.local.configuration.postFailDelayMs === undefined;
+    return this.local.configuration.postFailDelayMs !== Infinity;
+  }
+
+  /** @internal */
+  get obstacleToLeases(): string | undefined {
+    return this.local.dlm.obstacleToLeases;
   }
 
   get handoverStep(): string {
-    const names = this.local.executor.attempts.awaitingPower.join(', ');
+    const names = this.local.executor.attempts.awaitingPower.map(({ name }) => name).join(', ');
     return names === '' ? 'this node is leaving the fence domain' : `this node finishes the power cycle of ${names}`;
   }
 

@@ -100,7 +100,7 @@ export class Executor {
     this.followRace(domain);
     this.followVictims(domain);
     this.followAttempts(domain);
-    this.attempts.update(domain);
+    this.attempts.update(domain, (nodeId) => this.isRepeated(nodeId));
     if (!quorum.quorate || !domain.allowsFencing) return;
     if (domain.needsConfirmation && !this.isConfirming) this.confirm(domain);
     if (this.isStopping) return;
@@ -132,6 +132,11 @@ export class Executor {
 
   private nodeOf(nodeId: number): ConfiguredNode | undefined {
     return this.dependencies.configuration().nodes.find((one) => one.nodeId === nodeId);
+  }
+
+  private isRepeated(nodeId: number): boolean {
+    const one = this.domain!.state.records.get(nodeId)?.case;
+    return one !== undefined && this.dependencies.quorum.quorate && this.delays.leftMsOf(nodeId, one) !== Infinity;
   }
 
   private hasOnlyWatchdog(nodeId: number): boolean {

@@ -6,6 +6,7 @@ import { Agents } from './agents/agents.js';
 import { Inventory } from './agents/inventory.js';
 import type { ConfigurationSource, FenceConfiguration } from './configuration/types.js';
 import { DeviceMonitor } from './device-monitor.js';
+import { DlmWatch } from './dlm-watch.js';
 import type { Domain } from './domain.js';
 import { CURRENT_RING } from './earlier-releases.js';
 import { EvidenceCollector } from './evidence/collector.js';
@@ -35,6 +36,7 @@ const WORK_POLL_MS = 100;
 /** The engine, as its local part sees it. */
 export interface Replica extends Pick<OperationServer, 'command'> {
   state(): DomainState;
+  epochMs(): number;
   /** Called after every change. */
   updated(): void;
 }
@@ -51,6 +53,7 @@ export class LocalNode {
   readonly admission: Admission;
   readonly unfencing: Unfencing;
   readonly work: OwnWork;
+  readonly dlm: DlmWatch;
   private readonly monitor: DeviceMonitor;
   private readonly watchdog: SelfFencing;
   private readonly wait: WatchdogWait;
@@ -92,6 +95,8 @@ export class LocalNode {
     this.settling = clock.timer(changed);
     this.executor = new Executor({
       ...common,
+      store: context.store,
+      epochMs: replica.epochMs,
       watchdogMs: () => this.watchdog.configuredMs,
       isQuorateWithout: (nodes) => obstacleWithout(context, nodes) === undefined,
       awaitsPeer: (peer) => this.awaitsPeer(peer),
@@ -99,6 +104,7 @@ export class LocalNode {
       rules: () => context.cluster?.rules(),
     });
     this.work = new OwnWork(context);
+    this.dlm = new DlmWatch(common, context, this.work);
     this.unfencing = new Unfencing({
       ...common,
       work: this.work,
@@ -200,7 +206,10 @@ export class LocalNode {
     this.domain = domain ?? this.domain;
     this.isCurrent = domain !== undefined;
     this.isDeclaring = this.isReentering = false;
-    if (domain !== undefined) this.lastRun.update(domain, true);
+    if (domain !== undefined) {
+      this.lastRun.update(domain, true);
+      this.dlm.update();
+    }
     this.executor.setDomain(domain);
     this.wait.setDomain(domain);
     this.update();

@@ -8,13 +8,14 @@ export function runDirectoryOf({ settings }: PluginContext): string {
   return settings['run_dir'] ?? '/var/run';
 }
 
+/** The nodes with a process in this CPG group. */
+export function nodesIn(group: string, context: PluginContext): number[] {
+  return context.service?.<{ nodesOf(group: string): number[] }>('cpg')?.nodesOf(group) ?? [];
+}
+
 /** Finds other fencers by their process groups. */
 export function otherFencersOf(context: PluginContext): FenceStatus['otherFencers'] {
-  const cpg = context.service?.<{ nodesOf(group: string): number[] }>('cpg');
-  return {
-    fenced: cpg?.nodesOf(KNOWN_GROUPS.fenced) ?? [],
-    pacemaker: cpg?.nodesOf(KNOWN_GROUPS.pacemakerFencer) ?? [],
-  };
+  return { fenced: nodesIn(KNOWN_GROUPS.fenced, context), pacemaker: nodesIn(KNOWN_GROUPS.pacemakerFencer, context) };
 }
 
 /** Throws if the original fenced runs on this node or on its ring. The two would fence each victim twice, and disagree on its state. */

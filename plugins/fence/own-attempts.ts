@@ -7,9 +7,11 @@ import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
 import type { MethodGate } from './evidence/checks.js';
 import { NodeOperations } from './operations.js';
+import { OrphanedCycles } from './orphaned-cycles.js';
+import type { OrphanDependencies } from './orphaned-cycles.js';
 import { PowerRestorer } from './power-restorer.js';
 
-export interface AttemptDependencies extends Dependencies {
+export interface AttemptDependencies extends Dependencies, OrphanDependencies {
   /** This node has switched that one, whether or not that counts. The function returned withdraws the statement. */
   switched(nodeId: number): (() => void) | undefined;
 }
@@ -33,9 +35,11 @@ export class OwnAttempts {
   /** By attempt id. */
   private readonly running = new Map<number, RunningAttempt>();
   private readonly restorer: PowerRestorer;
+  private readonly orphans: OrphanedCycles;
 
   constructor(private readonly dependencies: AttemptDependencies) {
     this.restorer = new PowerRestorer(dependencies);
+    this.orphans = new OrphanedCycles(dependencies);
   }
 
   get victims(): number[] {
@@ -43,15 +47,16 @@ export class OwnAttempts {
   }
 
   get isIdle(): boolean {
-    return this.running.size === 0 && this.restorer.names.length === 0;
+    return this.running.size === 0 && this.restorer.nodes.length === 0;
   }
 
-  /** The names of the machines that this node may have to switch on. */
-  get awaitingPower(): string[] {
+  /** The machines that this node may have to switch on. */
+  get awaitingPower(): ConfiguredNode[] {
     const cycling = [...this.running.values()].filter(
       ({ progress }) => progress.isCycling || progress.unfinished.size > 0,
     );
-    return [...new Set([...cycling.map(({ node }) => node.name), ...this.restorer.names])];
+    const nodes = [...cycling.map(({ node }) => node), ...this.restorer.nodes];
+    return [...new Map(nodes.map((node) => [node.nodeId, node])).values()];
   }
 
   run(id: number, node: ConfiguredNode, gate: MethodGate | undefined, followsFailure: boolean): void {
@@ -62,7 +67,9 @@ export class OwnAttempts {
     const progress = new AttemptProgress(clock, (delayMs) => {
       const { postJoinDelayMs } = configuration();
       if (!followsFailure && postJoinDelayMs < Infinity) bootTimer.start(delayMs + postJoinDelayMs);
+      this.saveCycles();
     });
+    progress.followsFailure = followsFailure;
     const attempt: RunningAttempt = { node, progress, bootTimer, isVoid: false };
     this.running.set(id, attempt);
     attempt.kill = agents.run(fenceNode(node, inventory, attempt.progress, gate), (outcome) =>
@@ -70,8 +77,11 @@ export class OwnAttempts {
     );
   }
 
-  update(domain: Domain): void {
-    this.restorer.update(domain);
+  /** `isRepeated`: whether a further attempt against the node will follow. */
+  update(domain: Domain, isRepeated: (nodeId: number) => boolean): void {
+    for (const victim of this.orphans.take(domain)) this.restorer.adopt(victim);
+    this.restorer.update(domain, isRepeated);
+    this.saveCycles();
   }
 
   /** Ends the attempt, after its power cycle if one has begun. The domain admits the victim only then. */
@@ -116,6 +126,10 @@ export class OwnAttempts {
       this.running.delete(id);
       if (progress.isCycling) this.restorer.add(node, [...progress.unfinished], 0);
     }
+  }
+
+  private saveCycles(): void {
+    this.orphans.save(this.awaitingPower.map(({ nodeId }) => nodeId));
   }
 
   private ended(id: number, { node, progress, isVoid, bootTimer, withdraw }: RunningAttempt, outcome: Outcome): void {

@@ -32,6 +32,7 @@ export type AgentBehaviour = 'works' | 'fails' | 'hangs' | 'late';
 export interface FenceClusterOptions {
   readonly nodes?: number;
   readonly seed?: number;
+  readonly simulator?: typeof SimulatedCluster;
   readonly parameters?: RingParameters;
   /** False: every partition is quorate, as with `two_node`. */
   readonly hasQuorum?: boolean;
@@ -93,7 +94,7 @@ export class FenceCluster {
 
   constructor(private options: FenceClusterOptions = {}) {
     this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new (options.simulator ?? SimulatedCluster)({
       nodes: this.ids,
       seed: options.seed ?? 1,
       log: (line) => void this.log.push(line),

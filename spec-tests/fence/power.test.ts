@@ -1,8 +1,12 @@
 // @simulation
 import { expect } from 'chai';
+import { connect } from '../../core/coordination/client/index.js';
+import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
+import { FrameType } from '../../core/totem/wire/header.js';
 import { failoverText } from '../../plugins/fence/cli/failover-text.js';
 import { warningsOf } from '../../plugins/fence/warnings.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
+import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 
@@ -45,6 +49,58 @@ describe('fence: the power of the victims', () => {
     });
   }
 
+  it('rides out a pause of a node with a lockspace, by turning the leases off', async () => {
+    world = await FenceCluster.started({ parameters: LEASES });
+    const hasLeases = (): boolean => world.engine(1).status.times!.leaseMs > 0;
+    world.lockspaces.add(3);
+    await world.cluster.run(3000);
+    world.freeze(3);
+    await world.cluster.run(900);
+    world.thaw(3);
+    await world.cluster.run(8000);
+    expect([words(), hasLeases()]).to.deep.equal([[], false]);
+    world.reload({ daemon: { post_fail_delay: '0' } });
+    await world.until(hasLeases, 'leases', 3000);
+  });
+
+  it('takes a node back in time that has twice failed to receive', async () => {
+    const parameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 500, failRecvConst: 30 };
+    world = await FenceCluster.started({ parameters, simulator: FaultyCluster });
+    const cluster = world.cluster as FaultyCluster;
+    const topic = (await cluster.settled(connect(cluster.program(1)))).topic('news');
+    for (let count = 0; count < 2; count++) {
+      await cluster.run(2000);
+      cluster.faults.begin({ kind: 'loss', probability: 1, to: [2], types: [FrameType.MCAST] });
+      void topic.publish(new Uint8Array(60_000)).catch(() => undefined);
+      await reaches(3, 'victim');
+      cluster.faults.clear();
+      await reaches(3, 'member');
+    }
+    expect(words()).to.deep.equal([]);
+  });
+
+  it('switches the victim of a crashed executor on through an agent without status', async () => {
+    const fence = (id: number) => [methods([device('power', { port: `${id}`, vouched: 'yes' })])];
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence, actions: ['on', 'off', 'reboot'] });
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'late' : 'works');
+    world.freeze(3);
+    await world.until(() => !world.up.has(3), 'the power cut');
+    world.powerOff(1);
+    await world.cluster.run(40_000);
+    expect(words()).to.deep.equal(['power reboot 3', 'power on 3']);
+  });
+
+  it('gives the first supply back if the second device fails, and spares it until that answers', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence: dual });
+    await world.cluster.run(3000);
+    world.behaviour = ({ device: name }) => (name === 'backup' ? 'fails' : 'works');
+    world.freeze(3);
+    await world.cluster.run(20_000);
+    expect(words()).to.deep.equal(['power off 3', 'backup off 3', 'power on 3']);
+    world.behaviour = () => 'works';
+    await reaches(3, 'fenced');
+  });
+
   it('tells the caller of a reboot that has cost quorum, and does not count it', async () => {
     world = await FenceCluster.started({ parameters: QUICK_RING });
     await world.shutDown(3);
@@ -60,6 +116,8 @@ describe('fence: the power of the victims', () => {
     await reaches(3, 'fenced');
     expect(words()).to.deep.equal(['power off 3', 'backup off 3', 'power on 3', 'backup on 3']);
     expect(world.log.join()).to.contain('an outlet of n3 has not come on again');
+    world.behaviour = () => 'works';
+    await world.until(() => world.log.join().includes('n3 is switched on'), 'a second "on"', 1000);
   });
 
   it('keeps the service until an acknowledgement, which leaves no machine off', async () => {

@@ -36,8 +36,7 @@ export function checkVotes(
   const mayReachQuorum = 2 * best + Number(mayTie) > all - removed || best >= needed;
   const count = `the other nodes would have ${total} of the ${needed} votes that quorum needs`;
   const remedy = departure.kind === 'failure' ? '' : '; add a node or a quorum device';
-  if (!mayReachQuorum || (isQuorate && best === total))
-    return { obstacle: count + remedy, isPermanent: true };
+  if (!mayReachQuorum || (isQuorate && best === total)) return { obstacle: count + remedy, isPermanent: true };
   const causes = [
     isQuorate ? count : 'the ring is not quorate',
     ...(absent.length > 0 ? [`${nodeList(absent)} must return`] : []),

@@ -32,6 +32,11 @@ const RECEIVE_FAILURE_BACKOFF = [0, 3, 4, 4, 4, 4];
 const FIRST_BACKOFF_AFTER_RECEIVE_FAILURE = 2;
 /** A failure that comes this many multiples of `token` + `consensus` after the backoff ended counts as a first failure. */
 const BACKOFF_RESET = 20;
+/**
+ * With fencing, a backoff costs the node its power. So it applies only to receive failures that have gone on for this many multiples of
+ * `token` + `consensus`, without a break of that length.
+ */
+const FAILURE_SERIES = 2;
 const PROBE_MS = 1000;
 /** While other nodes are silent, only one in this many probes goes to the accuser, which may merely repeat their failed lists. */
 const ACCUSER_PROBES = 30;
@@ -69,8 +74,11 @@ export class ExcludedNodes {
   private probes = 0;
   private minorityProbes = 0;
   private readonly known = new Map<number, ExcludedNode>();
-  /** The number of consecutive exclusions of each node, and the time of the last. */
-  private readonly failures = new Map<number, { count: number; at: number; hasReceiveFailure: boolean }>();
+  /** The number of consecutive exclusions of each node, the start of their last series, and the time of the last. */
+  private readonly failures = new Map<
+    number,
+    { count: number; since: number; at: number; hasReceiveFailure: boolean }
+  >();
   /** The nodes whose frames have started or widened this GATHER. */
   private readonly announced = new Set<number>();
   /** Nodes that announced themselves and then sent no JOIN: how often in a row, and until when their frames start no merge. */
@@ -275,8 +283,11 @@ export class ExcludedNodes {
     const before = failures.get(node);
     const isLasting = before !== undefined && now - before.at < backoffMs(before.count) + BACKOFF_RESET * detectionMs;
     const first = this.hasReceiveFailure ? FIRST_BACKOFF_AFTER_RECEIVE_FAILURE : 0;
-    const count = isLasting ? Math.min(before.count + 1, BACKOFF.length - 1) : first;
-    failures.set(node, { count, at: now, hasReceiveFailure: hasReceiveFailure || this.hasReceiveFailure });
+    const seriesMs = FAILURE_SERIES * detectionMs;
+    const since = before !== undefined && now - before.at < seriesMs ? before.since : now;
+    const mayWait = !hasReceiveFailure || now - since >= seriesMs || this.options.mustRejoinAtOnce?.() !== true;
+    const count = isLasting && mayWait ? Math.min(before.count + 1, BACKOFF.length - 1) : first;
+    failures.set(node, { count, since, at: now, hasReceiveFailure: hasReceiveFailure || this.hasReceiveFailure });
     if (count === 0 && !hasReceiveFailure) return;
     known.set(node, { accuses: this.joinSenders.get(node) === true, until: now + backoffMs(count) });
   }

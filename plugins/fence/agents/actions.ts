@@ -7,8 +7,8 @@ import { methodActionOf, unfenceUsesOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, missingAction } from './metadata.js';
 import { hasStayedOff } from './output.js';
-import { powerCycleOf } from './power-cycle.js';
-import type { AttemptProgress } from './power-cycle.js';
+import { checkSupplies, hasCutPower, powerCycleOf, rollBack } from './power-cycle.js';
+import type { AttemptProgress, PowerCycle } from './power-cycle.js';
 
 export interface Outcome {
   readonly ok: boolean;
@@ -25,9 +25,7 @@ export function* fenceNode(
 ): AgentWork<Outcome> {
   const errors: string[] = [];
   for (const method of node.methods) {
-    const error =
-      (yield* admitMethod(method, node, inventory, gate)) ?? (yield* switchAll(method, node, inventory, progress));
-    progress.cycleEnded();
+    const error = yield* runMethod(method, node, inventory, progress, gate);
     if (error === undefined) return { ok: true, text: `method ${method.name}` };
     errors.push(`method ${method.name}: ${error}`);
     if (progress.isEnding) break;
@@ -35,14 +33,33 @@ export function* fenceNode(
   return { ok: false, text: errors.join('; ') || 'it has no fence method' };
 }
 
+function* runMethod(
+  method: Method,
+  node: ConfiguredNode,
+  inventory: Inventory,
+  progress: AttemptProgress,
+  gate?: MethodGate,
+): AgentWork<string | undefined> {
+  for (const { device } of method.uses) yield* inventory.metadataOf(device);
+  const cycle = powerCycleOf(method, node, inventory);
+  let error = cycle && progress.followsFailure ? yield* checkSupplies(cycle, node.name, inventory) : undefined;
+  error ??= yield* admitMethod(method, node, inventory, gate);
+  error ??= yield* switchAll(method, cycle, node, inventory, progress);
+  progress.cycleEnded();
+  // The domain grants one attempt at a time, so no other node is between its `off` lines until this one is cancelled.
+  if (cycle && error !== undefined && !progress.isEnding) yield* rollBack(cycle, node.name, inventory);
+  return error;
+}
+
 function* switchAll(
   method: Method,
+  cycle: PowerCycle | undefined,
   node: ConfiguredNode,
   inventory: Inventory,
   progress: AttemptProgress,
 ): AgentWork<string | undefined> {
   const nodeName = node.name;
-  const cycle = powerCycleOf(method, node, inventory);
+  let onCount = 0;
   for (const use of method.uses) {
     if (progress.isEnding && !progress.isCycling) return 'it is cancelled';
     const metadata = yield* inventory.metadataOf(use.device);
@@ -65,16 +82,17 @@ function* switchAll(
       isUrgent: true,
       ...((isOff || isOn) && { cycleStarted }),
     };
-    if (isOn && exitCode === 0 && !hasStayedOff(output)) progress.unfinished.delete(cycle);
+    if (isOn && exitCode === 0 && !hasStayedOff(output) && ++onCount === cycle.on.length)
+      progress.unfinished.delete(cycle);
     if (use === cycle?.on.at(-1)) progress.cycleEnded();
     // The machine has lost its power, so a repetition would gain nothing, and the other supply must still come on.
-    if (isOn && cycle.hasCutPower && exitCode !== 0) progress.powerOnErrors.push(text);
+    if (isOn && hasCutPower(cycle) && exitCode !== 0) progress.powerOnErrors.push(text);
     else if (exitCode !== 0) return text;
     if (!switchesOff(use)) continue;
     let error = yield* inventory.verifyPlug(use, output);
     if (action !== 'reboot') error ??= yield* verifyOff(use, nodeName, output, metadata);
     if (error !== undefined) return error;
-    if (use === cycle?.off.at(-1)) cycle.hasCutPower = true;
+    if (isOff) cycle.offCount++;
   }
   return undefined;
 }

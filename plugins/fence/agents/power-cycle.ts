@@ -1,11 +1,12 @@
 import type { Clock } from 'chorale/sdk/engine';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
-import type { AgentWork } from './agents.js';
-import { delayMsOf, switchesOff } from './arguments.js';
+import type { AgentResult, AgentWork } from './agents.js';
+import { delayMsOf, isVouched, switchesOff } from './arguments.js';
 import { OPENING_ACTIONS, isFabric, methodActionOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, hasStatus } from './metadata.js';
 import { portStateOf } from './output.js';
+import { addressOf } from './plugs.js';
 
 /** A daemon that stops waits for this answer. */
 const STATUS_TIMEOUT_MS = 20_000;
@@ -14,9 +15,11 @@ const STATUS_TIMEOUT_MS = 20_000;
 export interface PowerCycle {
   readonly off: readonly DeviceUse[];
   readonly on: readonly DeviceUse[];
-  /** All `off` lines have succeeded. */
-  hasCutPower: boolean;
+  /** The number of `off` lines that have succeeded. */
+  offCount: number;
 }
+
+export const hasCutPower = ({ off, offCount }: PowerCycle): boolean => offCount === off.length;
 
 /** Undefined if the method leaves the machine off, or does not switch its power. */
 export function powerCycleOf({ uses }: Method, node: ConfiguredNode, inventory: Inventory): PowerCycle | undefined {
@@ -30,14 +33,21 @@ export function powerCycleOf({ uses }: Method, node: ConfiguredNode, inventory: 
   const isPower = (use: DeviceUse): boolean =>
     on.some(({ device }) => device === use.device) || !isFabric(use, node, inventory.knownMetadata(use.device));
   const off = switching.slice(0, switching.indexOf(on.at(-1)!) + 1).filter((use) => switchesOff(use) && isPower(use));
-  return off.length === 0 ? undefined : { off, on, hasCutPower: false };
+  return off.length === 0 ? undefined : { off, on, offCount: 0 };
+}
+
+/** The cycle has several `off` lines before its `on` lines, so it can end with only some of them off. */
+export function hasSeveralSupplies({ off, on }: PowerCycle): boolean {
+  return off.filter((use) => !on.includes(use)).length > 1;
 }
 
 /** Tells the executor whether it may kill an attempt's agent, and the attempt whether it may go on. */
 export class AttemptProgress {
   /** The attempt must end with its present power cycle. */
   isEnding = false;
-  /** The cycles that have begun, and are not known to have switched the machine on. */
+  /** An earlier attempt against this victim has failed. */
+  followsFailure = false;
+  /** The cycles that have begun, and are not known to have switched all supplies on. */
   readonly unfinished = new Set<PowerCycle>();
   /** The errors of `on` lines in a method that has succeeded. */
   readonly powerOnErrors: string[] = [];
@@ -67,29 +77,83 @@ export class AttemptProgress {
   }
 }
 
+/** The later supplies whose devices can be asked before the first one is switched off. */
+function checkableSupplies(cycle: PowerCycle, inventory: Inventory): DeviceUse[] {
+  const later = hasSeveralSupplies(cycle) ? cycle.off.slice(1) : [];
+  return later.filter((use) => hasStatus(inventory.knownMetadata(use.device)) && !isVouched(use));
+}
+
 /**
- * Switches a machine on that an unfinished cycle has left off. Returns the error if it may still be off.
- *
- * Nothing is switched while one supply is on. Another node may be between the `off` lines of the two supplies, and would then count
- * a machine as fenced that has never lost its power.
+ * Returns the error if the device of a later supply does not answer. That device may have no power itself, and each attempt would
+ * then reboot the machine through its first supply, and still fail.
  */
-export function* restorePower(
+export function* checkSupplies(
   cycle: PowerCycle,
   nodeName: string,
   inventory: Inventory,
-  isUrgent: boolean,
 ): AgentWork<string | undefined> {
-  for (const use of cycle.off) {
-    if (!hasStatus(inventory.knownMetadata(use.device))) return undefined;
-    const result = yield { use, nodeName, action: 'status', isUrgent, timeoutMs: STATUS_TIMEOUT_MS };
-    if (portStateOf(result) === 'on') return undefined;
-    if (portStateOf(result) === undefined && !cycle.hasCutPower) return result.text;
+  for (const use of checkableSupplies(cycle, inventory)) {
+    const result = yield { use, nodeName, action: 'status', isUrgent: true };
+    if (portStateOf(result) === undefined) return result.text;
   }
-  let error: string | undefined;
+  return undefined;
+}
+
+/** Switches the supplies on again that precede a failed `off`, provided that `checkSupplies` keeps further attempts from them. */
+export function* rollBack(cycle: PowerCycle, nodeName: string, inventory: Inventory): AgentWork<void> {
+  if (!checkableSupplies(cycle, inventory).includes(cycle.off[cycle.offCount]!)) return;
+  const devices = cycle.off.slice(0, cycle.offCount).map(addressOf);
   for (const use of cycle.on) {
-    const action = actionFor('on', inventory.knownMetadata(use.device));
-    const result = action === undefined ? undefined : yield { use, nodeName, action, isUrgent };
-    if (result?.exitCode !== 0) error ??= result?.text;
+    const action = onActionOf(use, inventory);
+    if (action !== undefined && devices.includes(addressOf(use))) yield { use, nodeName, action, isUrgent: true };
   }
+}
+
+interface RestoreOptions {
+  readonly nodeName: string;
+  readonly isUrgent: boolean;
+  /** No node can be fencing the machine: this one is quorate, and the machine is no victim. */
+  readonly isExclusive: boolean;
+  switched(): void;
+}
+
+/**
+ * Switches on what an unfinished cycle has left off. Returns the error if a supply may still be off.
+ *
+ * One of several supplies is switched only if the machine has lost them all, or with `isExclusive`. Another node could otherwise be
+ * between its `off` lines, and would count a machine as fenced that has never lost its power.
+ */
+export function* restorePower(
+  cycle: PowerCycle,
+  inventory: Inventory,
+  { nodeName, isUrgent, isExclusive, switched }: RestoreOptions,
+): AgentWork<string | undefined> {
+  const states: ('on' | 'off' | undefined)[] = [];
+  let statusError: string | undefined;
+  for (const use of cycle.off) {
+    const result = hasStatus(inventory.knownMetadata(use.device))
+      ? yield { use, nodeName, action: 'status', isUrgent, timeoutMs: STATUS_TIMEOUT_MS }
+      : undefined;
+    states.push(result && portStateOf(result));
+    if (states.at(-1) === undefined) statusError ??= result?.text;
+  }
+  if (states.every((state) => state === 'on')) return undefined;
+  const hasLostPower = states.every((state) => state === 'off' || (state === undefined && hasCutPower(cycle)));
+  if (!hasLostPower && statusError !== undefined && !states.includes('off')) return statusError;
+  if (!hasLostPower && hasSeveralSupplies(cycle) && !isExclusive)
+    return statusError ?? 'a single supply is not switched on while another node may be fencing the machine';
+  const results: AgentResult[] = [];
+  for (const use of cycle.on) {
+    const action = onActionOf(use, inventory);
+    if (action !== undefined) results.push(yield { use, nodeName, action, isUrgent });
+  }
+  const error = results.find(({ exitCode }) => exitCode !== 0)?.text;
+  if (error === undefined && results.length > 0) switched();
   return error;
+}
+
+/** An agent that declares no actions might reboot at any call, so it gets `on` only from a line that says so. */
+function onActionOf(use: DeviceUse, inventory: Inventory): string | undefined {
+  const metadata = inventory.knownMetadata(use.device);
+  return metadata?.actions.length || !switchesOff(use) ? actionFor('on', metadata) : undefined;
 }

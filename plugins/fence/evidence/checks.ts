@@ -16,14 +16,13 @@ const VERIFY_TIMEOUT_MS = 5000;
 /** Waits until a method may begin. It returns an error if the method is to be skipped. */
 export type MethodGate = (method: Method, nodeName: string) => AgentWork<string | undefined>;
 
-/** Passes the gate, and asks for missing evidence. Returns the error if the method must not run. */
+/** Passes the gate, and asks for missing evidence. The agents' metadata must have been read. Returns the error if the method must not run. */
 export function* admitMethod(
   method: Method,
   node: ConfiguredNode,
   inventory: Inventory,
   gate?: MethodGate,
 ): AgentWork<string | undefined> {
-  for (const { device } of method.uses) yield* inventory.metadataOf(device);
   const refusal = (): string | undefined => {
     const { evidence, text } = verdictOf(method, node, inventory);
     return evidence === 'none' || evidence === 'pending' ? text : undefined;

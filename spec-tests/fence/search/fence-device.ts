@@ -2,6 +2,7 @@ import type { CapabilityUser, Processes } from 'chorale/sdk';
 import { SimulatedProcesses } from 'chorale/testing';
 import type { SimulatedProcess } from 'chorale/testing';
 import { switchesOf } from './configuration.js';
+import type { Daemon } from './daemon.js';
 import type { Host } from './host.js';
 import type { World } from './world.js';
 
@@ -42,13 +43,16 @@ export class FenceDevice {
         const { action, port, ip } = Object.fromEntries(lines);
         const target = this.world.hosts.find(({ id }) => `${id}` === port);
         const hadLease = host.isQuorate && host.ring.length > 1 && this.world.setting.hasLeases;
+        const witnesses = host.ring.flatMap((one) =>
+          one.isRunning && one.reaches(host) && one.ring.includes(host) ? one.daemon! : [],
+        );
         const send = (delayMs: number, [first, ...rest]: readonly string[]): void => {
           const expiresAt = this.world.now + delayMs + SESSION_MS;
           after(delayMs, () => {
             if (!agent.running || isKilled) return;
             // The process helper kills the programs of a node whose lease has expired.
             if (hadLease && !host.isQuorate && !exempt.includes(command.name!)) return agent.signal('SIGKILL');
-            const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target);
+            const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target, witnesses);
             if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
             if (exitCode === 0 && rest.length > 0) send(POWER_WAIT_MS, rest);
             else agent.exit(exitCode);
@@ -81,7 +85,13 @@ export class FenceDevice {
   }
 
   /** Returns the agent's exit code. */
-  private act(action: string, device: string, from: Host, target: Host | undefined): number {
+  private act(
+    action: string,
+    device: string,
+    from: Host,
+    target: Host | undefined,
+    witnesses: readonly Daemon[],
+  ): number {
     const { world, isFabric } = this;
     if (!this.works(from, target)) return FAILED;
     if (action === 'monitor') return 0;
@@ -90,7 +100,7 @@ export class FenceDevice {
       return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
     world.note(`n${from.id} sends "${action}" for n${target.id}`);
     if (action === 'on') this.switchOn(device, target);
-    else this.switchOff(device, from, target);
+    else this.switchOff(device, from, target, witnesses);
     return 0;
   }
 
@@ -101,7 +111,7 @@ export class FenceDevice {
     else if (target.switchedOff !== undefined) target.boot();
   }
 
-  private switchOff(device: string, by: Host, target: Host): void {
+  private switchOff(device: string, by: Host, target: Host, witnesses: readonly Daemon[]): void {
     const { observer, setting } = this.world;
     if (!this.isFabric && target.offOutlets.add(device).size < switchesOf(setting).length) return;
     observer.fencing(target, by);
@@ -109,7 +119,7 @@ export class FenceDevice {
     if (this.isFabric) target.isPortOpen = false;
     else if (target.hasPower) {
       target.powerOff();
-      target.switchedOff = { by, daemon: by.daemon! };
+      target.switchedOff = { by, daemon: by.daemon!, witnesses };
     }
   }
 }

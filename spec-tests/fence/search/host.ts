@@ -25,8 +25,10 @@ export class Host {
   hasPower = false;
   /** The power switches on which its outlet is off. */
   readonly offOutlets = new Set<string>();
-  /** The host works, and has no power only because of these outlets. `hasFailed`: an agent has failed since. */
-  switchedOff: { readonly by: Host; readonly daemon: Daemon; hasFailed?: true } | undefined;
+  /** The host works, and has no power only because of these outlets. `witnesses`: the executor's ring. `hasFailed`: an agent has failed since. */
+  switchedOff:
+    | { readonly by: Host; readonly daemon: Daemon; readonly witnesses: readonly Daemon[]; hasFailed?: true }
+    | undefined;
   /** It has fenced another host, and has been on no ring with another since. */
   hasFencedPeer = false;
   isBooting = false;

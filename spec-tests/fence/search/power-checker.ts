@@ -78,9 +78,10 @@ export class PowerChecker {
 
   sample(host: Host): void {
     const { now } = this.world;
-    if (!this.canBeSwitchedOn(host)) this.owedSince.delete(host);
+    const isOrphaned = this.isOrphaned(host);
+    if (!this.canBeSwitchedOn(host) && !isOrphaned) this.owedSince.delete(host);
     else if (!this.owedSince.has(host)) this.owedSince.set(host, now);
-    else if (now > this.owedSince.get(host)! + POWER_ON_MS)
+    else if (now > this.owedSince.get(host)! + (isOrphaned ? 2 : 1) * POWER_ON_MS)
       this.violate(Property.ENDS_ON, `n${host.switchedOff!.by.id} leaves n${host.id} off`);
   }
 
@@ -97,6 +98,16 @@ export class PowerChecker {
     if (host.switchedOff === undefined || setting.method === 'off') return false;
     const { by, daemon } = host.switchedOff;
     return by.daemon === daemon && !daemon.isReleased && by.isRunning && fenceDevice.works(by, host);
+  }
+
+  /** The executor has crashed in the cycle, and a member of its ring reaches the device. */
+  private isOrphaned(host: Host): boolean {
+    const { setting, fenceDevice, hosts } = this.world;
+    if (host.switchedOff === undefined || setting.method === 'off') return false;
+    const { by, daemon, witnesses, hasFailed } = host.switchedOff;
+    if (by.daemon === daemon || daemon.isReleased || hasFailed) return false;
+    const knows = (one: Host): boolean => witnesses.includes(one.daemon!) && !one.daemon!.isReleased;
+    return hosts.some((one) => one.takesCommands && knows(one) && fenceDevice.works(one, host));
   }
 
   /** A silence is long if a ring without leases might not have waited for its end. */

@@ -22,6 +22,8 @@ export const POWER_HISTORIES = {
   'a reboot that costs quorum ends with the node on': 'majority 3 reboot amf 20 1 leases: stop 3 3000, fence 1 settle',
   'dual supplies come on again without quorum': 'majority 3 dual amf 20 1 leases: fence 3 50, power 2 settle',
   'an executor that is stopped finishes its reboot': 'majority 5 reboot amf 20 1: fence 5 1000, stop 1 settle',
+  'a node without quorum completes the reboot of an executor that has crashed':
+    'majority 3 reboot amf 20 1: fence 3 2000, power 1 settle',
   'a node is switched on when its device works again':
     'majority 3 reboot amf 20 1: stop 3 3000, fence 1 2000, break 1 10000, heal 1 settle',
   'the vote of a node that is being switched off fences no other':
@@ -39,6 +41,11 @@ export const REGRESSIONS: readonly Regression[] = [
   {
     name: 'one node of such a pair starts alone after a power cut of both, also after an earlier fencing',
     history: 'cman_pair 2 reboot rgmanager 20 1: hang 2 settle, power 1 5, power 2 5, start 1 settle',
+    owner: 1,
+  },
+  {
+    name: 'the next daemon of an executor that has crashed completes its reboot',
+    history: 'two_node 2 reboot amf 20 1: fence 2 2000, power 1 5, start 1 45000',
     owner: 1,
   },
   {
