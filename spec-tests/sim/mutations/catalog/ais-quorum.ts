@@ -15,9 +15,14 @@ export const aisQuorumMutations: readonly Mutation[] = [
   ]),
   mutation('early-reply', 'a reply waits for a quorate ring', GATE, 'this.engine.clients.hold();', ''),
   mutation('stale-ring', 'a ring waits for later changes', GATE, 'nodesWithLaterState(hellos, members)', '[]'),
-  mutation('always-merges', 'a node that was left out joins', 'memory-mode.ts', 'this.transfer.considerRejoin();', '', [
-    'AIS quorum: a node that',
-  ]),
+  mutation(
+    'always-merges',
+    'a node that was left out joins',
+    'transfer/ring-transfer.ts',
+    '= mayRejoin ?',
+    '= false ?',
+    ['AIS quorum: a node that'],
+  ),
   stale('left-out-writes', 'a node that was left out writes nothing', STALE, 'this.hasMissedRing = true', 'return'),
   stale('queued-write', 'a queued write is not retransmitted', 'memory-mode.ts', 'fn === Fn.OPERATION &&', 'false &&'),
   stale('former-holder-writes', 'a process that has lost a lock writes nothing', STALE, 'client.pid === pid', 'false'),
