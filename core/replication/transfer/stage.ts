@@ -8,7 +8,7 @@ import type { SnapshotDelta } from '../snapshot-delta.js';
 /** The result of a step of a catch-up: continue at once, or wait for the next message. */
 export type Step = 'more' | 'wait';
 
-/** What has arrived of one lineage's state. It is kept apart from the engine's state, so that an interrupted transfer leaves no trace. */
+/** The received part of one lineage's state. It is kept apart from the engine's state, so that an interrupted transfer leaves no trace. */
 export class Stage<S> {
   readonly deadlines: Deadline[] = [];
   /** Set if the sender lists its blocks, and sends only those that a member lacks. Otherwise it sends its whole snapshot. */
