@@ -97,7 +97,14 @@ export function withoutKey(config: ClusterConfig): ClusterConfig {
     );
     return settings.length === 0 ? service : { ...service, settings: Object.fromEntries(settings) };
   });
-  return withoutInlineKey({ ...config, entries, services, ...(config.serviceSettings && { serviceSettings: {} }) });
+  // The names of a service's settings decide whether the node runs its effects, so a replay needs those.
+  const serviceSettings = Object.fromEntries(
+    Object.entries(config.serviceSettings ?? {}).map(([service, values]) => [
+      service,
+      Object.fromEntries(Object.keys(values).map((key) => [key, ''])),
+    ]),
+  );
+  return withoutInlineKey({ ...config, entries, services, ...(config.serviceSettings && { serviceSettings }) });
 }
 
 function withoutInlineKey(config: ClusterConfig): ClusterConfig {

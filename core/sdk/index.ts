@@ -17,8 +17,8 @@ export * from './engine/index.js';
 export * from '../client/library.js';
 export { ContainerModule, inject, injectable, postConstruct, preDestroy } from '../host/container.js';
 
-export { defineEffect } from '../coordination/protocol/effect.js';
-export type { Effect, EffectContext, EffectLimits } from '../coordination/protocol/effect.js';
+export { PermanentError, defineEffect } from '../coordination/protocol/effect.js';
+export type { Effect, EffectContext, EffectLimits, StoredResult } from '../coordination/protocol/effect.js';
 export { defineService } from '../coordination/defined/define.js';
 export type { Service } from '../coordination/defined/define.js';
 export type {

@@ -1,4 +1,4 @@
-import { defineEffect, defineService } from 'chorale/sdk';
+import { PermanentError, defineEffect, defineService } from 'chorale/sdk';
 
 export interface Order {
   readonly cents: number;
@@ -9,7 +9,8 @@ export interface Order {
 const charge = defineEffect({
   concurrency: 32,
   timeoutMs: 5000,
-  attempts: 20,
+  attempts: Infinity,
+  maxBackoffMs: 60_000,
   async run({ id, settings, signal }, order: string, cents: number) {
     const response = await fetch(`${settings['payment_url']}/charges`, {
       method: 'POST',
@@ -18,15 +19,16 @@ const charge = defineEffect({
       signal,
     });
     const text = await response.text();
-    // A refusal is a result. An error is tried again.
-    if (response.status === 402) return null;
+    // A refusal is final. Any other error is tried again.
+    if (response.status === 402) throw new PermanentError(text);
     if (!response.ok) throw new Error(`the payment API has answered ${response.status} ${text}`);
     return text;
   },
   done({ state }, receipt, order, cents) {
-    state.set(`order/${order}`, receipt === null ? { cents, status: 'declined' } : { cents, status: 'paid', receipt });
-    if (receipt !== null) state.set('revenue', (state.get('revenue') ?? 0) + cents);
+    state.set(`order/${order}`, { cents, status: 'paid', receipt });
+    state.set('revenue', (state.get('revenue') ?? 0) + cents);
   },
+  failed: ({ state }, _error, order, cents) => state.set(`order/${order}`, { cents, status: 'declined' }),
 });
 
 export default defineService({

@@ -5,6 +5,7 @@ import { REQUEST_METRICS } from '../../core/monitoring/http/metrics/request-metr
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { BUDGET_METRICS } from '../../core/coordination/budget/monitoring.js';
+import { TIMER_METRICS } from '../../core/coordination/defined/timer-metrics.js';
 import { USAGE_METRICS } from '../../core/coordination/defined/usage.js';
 import { jobsMetric } from '../../core/coordination/engine/queues/monitoring.js';
 import { RINGS_METRICS } from '../../core/rings/daemon/metrics.js';
@@ -21,7 +22,7 @@ export const ALL_METRICS = [
   ...RINGS_METRICS,
   ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
   ...ofService('coordination', [jobsMetric, ...BUDGET_METRICS]),
-  ...ofService('myservice', [...USAGE_METRICS, ...BUDGET_METRICS]),
+  ...ofService('myservice', [...USAGE_METRICS, ...TIMER_METRICS, ...BUDGET_METRICS]),
   ...ofService('maintenance', maintenance.metrics!),
   ...ofService('fence', fence.metrics!),
   ...ofService('amf', amf.metrics!),

@@ -56,6 +56,9 @@ describe('chorale service call, keys and timers', () => {
     const [timer] = JSON.parse(await output('timers', 'seats', 'A', '--json')) as [{ remainingMs: number }];
     expect(timer).to.deep.include({ key: 'A7', handler: 'release', args: ['A7'], state: 'pending', attempts: 0 });
     expect(timer.remainingMs).to.be.within(400_000, 600_000);
+    expect(await output('timers', 'seats', '--state', 'failed,due', '-n', '1')).to.match(/^spoilt .* age \d+ \w+\n$/);
+    expect(await output('retry', 'seats', '--state', 'pending,failed')).to.include('1 timer started again');
+    expect(await output('drop', 'seats', '--prefix', 'sp')).to.include('1 timer removed');
   });
 
   it('explains each mistake, with its exit code', async () => {

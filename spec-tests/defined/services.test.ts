@@ -223,14 +223,13 @@ describe('defineService', () => {
     expect(warnings()).to.include('version 2 lacks the handler test.expire of 2 timers');
     expect(await done(cluster.failedTimers('test').drop(['a'])), 'a pending timer').to.equal(0);
     await simulated.run(25_000);
-    expect(warnings()).to.include('2 timers failed');
-    expect(await done(cluster.failedTimers('test').drop(['b', 'c']))).to.equal(1);
+    expect(warnings()).to.include('of 2 timers').and.not.include('failed');
     const migrate: ServiceDefinition['migrate'] = ({ timers }) => {
-      for (const { key, delayMs, args } of timers.list()) timers.start(key, delayMs, 'reclaim', ...args);
+      for (const { key, args } of timers.list()) timers.start(key, 0, 'reclaim', ...args);
     };
     host.restart('test', defineService({ ...renamed, version: 3, migrate }));
     await simulated.run(1000);
-    expect([await done(client.keys()), warnings()]).to.deep.equal([['a'], '']);
+    expect([await done(client.keys()), warnings()]).to.deep.equal([['a', 'b'], '']);
   });
 
   it('applies a migration of many pieces at one revision, also in a replay', async () => {

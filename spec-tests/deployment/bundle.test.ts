@@ -28,6 +28,12 @@ describe('the bundle of a service', () => {
     expect(await plain('a.cjs', script)).to.include({ name: 'a' });
   });
 
+  it('warns of __filename only if the code depends on it', async () => {
+    const usesOf = async (text: string) => (await bundleService(write('place.cjs', `exports.a = ${text};`))).fileUses;
+    expect(await usesOf("typeof __filename !== 'undefined' ? __filename : undefined")).to.deep.equal([]);
+    expect(await usesOf('__filename')).to.have.length(1);
+  });
+
   it('says when it needs esbuild, and where a syntax error is', async () => {
     await assert.rejects(plain('a.js', `import 'zod';\n${MODULE}`), /"zod" is not in the bundle.*esbuild/);
     expect(() => withoutBundler('a.ts', MODULE)).to.throw('npm install esbuild');

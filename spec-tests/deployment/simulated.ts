@@ -1,6 +1,7 @@
 import { connect } from 'chorale';
 import type { Cluster } from 'chorale';
 import { defineService } from 'chorale/sdk';
+import type { Service } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { DEPLOYMENT_EFFECTS } from '../../core/coordination/deployment/contract.js';
 import type { DeploymentEffects, DeploymentNode } from '../../core/coordination/deployment/contract.js';
@@ -56,6 +57,7 @@ export class Deployer {
   constructor(
     private readonly cluster: () => SimulatedCluster,
     private readonly seed: number,
+    private readonly compile: (source: Source) => Service = serviceOf,
   ) {}
 
   get sim(): SimulatedCluster {
@@ -113,7 +115,7 @@ export class Deployer {
     const sourceOf = (chunks: readonly Uint8Array[]): Source => JSON.parse(Buffer.concat(chunks).toString());
     const later = (ms: number, done: () => void): void => this.engine(nodeId).context.clock.timer(done).start(ms);
     return {
-      codeOf: (_release, chunks) => serviceOf(sourceOf(chunks))[DEFINITION],
+      codeOf: (_release, chunks) => this.compile(sourceOf(chunks))[DEFINITION],
       tryImport: (_release, chunks, done) => {
         const isBroken = this.broken.has(nodeId) || sourceOf(chunks).brokenOn?.includes(nodeId);
         later(IMPORT_MS * nodeId, () => done(isBroken ? 'it is broken' : undefined));

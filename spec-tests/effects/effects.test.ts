@@ -99,6 +99,29 @@ describe('an effect', () => {
     });
   }
 
+  it('does not run again because done has ended its thread', async () => {
+    let exits = 1;
+    await form(shop({ run: async () => 'receipt', done: keep, backoffMs: 10 }), {
+      handlerFaults: ({ handler }) => (handler.endsWith('.done') && exits-- > 0 ? 'exit' : 0),
+    });
+    await call('start');
+    expect([await call('outcome'), runs.length]).to.deep.equal([['receipt'], 1]);
+  });
+
+  it('has timed out if it returns because of its signal', async () => {
+    const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(null)));
+    await form(shop({ run, done: keep, timeoutMs: 100, attempts: 1 }));
+    await call('start');
+    expect((await failed())[0]!.error).to.include('TimeoutError');
+  });
+
+  it('stores the causes of an error that has no message', async () => {
+    const cause = new AggregateError([new Error('refused by ::1'), { code: 7 }]);
+    await form(shop({ run: () => Promise.reject(new TypeError('fetch failed', { cause })), attempts: 1 }));
+    await call('start');
+    expect((await failed())[0]!.error).to.equal('TypeError: fetch failed (refused by ::1; {"code":7})');
+  });
+
   it('is aborted by timers.stop, and its result does not count', async () => {
     await form(
       shop({ run: ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(1))), done: keep }),

@@ -20,7 +20,21 @@ export const inferred = defineService({
   },
 });
 
+export const dated = defineEffect({
+  run: async () => ({ rows: [{ at: new Date(), bytes: 1 }] }),
+  done: ({ state }, { rows }) => rows.forEach(({ at, bytes }) => state.set(at.trim(), bytes.toFixed())),
+});
+
+export function generic<Result>(run: () => Promise<Result>, take: (result: Result) => void) {
+  return [
+    defineEffect({ run, done: (_, result) => take(result) }),
+    defineEffect({ run, done: (_, result: Result) => take(result) }),
+  ];
+}
+
 export const mistakes = [
+  // @ts-expect-error -- a Date arrives as a string
+  defineEffect({ run: async () => ({ at: new Date() }), done: (_, { at }) => at.getTime() }),
   // @ts-expect-error -- a misspelt effect
   defineService({ name, changes: { a: ({ timers }) => timers.start('', 0, 'c') }, effects: { b: async () => 1 } }),
   // @ts-expect-error -- an effect has no state

@@ -5,7 +5,7 @@ import type { TakeOptions, WaitOptions } from 'chorale';
 import type { WriteVectorElement, WriteVectorInput } from 'chorale/ckpt';
 import type { MsgMessage, MsgMessageInput } from 'chorale/msg';
 import type { Bytes, LibraryOptions } from 'chorale/sdk/library';
-import type { ChoraleNode, LibraryBindings } from 'chorale/sdk';
+import type { ChoraleNode, LibraryBindings, StoredResult } from 'chorale/sdk';
 import type { Ring } from '../../core/base/ring.js';
 import type { CmapInput, CmapTypes } from '../../core/client/cmap/values.js';
 import type { ConnectOptions } from '../../core/client/connect.js';
@@ -39,6 +39,9 @@ export type Proofs =
       ChoraleNode['hub']['queue']
     >;
 
+/** Compiles only if generic code still gets an effect's result with its own type. */
+export const keepsResult = <Result>(stored: StoredResult<Result>): Result => stored;
+
 /** Types of arguments that were replaced by one that accepts more. */
 const WIDER: Readonly<Record<string, string>> = {
   '?{ readonly instance?: string | undefined; readonly path?: string | undefined; }': '?DaemonAddress',
@@ -51,6 +54,8 @@ const WIDER: Readonly<Record<string, string>> = {
   Uint8Array: 'Bytes',
   CmapClient: 'CmapClient | ObjectStore',
   "?Pick<WaitOptions, 'signal'>": '?TakeOptions',
+  // They differ only for a result with a Date, which no release has passed to `done`.
+  'NoInfer<Result>': 'NoInfer<StoredResult<Result>>',
   MsgMessage: 'MsgMessageInput',
   WriteVectorElement: 'WriteVectorInput',
 };

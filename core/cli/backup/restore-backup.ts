@@ -61,7 +61,9 @@ export async function openBackup(name: string, say: (line: string) => void) {
     const restored = await restoreBackup({ file, stateDir, nodeId, replace: false, progress: progressOf(say) });
     const names = restored.services.map(({ service }) => service);
     say(`Restored the backup of ${printable(restored.takenAt)}: ${names.join(', ')}.`);
-    const except = names.includes(DEPLOYMENTS) ? ' Deployed services need none.' : '';
+    const except = names.includes(DEPLOYMENTS)
+      ? ' Deployed services need none. Effects wait until their "service_settings" are pushed too.'
+      : '';
     if (names.some((name) => name !== 'coordination' && name !== DEPLOYMENTS && !DURABLE_PLUGINS.has(name)))
       say(`Before other hosts join, add the "service" sections of its plugins with "chorale config push".${except}`);
     return names.map((name) => join(stateDir, diskDirectoryOf(name, nodeId)));

@@ -22,6 +22,8 @@ export interface Bundle {
 export const REQUIRE = `globalThis.require ??= process.getBuiltinModule('module').createRequire(import.meta['url']);`;
 const MAX_MESSAGES = 10;
 const OWN_PLACE = /\bimport\.meta\.(?:url|dirname|filename|resolve)\b|(?<![\w$.'"])__(?:dirname|filename)\b/;
+/** Code that tests for the name first, as undici does, is prepared for a bundle. */
+const GUARDED_USE = /\btypeof (__(?:dirname|filename)) (?:!==? ['"]undefined['"]|===? ['"]string['"]) (?:\?|&&) \1\b/g;
 
 /** Bundles a service with its dependencies, for tests, `chorale dev` and deployments alike. Rejects with a CommandError. */
 export async function bundleService(named: string): Promise<Bundle> {
@@ -90,7 +92,7 @@ function fileUsesIn(code: string, sources: readonly string[]): string[] {
   let source = sources[0]!;
   for (const line of code.split('\n')) {
     if (line.startsWith('// ') && sources.includes(line.slice(3))) source = line.slice(3);
-    const use = /^\s*(\/\/|\/?\*)/.test(line) ? undefined : OWN_PLACE.exec(line)?.[0];
+    const use = /^\s*(\/\/|\/?\*)/.test(line) ? undefined : OWN_PLACE.exec(line.replace(GUARDED_USE, ''))?.[0];
     if (use !== undefined) uses.set(source, use);
   }
   const remedy = 'import the data, or load the service from files';

@@ -99,5 +99,6 @@ function report({ io }: Context, options: JsonOption, { service, release, nodes,
   const text = release
     ? `Service ${service} serves ${describeRelease(release)} on ${nodeList(nodes)}.`
     : `Service ${service} and its state are deleted on ${nodeList(nodes)}.`;
+  if (options.json) for (const note of notes) if (note.startsWith('Warning: ')) io.err(note);
   done(io, options, [text, ...notes].join('\n'), { service, ...release, nodes });
 }

@@ -1,34 +1,13 @@
 import { printable } from '../../base/printable.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { failed, usage } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
-import { done, show, withExamples, withJson } from '../../command/options.js';
+import { show, withExamples, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
-import type { FailedTimers } from '../client/failed-timers.js';
 import { addDeployment } from './deploy.js';
 import { addCall } from './service-call.js';
 import { addContents } from './service-contents.js';
 import { addList } from './service-list.js';
+import { addRepairs } from './timer-repairs.js';
 import { withDefinedService } from './with-service.js';
-
-const REPAIRS = [
-  [
-    'retry',
-    'run failed timers again',
-    'Runs timers that were set aside now, with a new count of attempts. A key may also name a timer that has failed and has attempts left.',
-    'started again',
-  ],
-  [
-    'drop',
-    'remove failed timers',
-    'Removes timers that were set aside. A key may also name a timer that has failed and has attempts left.',
-    'removed',
-  ],
-] as const;
-
-function withTimers<T>(choice: DaemonChoice, name: string, work: (timers: FailedTimers) => Promise<T>): Promise<T> {
-  return withDefinedService(choice, name, (cluster) => work(cluster.failedTimers(name)));
-}
 
 /** `chorale service`. */
 export const serviceFamily: CommandFamily = (program, context) => {
@@ -48,8 +27,9 @@ export const serviceFamily: CommandFamily = (program, context) => {
     ],
     [
       'Look at the timers that were set aside, and try them again:',
-      ['chorale service failed seats', 'chorale service retry seats --all'],
+      ['chorale service timers seats --state failed', 'chorale service retry seats --state failed'],
     ],
+    ['Cancel pending work:', ['chorale service drop mail --prefix newsletter/']],
   ]);
   addDeployment(service, context);
   addList(service, context);
@@ -60,30 +40,12 @@ export const serviceFamily: CommandFamily = (program, context) => {
     .description('Lists the timers that have no attempt left, each with its handler and the error of its last attempt.')
     .argument('<service>', 'the name of the service')
     .action(async (name: string, options: JsonOption) => {
-      const timers = await withTimers(daemon(), name, (timers) => timers.list());
+      const timers = await withDefinedService(daemon(), name, (cluster) => cluster.failedTimers(name).list());
       const lines = (): string[] =>
         timers.map(({ key, handler, attempts, error }) =>
           printable(`${key}  ${handler}  attempt ${attempts}: ${error}`),
         );
       show(io, options, timers, () => lines().join('\n') || 'no failed timers');
     });
-  for (const [action, summary, description, result] of REPAIRS) {
-    withJson(service.command(action))
-      .summary(summary)
-      .description(description)
-      .argument('<service>', 'the name of the service')
-      .argument('[key]', 'the key of a timer that has failed at least once')
-      .option('--all', 'all timers of the service that were set aside')
-      .action(async (name: string, key: string | undefined, options: JsonOption & { all?: true }) => {
-        if ((key === undefined) === (options.all === undefined)) throw usage('give either the key of a timer or --all');
-        const keys = key === undefined ? 'all' : [key];
-        const count = await withTimers(daemon(), name, (timers) => timers[action](keys));
-        if (count === 0 && key !== undefined)
-          throw failed(
-            printable(`service ${name} has no failed timer "${key}": see "chorale service timers ${name}"`),
-            'NOT_FOUND',
-          );
-        done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });
-      });
-  }
+  addRepairs(service, context);
 };

@@ -107,12 +107,13 @@ export class Applier {
     const now = this.host.context.clock.now();
     if (now - this.timerLoggedAt < TIMER_LOG_MS) return;
     this.timerLoggedAt = now;
+    const node = timer.history?.failedOn.at(-1);
     const next = hasFailed(timer)
       ? `is kept; see "chorale service failed ${this.host.name}"`
       : `runs again in ${timer.delayMs} ms`;
     this.host.context.log.log(
       'warning',
-      `A timer of ${this.host.name}.${timer.name} has failed in attempt ${timer.attempts!}, and ${next}: ${timer.error!}`,
+      `A timer of ${this.host.name}.${timer.name} has failed in attempt ${timer.attempts!}${node ? ` on node ${node}` : ''}, and ${next}: ${timer.error!}`,
     );
   }
 }

@@ -42,9 +42,11 @@ export class CodeAgreement {
     const runners = [this.host.executor.runner, this.host.reads.runner];
     if (code !== this.host.installed) {
       if (loads !== false && runners.filter((runner) => !runner.prepare(code)).length > 0) return;
+      if (!this.host.effectRuns.handover.admits(code)) return;
       this.attempts = new MigrationAttempts(code, false);
       this.replica.setVersion(String(code.version));
     } else if (this.local.servesIn(this.host.current) === false) for (const runner of runners) runner.dropSuccessor();
+    this.host.effectRuns.handover.codeInstalled(next);
     // A bundle that is deployed again gets a new id, and the old one serves until the switch.
     const isKept = this.host.current.header.releases && before?.id && !next.releases.some(({ id }) => id === before.id);
     this.local = isKept ? new LocalCode([...next.releases, before], next.revision) : next;
@@ -69,6 +71,7 @@ export class CodeAgreement {
       RetryRequest.encode({ fingerprint: this.attempts.request(current) }),
       CodeOffer.encode(this.host.isDeployed ? { offer: local.offer(nodeId), ...charter } : {}),
       this.host.budget.announcement,
+      this.host.effectRuns.announcement,
     ]);
   }
 

@@ -20,8 +20,8 @@ export const DEFINED = defineConditions({
     severity: 'warning',
     text: '{warning}',
     notes:
-      'It reads `version … lacks the handler …`. Such [timers](../programming/services.md#timers) are kept as ' +
-      'failed.',
+      'It reads `version … lacks the handler …`. Such [timers](../programming/services.md#timers) wait, and use ' +
+      'no attempt.',
   },
   'defined-timers-retried': {
     severity: 'warning',
@@ -32,6 +32,16 @@ export const DEFINED = defineConditions({
     severity: 'warning',
     text: '{timers} failed, such as one of {example}: see "chorale service failed {name}"',
     notes: 'It lasts while failed [timers](../programming/services.md#timers) are kept.',
+  },
+  'defined-settings-missing': {
+    severity: 'warning',
+    text: 'node {node} runs no effects, because {problem}',
+    notes: 'Other members run the [effects](../programming/effects.md#where-effects-run). If none can, they wait.',
+  },
+  'defined-effects-delayed': {
+    severity: 'warning',
+    text: '{count} effects are due, the next one for {time}: see "chorale service timers {name}"',
+    notes: 'It lasts while an [effect](../programming/effects.md) has waited over five minutes for its first run.',
   },
   'defined-handler-incident': {
     severity: 'warning',

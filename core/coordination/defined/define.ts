@@ -105,6 +105,7 @@ function checkEffect(field: string, effect: unknown): void {
   if (unknown !== undefined) refuse(`${field} has no field "${unknown}"; the fields are ${fields.join(', ')}`);
   for (const kind of EFFECT_HANDLERS) if (effect[kind] !== undefined) checkHandler(`${field}.${kind}`, effect[kind]);
   for (const limit of EFFECT_LIMITS) {
+    if (limit === 'attempts' && effect[limit] === Infinity) continue;
     const wanted = effect[limit] === undefined ? undefined : checkLimit(limit, effect[limit]);
     if (wanted !== undefined) bad(`${field}.${limit}`, effect[limit], wanted);
   }

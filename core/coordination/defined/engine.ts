@@ -22,7 +22,8 @@ import { Piece, Submission } from '../protocol/defined.proto.js';
 import { Applier } from './applier.js';
 import { CodeAgreement, OFFER } from './code-agreement.js';
 import { contentsPage } from './contents.js';
-import { EffectScheduler } from './effects/scheduler.js';
+import type { Queues } from './due-set.js';
+import { EffectRuns } from './effects/runs.js';
 import { environmentOf } from './environment.js';
 import { Executor } from './executor.js';
 import { HandlerLog } from './handler-log.js';
@@ -45,6 +46,8 @@ import { candidatesOf, checkRemainingCode, failureOf, obstacleOf } from './versi
 
 const SUBMIT = ordered(32, Submission, Nothing);
 const PIECE = ordered(33, Piece, Nothing);
+/** Every release ignores it, so it can carry messages that earlier ones do not know. */
+const NO_SUBMISSION: Submission = { executor: 0, owner: '', tag: 0, batch: NO_BYTES };
 /** The time does not go back with a change of executor, unless a clock was wrong by more than this. */
 const MAX_SKEW_MS = 60_000;
 /** A thread's copy of this much takes about 0.1 s. */
@@ -72,7 +75,7 @@ export class DefinedEngine extends SessionEngine {
   observer: { run(handle: () => Transaction): Transaction; applied(revision: number): void } | undefined;
   readonly budget: AgreedBudget;
   readonly incidents: Incidents;
-  readonly effectRuns: EffectScheduler = new EffectScheduler(this);
+  readonly effectRuns: EffectRuns;
   readonly usage = new UsageTable();
   readonly rules = rulesOf(SINCE, () => this.generation);
   readonly agreement: CodeAgreement;
@@ -97,11 +100,13 @@ export class DefinedEngine extends SessionEngine {
     ]);
     this.executor = new Executor(this);
     this.agreement = new CodeAgreement(this, installed, (announcement) => this.command(OFFER, announcement));
+    this.effectRuns = new EffectRuns(this, (effects) => this.command(SUBMIT, { ...NO_SUBMISSION, effects }));
+    this.effectRuns.handover.codeInstalled(this.local);
     this.incidents = new Incidents(this.name, context, (incident) =>
-      this.command(SUBMIT, { executor: 0, owner: '', tag: 0, batch: NO_BYTES, incident }),
+      this.command(SUBMIT, { ...NO_SUBMISSION, incident }),
     );
     this.host.serveRead(DefinedOperations.failedTimers, ({ after }) => ({ timers: this.current.failedTimers(after) }));
-    this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range));
+    this.host.serveRead(DefinedOperations.inspect, (range) => contentsPage(this.host, range, this));
     serveSpellingChoice(this.host, () => this.current.keys);
     this.budget = new AgreedBudget(context, {
       subject: `service ${this.name}`,
@@ -116,6 +121,7 @@ export class DefinedEngine extends SessionEngine {
     this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {
       if (submission.incident !== undefined && node !== this.nodeId) this.incidents.add(submission.incident, node);
+      if (submission.effects !== undefined) this.effectRuns.receive(submission.effects, node);
       if (submission.executor === this.nodeId && this.availability.state !== 'unavailable')
         this.executor.take(submission);
       return LATER;
@@ -159,6 +165,24 @@ export class DefinedEngine extends SessionEngine {
     return this.current.keys;
   }
 
+  get servingState(): 'serving' | 'recovering' | 'unavailable' {
+    return this.replica.isReplaying ? 'recovering' : this.availability.state;
+  }
+
+  get handoverStep(): string | undefined {
+    return this.effectRuns.handover.step;
+  }
+
+  get stopTimeoutMs(): number {
+    return this.effectRuns.handover.timeoutMs;
+  }
+
+  get dueTimers(): Queues {
+    const { current, code } = this;
+    current.due.useCode(this.runsHandlers && code.version === current.header.version ? code : undefined);
+    return current.due.queues(current.keys);
+  }
+
   get mayExecute(): boolean {
     return this.availability.state === 'serving' && !this.replica.isReplaying && this.replica.requests.takesChanges;
   }
@@ -187,7 +211,8 @@ export class DefinedEngine extends SessionEngine {
 
   /** A timer or a migration waits for an executor. */
   get hasDueWork(): boolean {
-    return this.candidates.length > 0 && (this.current.due.size > 0 || this.isMigrating);
+    const hasTimers = this.current.due.size > 0 && (this.dueTimers.ready.size > 0 || this.effectRuns.needsExecutor);
+    return this.candidates.length > 0 && (hasTimers || this.isMigrating);
   }
 
   get isMigrating(): boolean {
@@ -266,6 +291,11 @@ export class DefinedEngine extends SessionEngine {
     );
   }
 
+  /** That node becomes the executor by running the submission. */
+  passOn(submission: Submission, executor: number): void {
+    this.command(SUBMIT, { ...submission, executor });
+  }
+
   takeChanges(end: ClientEnd, batch: Uint8Array, attachment: number): boolean {
     const { submissions } = this;
     if (submissions.isFull) return false;
@@ -280,7 +310,7 @@ export class DefinedEngine extends SessionEngine {
   }
 
   proceed(): void {
-    this.effectRuns.closeOldThreads();
+    this.effectRuns.member.proceed();
     this.executor.wake();
     this.reads.wake();
     this.submissions.expectProgress();
@@ -307,13 +337,14 @@ export class DefinedEngine extends SessionEngine {
     this.candidates = this.fittingMembers;
     this.obstacle = this.candidates.length > 0 ? undefined : obstacleOf(this.name, this.current);
     this.submissions.restart();
+    this.effectRuns.restart(this.participants);
     if (this.obstacle !== before) super.availabilityChanged();
     this.proceed();
   }
 
   migrated(version: number, failure: string): void {
     Object.assign(this.current.header, { version, failure });
-    if (failure === '') this.effectRuns.reset();
+    if (failure === '') this.effectRuns.timersReplaced();
     this.agreement.agree();
     this.agreement.attempts.ended();
     this.reads.reset();
@@ -346,7 +377,7 @@ export class DefinedEngine extends SessionEngine {
     this.applier.stateReplaced();
     this.agreement.stateReplaced();
     this.executor.reset();
-    this.effectRuns.reset();
+    this.effectRuns.timersReplaced();
     super.stateReplaced();
     this.reads.reset();
     this.restart();
@@ -356,7 +387,7 @@ export class DefinedEngine extends SessionEngine {
     super.availabilityChanged();
     if (this.availability.state === 'unavailable') {
       this.executor.dropSubmissions();
-      this.effectRuns.suspend();
+      this.effectRuns.member.suspend();
     }
     if (this.availability.state === 'serving') this.agreement.beganServing();
     this.proceed();
@@ -382,6 +413,6 @@ export class DefinedEngine extends SessionEngine {
 
   private setAuthor(node: number): void {
     if (node !== this.author) this.current.header.author = { node, run: this.participants.get(node)?.run ?? 0 };
-    if (node !== this.nodeId) this.effectRuns.suspend();
+    this.effectRuns.pieceApplied(node);
   }
 }

@@ -83,7 +83,7 @@ export class ExecutorChoice {
     return isLarge && rules.has('lastingExecutor') ? [...this.runs.keys()] : candidates;
   }
 
-  /** A successor would repeat a slow call, a migration or effects. */
+  /** A successor would repeat a slow call or a migration, and beside release 0.6.0 also effects. */
   private get isBusy(): boolean {
     const { current, isMigrating } = this.host;
     return isMigrating || current.header.pieces.length > 0 || current.dueEffects.size > 0;

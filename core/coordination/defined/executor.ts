@@ -10,13 +10,14 @@ import { decodeValue } from '../protocol/values.js';
 import { BatchPlan } from './batch-plan.js';
 import type { Progress } from './batch-plan.js';
 import { Draft } from './draft.js';
+import { withEnd } from './effects/completion.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST, costOf, encodeWrites } from './interpreter.js';
 import { GroupKind } from './jobs.proto.js';
 import type { Group, Task } from './jobs.proto.js';
 import { Runner } from './runner.js';
 import type { JobEnd } from './runner.js';
-import { afterFailure } from './timers.js';
+import { afterFailure, withStart } from './timers.js';
 import { KEY_COST } from './transaction.js';
 
 /** Two of these are well within the time after which a node passes over an executor. */
@@ -91,7 +92,7 @@ export class Executor {
   timerWritten(key: string): void {
     this.draft?.timers.delete(key);
     this.timerVerdicts.delete(key);
-    this.host.effectRuns.drop(key);
+    this.host.effectRuns.timerWritten(key);
     this.givenTimers.delete(key);
   }
 
@@ -138,6 +139,7 @@ export class Executor {
     draft.claim = 0;
     this.runEffects();
     this.failTimers(draft);
+    this.recordSettings(draft);
     if (this.isTimersTurn || inbox.size === 0) this.runTimers(draft);
     if (this.job === undefined) this.runChanges(draft);
     if (this.job === undefined) this.standBy();
@@ -158,14 +160,25 @@ export class Executor {
 
   private get hasDueEffects(): boolean {
     const { host } = this;
-    return host.current.dueEffects.size > 0 && host.isInCharge && !host.isMigrating;
+    return host.effectRuns.needsExecutor && host.isInCharge && !host.isMigrating && !host.effectRuns.substitute;
   }
 
   /** Only the author starts effects, so that their limits hold for the cluster. The first heartbeat makes this node the author. */
   private runEffects(): void {
+    const { substitute } = this.host.effectRuns;
+    if (substitute !== undefined && (this.host.author === this.host.context.nodeId || !this.host.isInCharge))
+      for (const submission of this.inbox) if (this.inbox.delete(submission)) this.host.passOn(submission, substitute);
     if (!this.hasDueEffects) return;
-    if (this.host.author === this.host.context.nodeId) this.host.effectRuns.startDue();
+    if (this.host.author === this.host.context.nodeId) this.host.effectRuns.scheduler.startDue();
     if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);
+  }
+
+  /** This comes before the transactions that start effects, so no backup has an effect without the record. */
+  private recordSettings(draft: Draft): void {
+    const write = this.host.effectRuns.settings.update;
+    if (write === undefined || draft.timers.has(write.key)) return;
+    draft.timers.add(write.key);
+    draft.propose(encodeWrites([write]), { version: this.host.code.version });
   }
 
   private migrate(draft: Draft): void {
@@ -199,21 +212,27 @@ export class Executor {
     if (this.timerVerdicts.size === 0) return;
     const { current, code } = this.host;
     const verdicts = [...this.timerVerdicts].filter(([key]) => !draft.timers.has(key));
-    const writes = verdicts.map(([key, text]) => afterFailure(current.keys.get(key)!, text, code));
+    const writes = verdicts.map(([key, text]) => {
+      const end = this.host.effectRuns.scheduler.ends.get(key);
+      // Without a result, nothing in the timer would keep a run that has returned from being repeated.
+      const isFinal = end?.isFinal || (end?.hasReturned && end.result === undefined);
+      return afterFailure(withStart(withEnd(current.keys.get(key)!, end), draft.time), text, code, isFinal);
+    });
     for (const { key } of writes) draft.timers.add(key);
     if (writes.length > 0) draft.propose(encodeWrites(writes), { version: code.version });
   }
 
   private nextTimers(draft: Draft): Entry[] {
     const { host, suspects } = this;
-    const { due, keys } = host.current;
+    const { keys } = host.current;
+    const { ends } = host.effectRuns.scheduler;
     const timers = [];
     let cost = 0;
-    for (const key of chain(host.effectRuns.ends.keys(), due.queues(keys).ready)) {
+    for (const key of chain(ends.keys(), host.dueTimers.ready)) {
       if (cost >= JOB_COST / 2) break;
       if (draft.timers.has(key)) continue;
       timers.push(keys.get(key)!);
-      cost += costOf(timers.at(-1)!) + (host.effectRuns.ends.get(key)?.result?.length ?? 0);
+      cost += costOf(timers.at(-1)!) + (ends.get(key)?.result?.length ?? 0);
     }
     if (suspects.size === 0) return timers;
     const others = timers.filter(({ value }) => !suspects.has(Invocation.view(value).name));
@@ -227,7 +246,8 @@ export class Executor {
     const timers = this.nextTimers(draft);
     if (timers.length === 0) return;
     const tasks = timers.map(
-      ({ key, value }) => ({ operation: 0, request: value, key, effectEnd: host.effectRuns.ends.get(key) }) as Task,
+      ({ key, value }) =>
+        ({ operation: 0, request: value, key, effectEnd: host.effectRuns.scheduler.ends.get(key) }) as Task,
     );
     const group = { kind: GroupKind.TIMERS, serial: 0, tasks };
     this.givenTimers = new Set(timers.map(({ key }) => key));

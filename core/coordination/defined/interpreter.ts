@@ -7,19 +7,19 @@ import type { Budget, Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { once } from '../idempotency/results.js';
 import type { PreparedChange } from '../idempotency/results.js';
-import { DefinedOperations, HANDLER_FAILED, NO_BYTES, THROWN, hashOf, invocationOf, own } from '../protocol/defined.js';
+import { DefinedOperations, HANDLER_FAILED, NO_BYTES, THROWN, hashOf, own } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
 import { KeyedOperations, RESULT_PREFIX } from '../protocol/idempotency.js';
 import { effectOf } from '../protocol/timer-call.js';
 import { encodeValue } from '../protocol/values.js';
 import { BaseLayer, Layer } from '../store/layer.js';
-import { completeEffect } from './effects/completion.js';
+import { completeEffect, historyOf } from './effects/completion.js';
 import { GroupKind, Job, Outcome } from './jobs.proto.js';
 import type { Caller, EffectEnd, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
 import { appendPages } from './key-copy.js';
 import { parseSettings } from './settings.js';
 import type { Definition } from './thread.js';
-import { TIMER_PREFIX, afterFailure } from './timers.js';
+import { TIMER_PREFIX, afterFailure, withStart } from './timers.js';
 import { KEY_COST, Transaction, errorText } from './transaction.js';
 import type { Input, TransactionHost } from './transaction.js';
 import { UsageTable } from './usage.js';
@@ -181,7 +181,7 @@ export class Interpreter {
     const invocation = Invocation.view(timer.value);
     if (effectOf(invocation) === undefined) {
       const error = this.runTimerHandler(invocation, before);
-      if (error !== undefined) this.write(afterFailure(timer, error, this.code));
+      if (error !== undefined) this.write(afterFailure(withStart(timer, this.job.now), error, this.code));
     } else {
       const kept = completeEffect(this.code, timer, effectEnd, (handler) => this.runTimerHandler(handler, before));
       if (kept !== undefined) this.write(kept);
@@ -196,20 +196,19 @@ export class Interpreter {
     return result instanceof ClusterError ? errorText(result) : undefined;
   }
 
-  private repair({ key, drops }: TimerRepair): TaskResult {
-    const entry = this.draft.get(TIMER_PREFIX + key);
+  private repair({ key, drops, includesPending }: TimerRepair): TaskResult {
+    // The other keys are Chorale's own.
+    const entry = key >= '\x01' ? this.draft.get(TIMER_PREFIX + key) : undefined;
     const timer = entry && Invocation.view(entry.value);
-    // An operator need not wait for the remaining attempts.
-    const isFailed = timer?.attempts !== undefined;
-    if (isFailed) {
-      const again = {
-        ...invocationOf(timer.name, []),
-        args: timer.args,
-        ...(timer.result && { result: timer.result }),
-      };
+    const applies = timer !== undefined && (timer.attempts !== undefined || (drops && includesPending === true));
+    if (applies) {
+      const again = { ...timer, delayMs: 0 };
+      if (effectOf(timer) !== undefined) again.history = { ...historyOf(timer), hasReturned: false };
+      delete again.attempts;
+      delete again.error;
       this.write(new Entry(TIMER_PREFIX + key, drops ? NO_BYTES : Invocation.encode(again), 0));
     }
-    return { error: '', body: encodeValue(isFailed) };
+    return { error: '', body: encodeValue(applies) };
   }
 
   private migrate(invocation: Invocation): GroupResult {

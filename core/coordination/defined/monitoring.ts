@@ -1,18 +1,21 @@
 import { withWarnings } from '../../base/conditions.js';
 import type { Condition } from '../../base/conditions.js';
+import { duration } from '../../base/duration.js';
 import { printable } from '../../base/printable.js';
 import { sum } from '../../base/sum.js';
 import type { PluginList, PluginMonitoring, StatusSection } from '../../host/plugin-monitoring.js';
 import { BUDGET_METRICS, budgetConditions } from '../budget/monitoring.js';
-import { own, timerState } from '../protocol/defined.js';
+import { timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { DEFINED } from './conditions.js';
-import { effectNames } from './effects/definition.js';
 import type { DefinedEngine } from './engine.js';
-import { MIGRATION_KEY, TIMER_PREFIX } from './timers.js';
+import { TIMER_METRICS, effectDelayMs } from './timer-metrics.js';
+import { MIGRATION_KEY, TIMER_PREFIX, hasHandler } from './timers.js';
 import { USAGE_METRICS } from './usage.js';
 import { nodesText } from './versions.js';
+
+const DELAYED_MS = 5 * 60_000;
 
 export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
   const timers: PluginList<DefinedEngine> = {
@@ -32,18 +35,15 @@ export function monitoringOf(name: string): PluginMonitoring<DefinedEngine> {
       }
     },
   };
-  return { status: statusOf, lists: [timers], metrics: [...USAGE_METRICS, ...BUDGET_METRICS] };
+  return { status: statusOf, lists: [timers], metrics: [...USAGE_METRICS, ...TIMER_METRICS, ...BUDGET_METRICS] };
 }
 
 /** Says so if the installed code cannot run some of the timers. */
 export function missingHandlers({ name, current, installed }: DefinedEngine): string | undefined {
-  const effects = effectNames(installed);
-  const missing = [...current.timers.handlers].filter(
-    ([handler]) => own(installed.timers, handler) === undefined && !effects.includes(handler),
-  );
+  const missing = [...current.timers.handlers].filter(([handler]) => !hasHandler(installed, handler));
   if (missing.length === 0) return undefined;
   const handlers = missing.map(([handler, count]) => `${name}.${handler} of ${counted(count)}`).join(', ');
-  return `version ${installed.version} lacks the handler ${handlers}. Such timers are kept as failed: restore the handler, or move them in "migrate"`;
+  return `version ${installed.version} lacks the handler ${handlers}. Such timers wait: restore the handler, or move them in "migrate"`;
 }
 
 function statusOf(engine: DefinedEngine): StatusSection {
@@ -62,14 +62,19 @@ function statusOf(engine: DefinedEngine): StatusSection {
   else if (upgrade.isOutdated)
     conditions.push(DEFINED.raise('defined-code-outdated', { installed: installed.version, version }));
   if (warning !== undefined) conditions.push(DEFINED.raise('defined-timer-handler-missing', { warning }));
-  conditions.push(...timerWarnings(engine), ...incidents.conditions, ...budgetConditions(engine));
+  conditions.push(
+    ...timerWarnings(engine),
+    ...effectWarnings(engine),
+    ...incidents.conditions,
+    ...budgetConditions(engine),
+  );
   return {
     fields: {
       version,
       keys: current.keys.size - Number(current.keys.entries.has(MIGRATION_KEY)),
       ...(!('open' in engine.code) && { handlers: "on the node's own thread, without limits" }),
       ...(engine.code.effects && {
-        effects: `${dueEffects(engine)} due, ${engine.effectRuns.runningCount} running on this node`,
+        effects: `${dueEffects(engine)} due, ${engine.effectRuns.member.runningCount} running on this node`,
       }),
       ...(behind !== '' && !engine.isDeployed && { upgrade: `version ${newest} is missing on ${behind}` }),
     },
@@ -80,7 +85,8 @@ function statusOf(engine: DefinedEngine): StatusSection {
 function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Iterable<Condition> {
   const example = ([key]: Iterable<string>): string => {
     const timer = Invocation.view(keys.get(key!)!.value);
-    return `${name}.${timer.name} (${timer.error!})`;
+    const node = timer.history?.failedOn.at(-1);
+    return `${name}.${timer.name} (${timer.error!})${node ? ` on node ${node}` : ''}`;
   };
   if (timers.retried.size > 0)
     yield DEFINED.raise('defined-timers-retried', {
@@ -92,6 +98,18 @@ function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Ite
       timers: counted(timers.failedCount),
       example: example(timers.failed.from('')),
       name,
+    });
+}
+
+function* effectWarnings(engine: DefinedEngine): Iterable<Condition> {
+  for (const [node, { ability }] of engine.effectRuns.reports)
+    if (ability?.problem) yield DEFINED.raise('defined-settings-missing', { node, problem: ability.problem });
+  const delayMs = effectDelayMs(engine);
+  if (delayMs > DELAYED_MS)
+    yield DEFINED.raise('defined-effects-delayed', {
+      count: dueEffects(engine),
+      time: duration(delayMs),
+      name: engine.name,
     });
 }
 

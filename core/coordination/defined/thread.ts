@@ -37,6 +37,8 @@ export type OpenThread = (code: Pick<ThreadedCode, 'open'>, listener: ThreadList
 /** Runs one encoded `Job` at a time. No event comes from within a method. */
 export interface Thread {
   send(job: Uint8Array): void;
+  /** For a thread with effects: ends it, and reports `died` when its code no longer runs. */
+  kill?(): void;
   close(): void;
 }
 
@@ -51,6 +53,7 @@ export type ThreadEvent =
   | { readonly kind: 'stray'; readonly origin: string; readonly stack: string }
   | { readonly kind: 'warning'; readonly text: string }
   | ({ readonly kind: 'effect-ended'; readonly run: number } & EffectEnd)
+  | { readonly kind: 'effect-exited'; readonly run: number; readonly cause: string }
   | HandlerLine;
 
 export type ThreadListener = (event: ThreadEvent) => void;

@@ -1,10 +1,10 @@
 import { Entry } from '../engine/map/entry.js';
 import { SortedKeys } from '../engine/map/sorted-keys.js';
-import { FAILED_MS, hasFailed } from '../protocol/defined.js';
+import { FAILED_MS, hasFailed, own } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
-import { effectOf } from '../protocol/timer-call.js';
-import { effectLimitsOf } from './effects/definition.js';
+import { EFFECT_PREFIX, effectOf } from '../protocol/timer-call.js';
+import { MAX_BACKOFF_MS, effectLimitsOf } from './effects/definition.js';
 import { limitsOf } from './thread.js';
 import type { Outline } from './thread.js';
 
@@ -12,18 +12,38 @@ import type { Outline } from './thread.js';
 export const TIMER_PREFIX = '\0';
 /** The stored failure of a migration. No handler can see or write this key. */
 export const MIGRATION_KEY = TIMER_PREFIX;
-const MAX_BACKOFF_MS = 3_600_000;
 const MAX_ERROR_LENGTH = 300;
 
+/** @param name as a timer stores it */
+export function hasHandler({ timers, effects }: Outline, name: string): boolean {
+  if (own(timers, name) !== undefined) return true;
+  return name.startsWith(EFFECT_PREFIX) && own(effects, name.slice(EFFECT_PREFIX.length)) !== undefined;
+}
+
+/** An ordinary timer stores its start only when a failure replaces the delay, from which its age follows until then. */
+export function withStart(entry: Entry, now: number): Entry {
+  const timer = Invocation.view(entry.value);
+  if (effectOf(timer) !== undefined) return entry;
+  return new Entry(
+    entry.key,
+    Invocation.encode({ ...timer, startedAt: timer.startedAt ?? Math.max(0, now - timer.delayMs) }),
+    0,
+  );
+}
+
 /** The timer after an attempt that has failed. */
-export function afterFailure({ key, value }: Entry, text: string, code: Outline): Entry {
+export function afterFailure({ key, value }: Entry, text: string, code: Outline, isFinal = false): Entry {
   const { timerAttempts, timerBackoffMs } = limitsOf(code);
   const timer = Invocation.view(value);
   const effect = effectOf(timer);
-  const limits = effect ? effectLimitsOf(code, effect.name) : { attempts: timerAttempts, backoffMs: timerBackoffMs };
+  const limits = effect
+    ? effectLimitsOf(code, effect.name)
+    : { attempts: timerAttempts, backoffMs: timerBackoffMs, maxBackoffMs: MAX_BACKOFF_MS };
   const attempts = (timer.attempts ?? 0) + 1;
   const delayMs =
-    attempts < limits.attempts ? Math.min(limits.backoffMs * 2 ** (attempts - 1), MAX_BACKOFF_MS) : FAILED_MS;
+    attempts < limits.attempts && !isFinal
+      ? Math.min(limits.backoffMs * 2 ** (attempts - 1), limits.maxBackoffMs)
+      : FAILED_MS;
   return new Entry(key, Invocation.encode({ ...timer, attempts, delayMs, error: storableError(text) }), 0);
 }
 

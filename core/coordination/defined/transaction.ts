@@ -30,7 +30,7 @@ import { EFFECT_PREFIX, callOf, effectOf } from '../protocol/timer-call.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
 import { Layer } from '../store/layer.js';
 import { PagedTable } from '../store/table.js';
-import { newEffectId } from './effects/definition.js';
+import { derivedId, newEffectId } from './effects/definition.js';
 import { hideSecrets } from './settings.js';
 import { TIMER_PREFIX } from './timers.js';
 import { checkAgreed } from './versions.js';
@@ -221,17 +221,23 @@ export class Transaction {
     if (typeof handler !== 'string' || (own(timers, handler) ?? own(effects, handler)) === undefined)
       throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers" or "effects"`);
     const timer = { ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) };
-    this.write(TIMER_PREFIX + key, Invocation.encode(own(effects, handler) ? this.asEffect(key, timer) : timer));
+    const { kind, invocation } = this.input;
+    const seed = kind === 'timers' && invocation.seed ? derivedId(invocation.seed, key, handler) : undefined;
+    const stored = own(effects, handler) ? this.asEffect(key, timer, seed) : { ...timer, ...(seed && { seed }) };
+    this.write(TIMER_PREFIX + key, Invocation.encode(stored));
   }
 
-  private asEffect(key: string, timer: Invocation): Invocation {
-    const { kind, keys, voters } = this.input;
+  private asEffect(key: string, timer: Invocation, derived: string | undefined): Invocation {
+    const { kind, keys, voters, now } = this.input;
     const name = EFFECT_PREFIX + timer.name;
     if (kind !== 'migrate') checkAgreed(this.code.name, name, voters, this.code.version ?? 1);
-    // A migration converts work that the other system may have seen already.
-    const converted = kind === 'migrate' ? keys.get(TIMER_PREFIX + key) : undefined;
-    const id = (converted && effectOf(Invocation.view(converted.value))?.id) ?? newEffectId(() => this.random());
-    return { ...timer, name, args: [encodeValue(id), ...timer.args] };
+    // A migration converts work that the other system may have seen, or done, already.
+    const entry = kind === 'migrate' ? keys.get(TIMER_PREFIX + key) : undefined;
+    const converted = entry && Invocation.view(entry.value);
+    const id = (converted && effectOf(converted)?.id) ?? derived ?? newEffectId(() => this.random());
+    const call = { name, args: [encodeValue(id), ...timer.args], startedAt: converted?.startedAt ?? now };
+    if (converted?.result !== undefined) return { ...timer, ...call, result: converted.result };
+    return { ...(converted?.history?.hasReturned ? converted : timer), ...call };
   }
 
   private write(key: string, value: Uint8Array): void {

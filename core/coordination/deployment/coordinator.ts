@@ -178,6 +178,8 @@ export class Coordinator {
         notes.push(
           `It ran from a file on ${nodeList(fromFile)}, which has no effect now: remove its "service" section, if it has one.`,
         );
+      const warning = engine.loader.definedEngine(service)?.upgrade.warning;
+      if (warning !== undefined) notes.push(`Warning: ${warning}.`);
       return this.end(job, { service, release: viewOf(deployment.current), nodes, notes });
     }
     job.progress.waiting = `the service to start: ${causes}`;

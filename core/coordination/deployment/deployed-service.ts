@@ -7,6 +7,7 @@ import { DEFINITION } from '../../protocol/sessions.js';
 import type { LocalCharter } from '../../replication/durable/charter.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { isQuorum } from '../../replication/durable/voters.js';
+import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { DefinedEngine } from '../defined/engine.js';
 import { LocalCode } from '../defined/local-code.js';
 import type { LocalRelease } from '../defined/local-code.js';
@@ -115,6 +116,7 @@ export class DeployedService {
       this.engine.agreement.install(this.readCode());
       if (this.replica.awaitsFirstRound) this.beginFirstRound();
     });
+    maintenanceOf(this.deployments.node.host())?.workloadsAdded?.();
     this.endFounding();
     this.leaveFounders();
     if (problem !== undefined && problem !== this.loggedProblem)
@@ -153,6 +155,8 @@ export class DeployedService {
     if (this.serves === false)
       return { state: 'failed', text: upgrade.problem ?? `the state has version ${current.header.version}` };
     if (this.serves && runsHandlers) return { state: 'serving' };
+    const { holdsEffects, step } = this.engine.effectRuns.handover;
+    if (holdsEffects && step !== undefined) return { state: 'starting', text: step };
     const text = upgrade.isMigrating ? 'the state is being migrated' : 'a member is loading the code';
     return { state: 'starting', text };
   }

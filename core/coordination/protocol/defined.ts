@@ -9,7 +9,7 @@ export const DefinedOperations = {
   /** Answered when the read's result may differ from the known one. */
   wait: query(10, Invocation, Nothing),
   failedTimers: read(11, TimerCursor, TimerPage),
-  /** The reply is a value: whether the timer had failed. */
+  /** The reply is a value: whether the timer was changed. */
   repairTimer: change(12, TimerRepair, Raw),
   inspect: read(13, ContentsRange, ContentsPage),
 } as const;

@@ -24,11 +24,20 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** A copy of the value as bytes. Throws INVALID_ARGUMENT for anything that would not come back as it is, and LIMIT_EXCEEDED. */
 export function encodeValue(value: unknown, what = 'the value'): Uint8Array {
+  return encode(value, what, false);
+}
+
+/** @internal Like `encodeValue`, but a Date becomes a string, as in JSON. */
+export function encodeWithDates(value: unknown, what: string): Uint8Array {
+  return encode(value, what, true);
+}
+
+function encode(value: unknown, what: string, takesDates: boolean): Uint8Array {
   // JSON escapes a lone surrogate, which UTF-8 cannot hold.
   if (typeof value === 'string' && isWellFormed(value)) return encodeText(ValueTag.STRING, value, what);
   const bytes = byteView(value);
   if (bytes === undefined) {
-    checkJson(value, what);
+    checkJson(value, what, takesDates);
     return encodeText(ValueTag.JSON, JSON.stringify(value), what);
   }
   const encoded = allocate(ValueTag.BYTES, bytes.length, what);
@@ -69,7 +78,7 @@ function tooLarge(what: string, size: string): ClusterError {
 }
 
 /** JSON.stringify would silently turn a Date into a string, a Map into {} and NaN into null. */
-function checkJson(root: unknown, what: string): void {
+function checkJson(root: unknown, what: string, takesDates: boolean): void {
   const path: (string | number)[] = [];
   let visited = 0;
   const refuse = (found: string, Class = ClusterError): ClusterError => {
@@ -97,6 +106,7 @@ function checkJson(root: unknown, what: string): void {
     const prototype = Object.getPrototypeOf(value) as object | null;
     // This also accepts the plain objects of another realm, such as a test runner's sandbox.
     if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
+      if (takesDates && typeName(value) === 'Date') return;
       throw refuse(`an object of class ${prototype.constructor?.name || typeName(value)}`);
     }
     // A property that is undefined reads the same when it is missing.

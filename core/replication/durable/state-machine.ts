@@ -45,6 +45,8 @@ export interface CurrentEntry {
   /** Its index, or that of the last one if no handler is running. */
   readonly applied: number;
   readonly isApplying: boolean;
+  /** @internal The id of the state's first history. */
+  readonly origin?: number;
   /** A replay has to reproduce this reply. */
   replied(reply: Uint8Array): void;
   /** Whether the operator has skipped this call of the entry that is being applied. Call 0 is the whole entry. */

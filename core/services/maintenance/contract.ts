@@ -24,6 +24,8 @@ export interface Maintenance {
    */
   drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver, skipsStartCheck?: boolean): () => void;
   resume(nodeId: number, done: (refusal?: string) => void): void;
+  /** @internal An engine may have got workloads without a new ring. A drain of this node then covers them too. */
+  workloadsAdded?(): void;
 }
 
 /** Undefined unless the service runs. */

@@ -103,6 +103,11 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
     this.outbox.send(Fn.RESUME, Resume.encode({ node }));
   }
 
+  workloadsAdded(): void {
+    const phase = this.drains.get(this.context.nodeId)?.state.phase;
+    if (phase !== undefined && phase >= DrainPhase.MOVING) this.workloads.drain();
+  }
+
   /** Without a quorum provider, nothing else objects to an empty cluster. */
   checkDeparture(departure: Departure): DepartureAnswer {
     const { members, context } = this;

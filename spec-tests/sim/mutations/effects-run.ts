@@ -3,6 +3,7 @@ import type { Cluster } from 'chorale';
 import { defineEffect, defineService } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { SimulatedEffect } from 'chorale/testing';
+import type { DefinedEngine } from '../../../core/coordination/defined/engine.js';
 import { Random } from '../../../core/sim/random.js';
 import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
@@ -36,6 +37,16 @@ const SERVICE = defineService({
   reads: { all: ({ state }) => state.list() },
 });
 
+/** Each node takes the others for release 0.6.0, beside which the runs end with a change of the executor. */
+const UNSHARED: typeof SERVICE = {
+  ...SERVICE,
+  create(context) {
+    const engine = SERVICE.create!(context) as DefinedEngine;
+    Object.assign(engine.effectRuns, { announcement: new Uint8Array(0) });
+    return engine;
+  },
+};
+
 /** Clients start and replace effects that are slow, fail and hang: first on a healthy cluster, and then under faults. */
 export function runEffects(seed: number): Promise<ServiceRunResult> {
   return new EffectsRun(seed).play('effects: each runs at least once');
@@ -56,7 +67,7 @@ class EffectsRun extends ClusterRun {
     this.random = new Random(seed, 'effects');
     this.nodeIds = [1, 2, 3, 4].slice(0, [4, 3, 2, 3, 1][seed % 5]);
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins: () => [SERVICE] },
+      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins: () => [seed % 4 === 3 ? UNSHARED : SERVICE] },
       effects: { shop: { work: this.work } },
       settings: { shop: { stripe_key: SECRET } },
       log: (line) => /7f3a/.test(line) && this.violate('effects: no secret is shown', line),

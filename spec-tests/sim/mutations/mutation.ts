@@ -91,6 +91,7 @@ export interface Mutation {
     | 'replica'
     | 'handlers'
     | 'effects'
+    | 'effect-promises'
     | 'bundle'
     | 'containment'
     | 'locks'

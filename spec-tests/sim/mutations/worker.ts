@@ -91,6 +91,7 @@ const SCENARIOS: Record<
   bundle: async (seed) => (await import('./bundle-run.js')).runBundle(seed),
   containment: async (_seed, { properties }) => (await import('./containment-run.js')).runContainment(properties),
   idempotency: async (seed) => (await import('./idempotency-run.js')).runIdempotency(seed),
+  'effect-promises': async (seed) => (await import('./effect-promises-run.js')).runEffectPromises(seed),
   effects: async (seed) => (await import('./effects-run.js')).runEffects(seed),
   handlers: async (seed) => (await import('./handlers-run.js')).runHandlers(seed),
   flapping: async (seed) => (await import('./flapping-run.js')).runFlapping(seed),

@@ -72,6 +72,7 @@ export class Bundles {
         let thread: Thread | undefined;
         return {
           send: (job) => (thread ??= start(listener)).send(job),
+          kill: () => thread?.kill?.(),
           close: () => thread && this.close(code.name, thread),
         };
       }),

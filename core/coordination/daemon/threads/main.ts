@@ -1,5 +1,6 @@
 // The thread or process that runs a defined service's code.
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { syncBuiltinESMExports } from 'node:module';
 import { format } from 'node:util';
 import { attempt, messageOf } from '../../../base/errors.js';
 import { defaultExport } from '../../../host/import-plugin.js';
@@ -14,8 +15,9 @@ import { ONLY_DEFINITION } from '../../defined/plugin.js';
 import { hideSecrets } from '../../defined/settings.js';
 import { NO_TASK } from '../../defined/thread.js';
 import type { Definition } from '../../defined/thread.js';
+import type { EffectContext } from '../../protocol/effect.js';
 import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
-import { Field, IDLE_STEP_MS, Phase, postBytes } from './messages.js';
+import { Field, IDLE_STEP_MS, Phase, exited, postBytes } from './messages.js';
 import type { FromThread, ImportResult } from './messages.js';
 import { connectToParent } from './parent.js';
 import { importPinned } from './pinned-import.js';
@@ -29,6 +31,8 @@ const CONSOLE = { debug: 'debug', log: 'info', info: 'info', warn: 'warning', er
 const { module, port, progress, stepped, logsConsole } = connectToParent();
 /** The handler that has started the running code. */
 const origin = new AsyncLocalStorage<string>();
+/** The run of an effect that has started the running code. */
+const effectRun = new AsyncLocalStorage<EffectContext>();
 /** Each line leaves at once, so that it arrives even if the handler then hangs. */
 const log = new HandlerLog(
   () => performance.now(),
@@ -58,6 +62,18 @@ function onStrayError(error: unknown): void {
   });
 }
 
+/** An exit would end the other runs in the middle of their work, so the engine ends the thread after them. */
+function postponeExits(effects: EffectHost): void {
+  const exit = process.exit.bind(process);
+  process.exit = (code) => {
+    const context = effectRun.getStore();
+    if (context === undefined) return exit(code);
+    effects.exited(context, exited(code ?? 0));
+    throw new Error(`an effect ${exited(code ?? 0)}`);
+  };
+  syncBuiltinESMExports();
+}
+
 function serve(code: Definition): void {
   const effects = new EffectHost(
     code,
@@ -65,8 +81,9 @@ function serve(code: Definition): void {
     (event) => port.postMessage(event),
     (name, run) =>
       (...args) =>
-        origin.run(EFFECT_PREFIX + name, run, ...args),
+        effectRun.run(args[0], () => origin.run(EFFECT_PREFIX + name, run, ...args)),
   );
+  if (code.effects !== undefined) postponeExits(effects);
   const interpreters: Interpreter[] = [];
   const host: InterpreterHost = {
     received(job, settings) {

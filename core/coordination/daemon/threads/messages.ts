@@ -65,7 +65,9 @@ export type FromThread =
   | ArrayBuffer
   | { readonly kind: 'needs-process' }
   | ImportResult
-  | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' | 'effect-ended' }>;
+  | Extract<ThreadEvent, { kind: 'stray' | 'warning' | 'handler-line' | 'effect-ended' | 'effect-exited' }>;
+
+export const exited = (code: unknown): string => `has called process.exit(${code}): throw an error instead`;
 
 /** Posts only these bytes, and not the pool of which they may be a part. A buffer that has nothing else is moved, and not copied. */
 export function postBytes(port: { postMessage(value: unknown, moved: ArrayBuffer[]): void }, bytes: Uint8Array): void {

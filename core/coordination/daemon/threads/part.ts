@@ -30,7 +30,7 @@ function partOf(daemon: Composition, open: OpenThread): Part {
         thread.close();
       };
       closers.add(close);
-      return { send: (job) => thread.send(job), close };
+      return { send: (job) => thread.send(job), kill: () => thread.kill?.(), close };
     };
   };
   const heap = new HeapPool();

@@ -8,7 +8,7 @@ import { withLargerNewSpace } from '../../../daemon/process/v8-flags.js';
 import { optionalNative } from '../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../platform/package-folder.js';
-import { CONSOLE_TO_LOG, Field, Heap, PROGRESS_BYTES, PROGRESS_FD, postBytes } from './messages.js';
+import { CONSOLE_TO_LOG, Field, Heap, PROGRESS_BYTES, PROGRESS_FD, exited, postBytes } from './messages.js';
 import type { FromThread, ProcessData, ThreadData } from './messages.js';
 
 const MAIN = 'dist/core/coordination/daemon/threads/start.cjs';
@@ -33,8 +33,6 @@ export interface RuntimeListener {
 export function fullHeap(heapMb: number): string {
   return `has exceeded the memory limit of ${heapMb} MiB: correct it, or raise limits.heapMb`;
 }
-
-const exited = (code: number | null): string => `has called process.exit(${code}): throw an error instead`;
 
 export function startThread(data: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
   const workerData: ThreadData = { ...data, offersProcess: true };

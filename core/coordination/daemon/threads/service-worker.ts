@@ -72,6 +72,11 @@ export class ServiceWorker {
     this.runtime?.terminate();
   }
 
+  /** The end of the thread is reported as `died`, after its last messages. */
+  kill(): void {
+    this.runtime?.terminate();
+  }
+
   die(cause: string, task = Atomics.load(this.progress, Field.TASK)): void {
     if (this.isOver) return;
     this.close();

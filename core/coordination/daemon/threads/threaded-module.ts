@@ -45,6 +45,6 @@ export class ThreadedModule {
     worker.listener = onEvent;
     setImmediate(() => spare?.events.forEach(onEvent));
     // Only a job starts another thread, so that code which ends each one does not keep a CPU busy.
-    return { send: (job) => (worker ??= start()).send(job), close: () => worker?.close() };
+    return { send: (job) => (worker ??= start()).send(job), kill: () => worker?.kill(), close: () => worker?.close() };
   }
 }

@@ -1,10 +1,28 @@
 import { Entry } from '../../engine/map/entry.js';
 import { hasFailed, own } from '../../protocol/defined.js';
 import { Invocation } from '../../protocol/defined.proto.js';
+import type { EffectHistory } from '../../protocol/defined.proto.js';
+import { effectOf } from '../../protocol/timer-call.js';
 import { encodeValue } from '../../protocol/values.js';
 import type { EffectEnd } from '../jobs.proto.js';
 import type { Outline } from '../thread.js';
-import { afterFailure } from '../timers.js';
+import { afterFailure, hasHandler } from '../timers.js';
+
+/** Release 0.6.0 counts only the attempts. */
+export function historyOf({ history, attempts = 0 }: Invocation): EffectHistory {
+  return history ?? { ends: attempts, failedOn: [], runsAlone: false, hasReturned: false };
+}
+
+/** The timer with the outcome of a run. Whatever then becomes of `done`, a run that has returned is not repeated. */
+export function withEnd(entry: Entry, end: EffectEnd | undefined): Entry {
+  if (end === undefined) return entry;
+  const timer = Invocation.view(entry.value);
+  const { ends, failedOn: before } = historyOf(timer);
+  const { node, error, result, runsAlone = false, hasReturned = false } = end;
+  const failedOn = error === undefined || node === undefined ? [] : [...before.filter((one) => one !== node), node];
+  const history = { ends: ends + 1, failedOn, runsAlone, hasReturned };
+  return new Entry(entry.key, Invocation.encode({ ...timer, delayMs: 0, history, ...(result && { result }) }), 0);
+}
 
 /**
  * Gives the end of an effect's attempt to `done` or `failed`. Returns the timer if it has to stay.
@@ -14,24 +32,28 @@ import { afterFailure } from '../timers.js';
  */
 export function completeEffect(
   code: Outline,
-  entry: Entry,
+  before: Entry,
   end: EffectEnd | undefined,
   transact: (handler: Invocation) => string | undefined,
 ): Entry | undefined {
+  const entry = withEnd(before, end);
   const timer = Invocation.view(entry.value);
   const has = (kind: string): boolean => own(code.timers, `${timer.name}.${kind}`) !== undefined;
-  const call = (kind: string, outcome: Uint8Array): string | undefined =>
-    transact({ ...timer, name: `${timer.name}.${kind}`, args: [outcome, ...timer.args.slice(1)] });
+  const call = (kind: string, outcome: Uint8Array): string | undefined => {
+    const args = [outcome, ...timer.args.slice(1)];
+    return transact({ ...timer, name: `${timer.name}.${kind}`, args, seed: effectOf(timer)!.id });
+  };
+  if (end?.error === undefined && timer.result === undefined) return undefined;
+  if (!hasHandler(code, timer.name) && !end?.isFinal) return entry;
   if (end?.error !== undefined) {
-    const next = afterFailure(entry, end.error, code);
+    const next = afterFailure(entry, end.error, code, end.isFinal);
+    // `failed` would compensate for work that was done.
+    if (end.hasReturned) return next;
     if (!hasFailed(Invocation.view(next.value)) || !has('failed')) return next;
     const error = call('failed', encodeValue(end.error));
-    return error === undefined ? undefined : afterFailure(entry, `in "failed", ${error}, after ${end.error}`, code);
+    if (error === undefined) return undefined;
+    return afterFailure(entry, `in "failed", ${error}, after ${end.error}`, code, true);
   }
-  const result = end?.result ?? timer.result;
-  if (result === undefined) return undefined;
-  const error = call('done', result);
-  if (error === undefined) return undefined;
-  const withResult = new Entry(entry.key, Invocation.encode({ ...timer, result }), 0);
-  return afterFailure(withResult, `in "done", ${error}`, code);
+  const error = has('done') ? call('done', timer.result!) : undefined;
+  return error === undefined ? undefined : afterFailure(entry, `in "done", ${error}`, code);
 }

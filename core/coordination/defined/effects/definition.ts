@@ -1,3 +1,5 @@
+// eslint-disable-next-line no-restricted-imports -- a hash is a pure function, and clients choose the keys that it must tell apart
+import { createHash } from 'node:crypto';
 import { own } from '../../protocol/defined.js';
 import type { ServiceDescription } from '../../protocol/definition.js';
 import type { EffectLimits } from '../../protocol/effect.js';
@@ -5,14 +7,18 @@ import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
 import { limitsOf } from '../thread.js';
 import type { Outline } from '../thread.js';
 
-export const EFFECT_LIMITS = ['timeoutMs', 'concurrency', 'attempts', 'backoffMs'] as const;
+export const EFFECT_LIMITS = ['timeoutMs', 'concurrency', 'attempts', 'backoffMs', 'maxBackoffMs'] as const;
 export const EFFECT_HANDLERS = ['done', 'failed'] as const;
+export const MAX_BACKOFF_MS = 3_600_000;
+/** Stands for `Infinity`, because a deployment stores the limits as JSON. */
+const ENDLESS = Number.MAX_SAFE_INTEGER;
 
 export function effectLimitsOf(code: Outline, name: string): Required<EffectLimits> {
   const { timerAttempts, timerBackoffMs } = limitsOf(code);
   const given: EffectLimits = own(code.effects, name) ?? {};
   const { timeoutMs = 30_000, concurrency = 16, attempts = timerAttempts, backoffMs = timerBackoffMs } = given;
-  return { timeoutMs, concurrency, attempts, backoffMs };
+  const { maxBackoffMs = MAX_BACKOFF_MS } = given;
+  return { timeoutMs, concurrency, attempts: Math.min(attempts, ENDLESS), backoffMs, maxBackoffMs };
 }
 
 /** The effects without their functions, for an engine on another thread. */
@@ -39,8 +45,22 @@ export function withEffectHandlers<Description extends ServiceDescription>(defin
   return { ...definition, timers: { ...definition.timers, ...Object.fromEntries(handlers) } };
 }
 
-/** A UUID of version 4. */
 export function newEffectId(random: () => number): string {
   const hex = [0, 1, 2].map(() => (2 ** 40 + Math.floor(random() * 2 ** 40)).toString(16).slice(1)).join('');
+  return uuidOf(hex);
+}
+
+/** The id of a workflow's next step. A restore repeats the transaction that starts it, and the other system must recognize it then. */
+export function derivedId(seed: string, key: string, handler: string): string {
+  return uuidOf(
+    createHash('sha256')
+      .update(JSON.stringify([seed, key, handler]))
+      .digest('hex')
+      .slice(0, 30),
+  );
+}
+
+/** A UUID of version 4 from 30 digits. */
+function uuidOf(hex: string): string {
   return hex.replace(/(.{8})(.{4})(.{3})(.{3})/, '$1-$2-4$3-a$4-');
 }

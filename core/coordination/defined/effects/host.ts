@@ -1,21 +1,33 @@
 import { attempt, messageOf } from '../../../base/errors.js';
-import { encodeOptional, own } from '../../protocol/defined.js';
+import { NO_BYTES, own } from '../../protocol/defined.js';
 import { Invocation } from '../../protocol/defined.proto.js';
+import { isPermanent } from '../../protocol/effect.js';
 import type { Effect, EffectContext } from '../../protocol/effect.js';
 import { EFFECT_PREFIX, callOf } from '../../protocol/timer-call.js';
+import { encodeWithDates } from '../../protocol/values.js';
 import { HandlerLog } from '../handler-log.js';
 import { Job } from '../jobs.proto.js';
 import type { EffectEnd, EffectStart } from '../jobs.proto.js';
 import { hideSecrets, parseSettings } from '../settings.js';
+import { NO_TASK } from '../thread.js';
 import type { Definition, Thread, ThreadListener } from '../thread.js';
 import { storableError } from '../timers.js';
+import { textOf } from './error-text.js';
 
 /** Returns the function that is called for an effect's `run`. */
 export type WrapEffect = (name: string, run: Effect['run']) => Effect['run'];
 
+interface Run {
+  readonly controller: AbortController;
+  readonly context: EffectContext;
+  hasTakenSignal?: true;
+  exit?: string;
+  missingSetting?: string;
+}
+
 /** The thread's side of effects: it starts and aborts them as jobs say, and reports their ends. */
 export class EffectHost {
-  private readonly running = new Map<number, AbortController>();
+  private readonly running = new Map<number, Run>();
 
   constructor(
     private readonly code: Definition,
@@ -38,42 +50,78 @@ export class EffectHost {
     void Promise.resolve().then(() => this.running.forEach((_, run) => this.abort(run, false)));
   }
 
-  private abort(run: number, isTimeout: boolean): void {
-    const controller = this.running.get(run);
-    this.running.delete(run);
-    controller?.abort(isTimeout ? new DOMException('the effect has timed out', 'TimeoutError') : undefined);
+  /** The run with this context has asked to end the thread. */
+  exited(context: EffectContext, cause: string): void {
+    for (const [number, run] of this.running)
+      if (run.context === context && !run.exit)
+        this.emit({ kind: 'effect-exited', run: number, cause: (run.exit = cause) });
   }
 
-  private async start({ run, key, timer: encoded }: EffectStart, settings: EffectContext['settings']): Promise<void> {
-    const timer = Invocation.view(encoded);
+  private abort(run: number, isTimeout: boolean): void {
+    const reason = isTimeout ? new DOMException('the effect has timed out', 'TimeoutError') : undefined;
+    this.running.get(run)?.controller.abort(reason);
+  }
+
+  private async start(start: EffectStart, settings: EffectContext['settings']): Promise<void> {
+    const timer = Invocation.view(start.timer);
     const { handler: name, args, effectId } = callOf(timer);
     const controller = new AbortController();
-    this.running.set(run, controller);
-    const [{ signal }, log] = [controller, this.log.of(timer.name)];
-    const context = { id: effectId!, key, attempt: (timer.attempts ?? 0) + 1, signal, settings, log };
-    const end = await this.call(name, context, args).catch((thrown: unknown) => {
-      const text = attempt(() => textOf(thrown)) ?? 'a value that cannot be read';
-      return { error: storableError(hideSecrets(text, settings)) };
-    });
-    if (this.running.delete(run)) this.emit({ kind: 'effect-ended', run, ...end });
+    const context: EffectContext = {
+      id: effectId!,
+      key: start.key,
+      attempt: (timer.attempts ?? 0) + 1,
+      get signal() {
+        run.hasTakenSignal = true;
+        return controller.signal;
+      },
+      settings: start.guardsSettings ? guardedSettings((setting) => (run.missingSetting ??= setting)) : settings,
+      log: this.log.of(timer.name),
+    };
+    const run: Run = { controller, context };
+    this.running.set(start.run, run);
+    const end = await this.call(name, run, args).catch((thrown: unknown) => failureOf(thrown, run));
+    const text = end.error;
+    if (text !== undefined) end.error = storableError(hideSecrets(text, settings));
+    this.running.delete(start.run);
+    this.emit({ kind: 'effect-ended', run: start.run, ...end });
   }
 
-  private async call(name: string, context: EffectContext, args: unknown[]): Promise<EffectEnd> {
+  private async call(name: string, run: Run, args: unknown[]): Promise<EffectEnd> {
     const given = own(this.code.effects, name);
     const path = `${this.code.name}.${EFFECT_PREFIX}${name}`;
     if (given === undefined) return { error: `there is no handler ${path}` };
     const effect: Effect = typeof given === 'function' ? { run: given } : given;
-    const result: unknown = await this.wrap(name, effect.run.bind(effect))(context, ...args);
-    // A copy, because a message to another thread would include the pool of which the bytes are a part.
-    return effect.done ? { result: new Uint8Array(encodeOptional(result, `the result of ${path}`)) } : {};
+    const result: unknown = await this.wrap(name, effect.run.bind(effect))(run.context, ...args);
+    // A run that was interrupted may have caught that, and returned without its work.
+    if (run.exit ?? run.missingSetting) return failureOf(run.exit, run);
+    if (run.hasTakenSignal) run.controller.signal.throwIfAborted();
+    return { hasReturned: true, ...(effect.done && stored(result, path)) };
   }
 }
 
-/** With the cause, since `fetch` says only "fetch failed". */
-function textOf(thrown: unknown): string {
-  if (!(thrown instanceof Error)) return messageOf(thrown);
-  const { name, message, cause } = thrown;
-  return `${name}: ${message}${cause === undefined ? '' : ` (${messageOf(cause) || Object(cause).code})`}`;
+function failureOf(thrown: unknown, { missingSetting }: Run): EffectEnd {
+  if (missingSetting !== undefined) return { missingSetting };
+  const end = attempt(() => ({ error: textOf(thrown), isFinal: isPermanent(thrown) }));
+  return end ?? { error: 'a value that cannot be read' };
+}
+
+function stored(result: unknown, path: string): EffectEnd {
+  try {
+    // A copy, because a message to another thread would include the pool of which the bytes are a part.
+    return { result: new Uint8Array(result === undefined ? NO_BYTES : encodeWithDates(result, 'its result')) };
+  } catch (error) {
+    return { error: `${path} has done its work, which a retry would repeat, but ${messageOf(error)}`, isFinal: true };
+  }
+}
+
+/** Empty settings that stop the run which reads one. */
+function guardedSettings(missed: (name: string) => void): EffectContext['settings'] {
+  const get = (empty: object, name: string | symbol): unknown => {
+    if (typeof name === 'symbol' || name in empty || ['then', 'toJSON'].includes(name)) return Reflect.get(empty, name);
+    missed(name);
+    throw new Error(`the setting "${name}" is missing since the restore`);
+  };
+  return new Proxy({}, { get });
 }
 
 /** Runs effects on the node's own thread. The events come from promises, outside of the engine's turns. */
@@ -87,6 +135,8 @@ export function inlineEffects(code: Definition, now: () => number, emit: ThreadL
       void Promise.resolve().then(() => emit({ kind: 'done', outcome: new Uint8Array(0) }));
       host.take(job);
     },
+    // Nothing can stop code on the node's own thread, so its runs are only given up.
+    kill: () => void Promise.resolve().then(() => emit({ kind: 'died', task: NO_TASK, cause: 'was given up' })),
     close: () => host.close(),
   };
 }

@@ -1,103 +1,141 @@
+import { Invocation } from '../../protocol/defined.proto.js';
 import type { DefinedEngine } from '../engine.js';
-import type { EffectEnd } from '../jobs.proto.js';
+import { EffectEnd } from '../jobs.proto.js';
 import { effectLimitsOf } from './definition.js';
-import { EffectThread } from './thread.js';
-import type { EffectListener } from './thread.js';
+import type { Ability, Report, RunEnd, RunReport } from './messages.proto.js';
+import { Placement } from './placement.js';
+import type { EffectRuns } from './runs.js';
 
 /** The ends that may wait for their commit, for each run that is allowed. A failure of the node repeats all of them. */
 const ENDS_PER_RUN = 4;
+/** A member that leaves a delivered survey unanswered for this long counts as failed. */
+const ANSWER_MS = 5000;
+/** A survey is repeated at this interval, so that a member whose engine stalls does not keep its runs for good. */
+const SURVEY_MS = 30_000;
 
-/**
- * Chooses the effects that this node runs. Each run and each end belongs to a committed timer that is due, and is dropped when that
- * timer is written.
- */
-export class EffectScheduler implements EffectListener {
-  /** By the timer's key, until the executor has committed them. */
-  readonly ends = new Map<string, EffectEnd>();
-  private readonly running = new Map<string, { readonly name: string; readonly abort: () => void }>();
-  /** They ran when a thread died. Each runs alone next, so that only the one at fault loses an attempt. */
-  private readonly suspects = new Map<string, string>();
-  /** The threads of replaced code remain until their effects have ended. */
-  private readonly threads = new Set<EffectThread>();
+interface OwnSurvey {
+  readonly id: number;
+  readonly sentAt: number;
+  deliveredAt: number;
+  /** Of the nodes that have answered. */
+  readonly abilities: Map<number, Ability>;
+}
 
-  constructor(private readonly host: DefinedEngine) {}
+/** On the executor, it chooses the effects that run and their nodes. On every node, it keeps the ends that it has heard of. */
+export class EffectScheduler {
+  /** By the timer's key, until an executor has committed them. */
+  readonly ends = new Map<string, EffectEnd & { readonly stamp: string }>();
+  /** On all nodes: those that the survey has found, and those that were ordered since. */
+  private readonly running = new Map<string, RunReport>();
+  /** Their last attempts wait for a node that recovers. */
+  private readonly postponed = new Set<string>();
+  private readonly placement: Placement;
+  private survey: OwnSurvey | undefined;
 
-  get runningCount(): number {
-    return this.running.size;
+  constructor(
+    private readonly host: DefinedEngine,
+    private readonly runs: EffectRuns,
+  ) {
+    this.placement = new Placement(host.context);
   }
 
+  /** Call it only on the author of the last piece. */
   startDue(): void {
-    const [suspect] = this.suspects;
-    if (suspect === undefined) for (const [name, keys] of this.host.current.dueEffects) this.startQueue(name, keys);
-    else if (this.running.size === 0) this.start(...suspect);
-    for (const thread of this.threads) thread.flush();
+    const { host, runs } = this;
+    const now = host.context.clock.now();
+    if (this.survey === undefined || now - this.survey.sentAt > SURVEY_MS) this.beginSurvey();
+    const { abilities, deliveredAt } = this.survey!;
+    if (!runs.nodes.every((node) => abilities.has(node)) && now - deliveredAt < ANSWER_MS) return;
+    abilities.set(host.context.nodeId, runs.member.ability);
+    for (const [name, keys] of host.dueTimers.effects) this.startQueue(name, keys, abilities);
   }
 
-  /** The timer has run, or was moved or stopped. */
-  drop(key: string): void {
-    this.running.get(key)?.abort();
+  /** Nothing more starts until the members have told again what they run. */
+  forgetSurvey(): void {
+    this.survey = undefined;
+    if (this.running.size > 0) this.running.clear();
+  }
+
+  onReport({ survey: answered, wantsSurvey, ability, runs }: Report, node: number): void {
+    const { survey, running } = this;
+    const { nodeId, clock } = this.host.context;
+    if (wantsSurvey) return this.forgetSurvey();
+    if (survey === undefined || ability === undefined) return;
+    if (answered !== survey.id && !survey.abilities.has(node)) return;
+    if (node === nodeId) survey.deliveredAt = Math.min(survey.deliveredAt, clock.now());
+    survey.abilities.set(node, ability);
+    if (!ability.isRecovering) this.postponed.clear();
+    for (const run of runs)
+      if (!this.ends.has(run.key) && this.runs.stampOf(run.key) === run.stamp) running.set(run.key, run);
+  }
+
+  onEnd({ key, stamp, end: encoded }: RunEnd, node: number): void {
+    if (this.ends.has(key) || this.runs.stampOf(key) !== stamp) return;
+    const end = { ...EffectEnd.decode(encoded), node, stamp };
+    this.running.delete(key);
+    this.ends.set(key, end);
+    if (end.error === undefined) this.placement.succeeded(Invocation.view(this.timerOf(key)), node);
+  }
+
+  timerWritten(key: string): void {
+    this.postponed.delete(key);
+    const known = this.running.get(key) ?? this.ends.get(key);
+    if (known === undefined || known.stamp === this.runs.stampOf(key)) return;
     this.running.delete(key);
     this.ends.delete(key);
-    this.suspects.delete(key);
   }
 
-  /** Another node runs the effects, or may. The ends stay, because this node may yet commit them. */
-  suspend(): void {
-    if (this.running.size === 0) return;
-    // The latest first, so that no abort sends the start of another run.
-    for (const key of [...this.running.keys()].reverse()) this.drop(key);
+  timersReplaced(): void {
+    this.forgetSurvey();
+    for (const key of this.ends.keys()) this.timerWritten(key);
   }
 
-  /** The timers were replaced, or the handlers of another version take over. */
-  reset(): void {
-    this.suspend();
-    this.ends.clear();
-    this.suspects.clear();
+  private timerOf(key: string): Uint8Array {
+    return this.host.current.keys.get(key)!.value;
   }
 
-  closeOldThreads(): void {
-    for (const thread of this.threads) {
-      if (!thread.isIdle || thread.code === this.host.code) continue;
-      thread.close();
-      this.threads.delete(thread);
-    }
+  private beginSurvey(): void {
+    const { entropy, clock } = this.host.context;
+    const id = 1 + entropy.below(2 ** 32 - 1);
+    this.forgetSurvey();
+    this.survey = { id, sentAt: clock.now(), deliveredAt: Infinity, abilities: new Map() };
+    this.runs.send({ survey: { id, index: this.runs.index } });
   }
 
-  ended(key: string, end: EffectEnd): void {
-    this.running.delete(key);
-    this.suspects.delete(key);
-    this.ends.set(key, end);
-    this.host.proceed();
-  }
-
-  died(keys: readonly string[], error: string): void {
-    if (keys.length === 1) return this.ended(keys[0]!, { error });
-    for (const key of keys) {
-      this.suspects.set(key, this.running.get(key)!.name);
-      this.running.delete(key);
-    }
-    this.host.proceed();
-  }
-
-  private startQueue(name: string, keys: ReadonlySet<string>): void {
-    const { concurrency } = effectLimitsOf(this.host.code, name);
+  private startQueue(name: string, keys: ReadonlySet<string>, abilities: ReadonlyMap<number, Ability>): void {
+    const { code } = this.host;
+    const { concurrency, attempts } = effectLimitsOf(code, name);
+    const needsSettings = [...abilities.values()].some(({ settings }) => settings > 0);
+    const able = [...abilities].filter(
+      ([, { version, effects, settings }]) =>
+        version === code.version && effects.includes(name) && (settings > 0 || !needsSettings),
+    );
+    if (able.length === 0) return;
+    const expectsMore = [...abilities.values()].some(({ isRecovering }) => isRecovering);
     let free = concurrency;
     let ended = 0;
-    for (const run of this.running.values()) if (run.name === name) free--;
+    for (const run of this.running.values()) if (run.name === name && !run.isOverdue) free--;
     for (const key of keys) {
       if (free <= 0 || ended >= ENDS_PER_RUN * concurrency) return;
       if (this.ends.has(key)) ended++;
-      else if (!this.running.has(key)) {
-        this.start(key, name);
-        free--;
+      else if (!this.running.has(key) && !this.postponed.has(key)) {
+        const timer = Invocation.view(this.timerOf(key));
+        const node = this.placement.choose(timer, able);
+        const isOnlyJudge = (timer.attempts ?? 0) + 1 >= attempts && String(timer.history?.failedOn) === String(node);
+        if (isOnlyJudge && expectsMore) this.postponed.add(key);
+        else {
+          this.order(key, name, node);
+          free--;
+        }
       }
     }
   }
 
-  private start(key: string, name: string): void {
-    const { code, current } = this.host;
-    const thread = [...this.threads].find((one) => one.code === code) ?? new EffectThread(this.host, code, this);
-    this.threads.add(thread);
-    this.running.set(key, { name, abort: thread.add(key, name, current.keys.get(key)!.value) });
+  private order(key: string, name: string, node: number): void {
+    const { runs } = this;
+    const stamp = runs.stampOf(key)!;
+    this.running.set(key, { key, stamp, name, isOverdue: false });
+    const order = { node, index: runs.index, key, stamp, timer: this.timerOf(key) };
+    runs.send({ order }, node !== this.host.context.nodeId);
   }
 }

@@ -10,24 +10,56 @@ import { TIMER_PREFIX } from '../timers.js';
 import { effectLimitsOf } from './definition.js';
 import { inlineEffects } from './host.js';
 
-export interface EffectListener {
-  ended(key: string, end: EffectEnd): void;
-  /** The thread has died while these effects ran. */
-  died(keys: readonly string[], text: string): void;
+/** New runs wait this long for an aborted one to settle, because it may hold what they need, such as a pool's connections. */
+const SETTLE_MS = 250;
+/** An aborted run then has this long to clean up before its thread is ended. Neither time exceeds the effect's timeout. */
+const CLEAN_UP_MS = 750;
+
+/** An attempt that this node has to make. */
+export interface Work {
+  /** The key and the value of its timer. */
+  readonly key: string;
+  readonly timer: Uint8Array;
+  readonly name: string;
+  readonly code: Code;
+  readonly guardsSettings: boolean;
+  runsAlone: boolean;
+  /** It goes on although it was aborted. */
+  overdue(): void;
+  /** Its code no longer runs. */
+  ended(end: EffectEnd): void;
+}
+
+export interface ThreadOwner {
+  /** The work needs another thread. */
+  start(work: Work): void;
+  hung(work: Work): void;
+  /** The thread has something to flush, or fewer runs. */
+  wake(): void;
 }
 
 interface Run extends EffectStart {
-  readonly timerKey: string;
-  readonly name: string;
-  readonly timeout: Timer;
+  readonly work: Work;
+  /** Ends the present phase. */
+  readonly deadline: Timer;
   readonly began: number;
+  phase: 'running' | 'settling' | 'cleaning up' | 'abandoned';
+  /** Why it was aborted, unless it was cancelled. */
+  failure?: EffectEnd;
 }
 
-/** The engine's end of a thread for effects. It keeps their timeouts, which therefore hold while the thread is blocked. */
+/**
+ * The engine's end of a thread for effects. It keeps their timeouts, which therefore hold while the thread is blocked.
+ *
+ * Only the end of its thread stops a run that ignores its signal. Such a thread is retired: it gets no new runs, and is ended when
+ * its other runs have.
+ */
 export class EffectThread {
+  isRetired = false;
+  private isKilled = false;
   private readonly runs = new Map<number, Run>();
   private readonly thread: Thread;
-  private readonly unsent = new Set<Run>();
+  private readonly unsent = new Set<Work>();
   private readonly aborts: EffectAbort[] = [];
   /** The runs in the job that the thread has not answered. */
   private sent: Run[] | undefined;
@@ -36,30 +68,33 @@ export class EffectThread {
   constructor(
     private readonly host: DefinedEngine,
     readonly code: Code,
-    private readonly listener: EffectListener,
+    private readonly owner: ThreadOwner,
   ) {
     this.thread = openThread(host, code, (event) => this.onEvent(event));
   }
 
-  get isIdle(): boolean {
-    return this.runs.size === 0;
+  get size(): number {
+    return this.runs.size + this.unsent.size;
   }
 
-  /** The effect starts with the next `flush`. Returns a function that aborts it. */
-  add(timerKey: string, name: string, timer: Uint8Array): () => void {
-    const { clock } = this.host.context;
-    const timeout = clock.timer(() => this.timedOut(run));
-    const key = timerKey.slice(TIMER_PREFIX.length);
-    const run: Run = { run: ++this.lastRun, key, timer, timerKey, name, timeout, began: clock.now() };
-    this.runs.set(run.run, run);
-    this.unsent.add(run);
-    return () => this.abort(run, false);
+  /** The work starts with a later `flush`. */
+  add(work: Work): void {
+    this.unsent.add(work);
+  }
+
+  cancel(work: Work): void {
+    this.unsent.delete(work);
+    for (const run of this.runs.values()) if (run.work === work) this.abort(run, false);
   }
 
   flush(): void {
-    if (this.sent !== undefined || this.unsent.size + this.aborts.length === 0) return;
-    this.sent = [...this.unsent];
-    this.unsent.clear();
+    if (this.isKilled) return;
+    const runs = [...this.runs.values()];
+    this.isKilled = runs.length > 0 && runs.every(({ phase }) => phase === 'abandoned');
+    if (this.isKilled) return this.thread.kill!();
+    const ready = runs.some(({ phase }) => phase === 'settling') ? [] : [...this.unsent];
+    if (this.sent !== undefined || ready.length + this.aborts.length === 0) return;
+    this.sent = ready.map((work) => this.begin(work));
     const effects = { starts: this.sent, aborts: this.aborts.splice(0) };
     this.thread.send(Job.encode({ ...Job.decode(NO_BYTES), effects, settings: settingsText(this.host.context) }));
   }
@@ -68,70 +103,118 @@ export class EffectThread {
     this.thread.close();
   }
 
-  private remove(run: Run): void {
-    run.timeout.stop();
-    this.runs.delete(run.run);
+  private begin(work: Work): Run {
+    const { clock } = this.host.context;
+    const { key, timer, guardsSettings } = work;
+    const run: Run = {
+      ...{ run: ++this.lastRun, key: key.slice(TIMER_PREFIX.length), timer, guardsSettings, work },
+      deadline: clock.timer(() => this.phaseEnded(run)),
+      began: clock.now(),
+      phase: 'running',
+    };
+    this.unsent.delete(work);
+    this.runs.set(run.run, run);
+    return run;
+  }
+
+  private timeoutOf({ work }: Run): number {
+    return effectLimitsOf(this.code, work.name).timeoutMs;
   }
 
   private abort(run: Run, isTimeout: boolean): void {
-    this.remove(run);
-    if (this.unsent.delete(run)) return;
+    if (run.phase !== 'running') return;
+    run.phase = 'settling';
+    run.deadline.start(Math.min(SETTLE_MS, this.timeoutOf(run)));
     this.aborts.push({ run: run.run, isTimeout });
-    this.flush();
+    this.owner.wake();
   }
 
-  private timedOut(run: Run): void {
-    this.abort(run, true);
-    const { timeoutMs } = effectLimitsOf(this.code, run.name);
-    this.end(run, { error: `TimeoutError: no result within the effect's timeoutMs of ${timeoutMs}` });
+  private phaseEnded(run: Run): void {
+    if (run.phase === 'running') {
+      run.failure = { error: `TimeoutError: no result within the effect's timeoutMs of ${this.timeoutOf(run)}` };
+      this.abort(run, true);
+    } else if (run.phase === 'settling') {
+      run.phase = 'cleaning up';
+      run.deadline.start(Math.min(CLEAN_UP_MS, this.timeoutOf(run)));
+      this.owner.hung(run.work);
+      this.retire();
+      run.work.overdue();
+    } else {
+      run.phase = 'abandoned';
+      this.owner.wake();
+    }
   }
 
-  private end(run: Run, end: EffectEnd): void {
+  private retire(): void {
+    this.isRetired = true;
+    for (const work of this.unsent) this.owner.start(work);
+    this.unsent.clear();
+    this.owner.wake();
+  }
+
+  private remove(run: Run): void {
+    run.deadline.stop();
+    this.runs.delete(run.run);
+    this.owner.wake();
+  }
+
+  /** @param end undefined for a cancelled run */
+  private end(run: Run, end: EffectEnd | undefined): void {
     const { usage, context } = this.host;
-    const [errors, micros] = [Number(end.error !== undefined), 1000 * (context.clock.now() - run.began)];
-    usage.add(this.code, { kind: 'effects', name: run.name, calls: 1, errors, micros });
     this.remove(run);
-    this.listener.ended(run.timerKey, end);
+    if (end === undefined) return;
+    const [errors, micros] = [Number(end.error !== undefined), 1000 * (context.clock.now() - run.began)];
+    usage.add(this.code, { kind: 'effects', name: run.work.name, calls: 1, errors, micros });
+    run.work.ended(end);
   }
 
   private onEvent(event: ThreadEvent): void {
+    const run = 'run' in event ? this.runs.get(event.run) : undefined;
     if (event.kind === 'done') this.started();
-    else if (event.kind === 'died' && event.isPlanned) this.startAgain();
-    else if (event.kind === 'died') this.died(event.cause);
+    else if (event.kind === 'died') this.died(event.cause, event.isPlanned === true || this.isKilled);
     else if (event.kind === 'handler-line') this.host.writeLine(event);
     else if (event.kind === 'stray') this.host.incidents.stray(event.origin, event.stack);
-    else if (event.kind === 'effect-ended' && this.runs.has(event.run)) this.end(this.runs.get(event.run)!, event);
+    else if (event.kind === 'effect-exited' && run) this.exited(run, event.cause);
+    else if (event.kind === 'effect-ended' && run)
+      this.end(run, run.phase === 'running' || event.hasReturned ? event : run.failure);
   }
 
   /** The start of the thread and its import are not the effects' time. */
   private started(): void {
-    for (const { run, name, timeout } of this.sent ?? [])
-      if (this.runs.has(run)) timeout.start(effectLimitsOf(this.code, name).timeoutMs);
+    for (const run of this.sent ?? [])
+      if (this.runs.has(run.run) && run.phase === 'running') run.deadline.start(this.timeoutOf(run));
     this.sent = undefined;
-    this.flush();
+    this.owner.wake();
   }
 
-  /** The move to a process costs no effect an attempt. */
-  private startAgain(): void {
-    for (const run of this.runs.values()) {
-      run.timeout.stop();
-      this.unsent.add(run);
-    }
-    this.aborts.length = 0;
-    this.sent = undefined;
-    this.flush();
+  /** The thread has postponed the exit, so that its other runs can end. */
+  private exited(run: Run, cause: string): void {
+    run.failure ??= { error: this.report(cause), runsAlone: true };
+    this.abort(run, false);
+    this.retire();
   }
 
-  private died(cause: string): void {
-    const subject = `an effect of service ${this.host.name}`;
+  /** If several runs may be at fault, none loses an attempt, and each is repeated alone. */
+  private died(cause: string, isPlanned: boolean): void {
+    const error = isPlanned ? undefined : this.report(cause);
     const runs = [...this.runs.values()];
-    for (const run of runs) this.remove(run);
-    this.unsent.clear();
-    this.aborts.length = 0;
-    this.sent = undefined;
+    const wasBlocked = this.sent !== undefined;
+    this.retire();
+    for (const run of runs) {
+      if (run.phase !== 'running') this.end(run, run.failure && { runsAlone: wasBlocked, ...run.failure });
+      else if (error !== undefined && runs.length === 1) this.end(run, { error, runsAlone: true });
+      else {
+        this.remove(run);
+        run.work.runsAlone ||= !isPlanned;
+        this.owner.start(run.work);
+      }
+    }
+  }
+
+  private report(cause: string): string {
+    const subject = `an effect of service ${this.host.name}`;
     this.host.incidents.report(subject, `${subject} ${cause}`);
-    const keys = runs.map(({ timerKey }) => timerKey);
-    this.listener.died(keys, `${subject} ${cause}`);
+    return `${subject} ${cause}`;
   }
 }
 

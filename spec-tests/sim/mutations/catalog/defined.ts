@@ -84,7 +84,7 @@ export const definedMutations: readonly Mutation[] = [
     'drops-failed-timers',
     'a timer that throws is kept',
     'interpreter.ts',
-    'this.write(afterFailure(timer, error, this.code));',
+    'this.write(afterFailure(withStart(timer, this.job.now), error, this.code));',
     'void 0;',
     ['handlers: a failed timer'],
   ),

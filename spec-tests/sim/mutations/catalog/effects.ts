@@ -7,6 +7,12 @@ function breaking(promise: string, id: string, file: string, find: string, repla
   return mutation(id, `effects: ${promise}`, file, find, replace, [`effects: ${promise}`]);
 }
 
+const ofScenarios = mutationsOf('effects', 'core/coordination', 'effect-promises');
+
+function inScenario(promise: string, id: string, file: string, find: string, replace: string): Mutation {
+  return ofScenarios(id, `effects: ${promise}`, file, find, replace, [`effects: ${promise}`]);
+}
+
 export const effectMutations: readonly Mutation[] = [
   breaking(
     'the id is stable',
@@ -15,7 +21,7 @@ export const effectMutations: readonly Mutation[] = [
     'id: effectId!,',
     'id: `${effectId}${timer.attempts}`,',
   ),
-  breaking('the id is stable', 'id-is-the-key', 'effects/host.ts', 'id: effectId!,', 'id: key,'),
+  breaking('the id is stable', 'id-is-the-key', 'effects/host.ts', 'id: effectId!,', 'id: start.key,'),
   breaking(
     'only a committed one runs',
     'outlast-a-failed-transaction',
@@ -30,18 +36,12 @@ export const effectMutations: readonly Mutation[] = [
     "|| !has('failed')) return next;",
     "|| !has('failed')) return undefined;",
   ),
-  breaking(
-    'the result counts once',
-    'result-counts-for-a-replaced-timer',
-    'executor.ts',
-    'this.host.effectRuns.drop(key);',
-    'this.host.effectRuns.ends.delete(key);',
-  ),
+  breaking('the result counts once', 'result-counts-for-a-replaced-timer', 'effects/runs.ts', '${effect.id} ', ''),
   breaking(
     'the concurrency is limited',
     'ignore-the-running-ones',
     'effects/scheduler.ts',
-    'if (run.name === name) free--;',
+    'if (run.name === name && !run.isOverdue) free--;',
     'void run;',
   ),
   breaking('the timeout aborts', 'run-past-their-timeout', 'effects/thread.ts', 'this.abort(run, true);', ''),
@@ -61,4 +61,138 @@ export const effectMutations: readonly Mutation[] = [
   ),
   breaking('no secret is shown', 'store-a-secret', 'effects/host.ts', 'hideSecrets(text, settings)', 'text'),
   breaking('no secret is shown', 'log-a-secret', 'handler-log.ts', 'hideSecrets(format(), this.settings)', 'format()'),
+  inScenario(
+    'a Date is stored',
+    'refuse-a-date',
+    'protocol/values.ts',
+    'encode(value, what, true)',
+    'encode(value, what, false)',
+  ),
+  inScenario(
+    'a run that has returned is final',
+    'repeat-for-a-bad-result',
+    'defined/effects/host.ts',
+    'isFinal: true',
+    'isFinal: false',
+  ),
+  inScenario(
+    'a run that has returned is final',
+    'compensate-for-a-bad-result',
+    'defined/effects/completion.ts',
+    'if (end.hasReturned) return next;',
+    '',
+  ),
+  inScenario(
+    'a run that has returned is final',
+    'ignore-a-late-result',
+    'defined/effects/thread.ts',
+    ' || event.hasReturned',
+    '',
+  ),
+  inScenario(
+    'only an able node runs them',
+    'start-on-a-drained-node',
+    'defined/effects/handover.ts',
+    'this.isDrained = true;',
+    'done();',
+  ),
+  inScenario(
+    'planned work repeats no run',
+    'end-with-a-stop',
+    'defined/effects/handover.ts',
+    'this.isStopping = true;',
+    'done();',
+  ),
+  inScenario(
+    'planned work repeats no run',
+    'end-with-a-migration',
+    'defined/effects/handover.ts',
+    'return !waits ||',
+    'return true ||',
+  ),
+  inScenario(
+    'planned work repeats no run',
+    'end-with-their-executor',
+    'defined/effects/runs.ts',
+    'if (!this.nodes.includes(author)) this',
+    'this',
+  ),
+  inScenario(
+    'only an able node runs them',
+    'run-without-a-secret',
+    'defined/effects/member.ts',
+    "problem === '' && ",
+    '',
+  ),
+  inScenario(
+    'another node has tried',
+    'stay-on-their-node',
+    'defined/effects/placement.ts',
+    'lastFailure(a) - lastFailure(b)',
+    '0',
+  ),
+  inScenario(
+    'restored ones wait for their settings',
+    'forget-their-settings',
+    'defined/executor.ts',
+    'this.recordSettings(draft);',
+    '',
+  ),
+  inScenario('later steps keep their ids', 'draw-the-next-id', 'defined/transaction.ts', ' ?? derived ??', ' ??'),
+  inScenario(
+    'a missing handler uses no attempt',
+    'fail-without-a-handler',
+    'defined/due-set.ts',
+    '!hasHandler(',
+    'effectOf(timer) && !hasHandler(',
+  ),
+  inScenario(
+    'a run ends before failed',
+    'fail-while-they-run',
+    'defined/effects/thread.ts',
+    'run.work.overdue();',
+    'run.work.ended(run.failure!);',
+  ),
+  inScenario(
+    'a hung run blocks no other',
+    'wait-for-a-hung-run',
+    'defined/effects/scheduler.ts',
+    ' && !run.isOverdue',
+    '',
+  ),
+  inScenario(
+    'the end of a thread delays no other',
+    'share-a-thread-with-a-suspect',
+    'defined/effects/pool.ts',
+    'runsAlone ? SINGLE : ',
+    '',
+  ),
+  inScenario(
+    'the attempts follow their limits',
+    'ignore-the-longest-backoff',
+    'defined/timers.ts',
+    'limits.maxBackoffMs',
+    'MAX_BACKOFF_MS',
+  ),
+  inScenario(
+    'the attempts follow their limits',
+    'repeat-a-permanent-error',
+    'defined/effects/host.ts',
+    'isPermanent(thrown)',
+    'false',
+  ),
+  inScenario(
+    'an operator sees them',
+    'hide-the-runs-of-others',
+    'defined/effects/runs.ts',
+    'this.peerReports.set(node, report)',
+    'void 0',
+  ),
+  inScenario(
+    'an operator steers them',
+    'cannot-be-cancelled',
+    'defined/interpreter.ts',
+    'includesPending === true',
+    'false',
+  ),
 ];

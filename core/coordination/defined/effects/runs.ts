@@ -1,0 +1,133 @@
+import { attempt } from '../../../base/errors.js';
+import { DURABLE } from '../../../replication/durable/mode.js';
+import { Invocation } from '../../protocol/defined.proto.js';
+import { effectOf } from '../../protocol/timer-call.js';
+import type { DefinedEngine } from '../engine.js';
+import { Channel } from './channel.js';
+import { historyOf } from './completion.js';
+import { Handover } from './handover.js';
+import { EffectMember } from './member.js';
+import { EffectSupport } from './messages.proto.js';
+import type { EffectMessage, Report } from './messages.proto.js';
+import { NeededSettings } from './needed-settings.js';
+import { EffectScheduler } from './scheduler.js';
+
+/** Connects the engine with the scheduler and the member on this node, and those with the other nodes. README.md has the protocol. */
+export class EffectRuns {
+  readonly announcement = EffectSupport.encode({ sharesRuns: true });
+  readonly scheduler: EffectScheduler;
+  readonly member: EffectMember;
+  readonly handover: Handover;
+  readonly settings: NeededSettings;
+  /** This node, and the other members that answer surveys. */
+  nodes: readonly number[];
+  private readonly nodeId: number;
+  private readonly peerReports = new Map<number, Report>();
+  private readonly channel: Channel;
+
+  constructor(
+    private readonly host: DefinedEngine,
+    multicast: (fragment: Uint8Array) => void,
+  ) {
+    this.nodes = [(this.nodeId = host.context.nodeId)];
+    this.channel = new Channel(multicast);
+    this.settings = new NeededSettings(host);
+    this.scheduler = new EffectScheduler(host, this);
+    this.member = new EffectMember(host, this);
+    this.handover = new Handover(host, this.member);
+  }
+
+  /** The last log index that this node has applied. */
+  get index(): number {
+    return this.host[DURABLE]!.replica.currentEntry.applied;
+  }
+
+  /** By node: its last report. */
+  get reports(): Map<number, Report> {
+    const peers = [...this.peerReports].filter(([node]) => this.nodes.includes(node));
+    return new Map([[this.nodeId, this.member.report], ...peers]);
+  }
+
+  /** By the key of a timer: the node that runs its effect. */
+  get places(): Map<string, number> {
+    const places = new Map<string, number>();
+    for (const [node, { runs }] of this.reports)
+      for (const { key, stamp } of runs) if (this.stampOf(key) === stamp) places.set(key, node);
+    return places;
+  }
+
+  /** An effect that new code lacks is not started, but its runs in old code still have to be completed. */
+  get needsExecutor(): boolean {
+    if (this.host.current.due.size === 0) return false;
+    const { effects, unhandled } = this.host.dueTimers;
+    return effects.size > 0 || (unhandled.size > 0 && this.places.size > 0);
+  }
+
+  /** A member of release 0.6.0 runs effects only as the executor, so it has to become that if no other node can run them. */
+  get substitute(): number | undefined {
+    const { candidates, hasCaughtUp } = this.host;
+    const node = this.needsExecutor && candidates.find((one) => !this.nodes.includes(one) && hasCaughtUp(one));
+    if (!node) return undefined;
+    const isOfUse = ({ ability, runs }: Report): boolean => runs.length > 0 || Boolean(ability?.effects.length);
+    return [...this.reports.values()].some(isOfUse) ? undefined : node;
+  }
+
+  /** Identifies the run that a timer waits for. It changes with each end and each migration, but not with an operator's retry. */
+  stampOf(key: string): string | undefined {
+    const { keys, header } = this.host.current;
+    const entry = keys.get(key);
+    const timer = entry && Invocation.view(entry.value);
+    const effect = timer && timer.result === undefined ? effectOf(timer) : undefined;
+    return effect && `${header.version} ${effect.id} ${historyOf(timer!).ends}`;
+  }
+
+  /** This node gets the message at once, except for a survey, whose place among the orders of others matters. */
+  send(message: EffectMessage, isForOthers = true): void {
+    const isMulticast = isForOthers && this.nodes.length > 1;
+    if (isMulticast) this.channel.send(message);
+    if (!isMulticast || message.survey === undefined) this.deliver(message, this.nodeId);
+  }
+
+  receive(fragment: Uint8Array, node: number): void {
+    const message = attempt(() => this.channel.receive(fragment, node));
+    if (message !== undefined && (node !== this.nodeId || message.survey !== undefined)) this.deliver(message, node);
+  }
+
+  /** The members, the code or the state have changed, so any message may be lost. */
+  restart(participants: ReadonlyMap<number, { readonly announcement: Uint8Array }>): void {
+    const peers = [...participants].filter(
+      ([node, { announcement }]) =>
+        node !== this.nodeId && this.host.isMember(node) && EffectSupport.decode(announcement).sharesRuns,
+    );
+    this.nodes = [this.nodeId, ...peers.map(([node]) => node)];
+    this.scheduler.forgetSurvey();
+    this.member.reportAgain();
+  }
+
+  pieceApplied(author: number): void {
+    if (author === this.nodeId) return;
+    this.scheduler.forgetSurvey();
+    // An executor of release 0.6.0 starts all due effects itself.
+    if (!this.nodes.includes(author)) this.member.suspend();
+  }
+
+  timerWritten(key: string): void {
+    this.scheduler.timerWritten(key);
+    this.member.timerWritten(key);
+  }
+
+  /** A snapshot or a migration has replaced the timers. */
+  timersReplaced(): void {
+    this.scheduler.timersReplaced();
+    this.member.timersReplaced();
+  }
+
+  private deliver({ survey, order, report, end }: EffectMessage, node: number): void {
+    if (survey !== undefined) this.member.onSurvey(survey, node);
+    if (order?.node === this.nodeId) this.member.onOrder(order, node);
+    if (end !== undefined) this.scheduler.onEnd(end, node);
+    if (report !== undefined && node !== this.nodeId) this.peerReports.set(node, report);
+    if (report !== undefined) this.scheduler.onReport(report, node);
+    if (order === undefined) this.host.executor.wake();
+  }
+}
