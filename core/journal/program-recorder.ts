@@ -1,9 +1,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { closeSync, ftruncateSync, lstatSync, openSync, renameSync, writeSync } from 'node:fs';
+import { closeSync, ftruncateSync, writeSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { messageOf } from '../base/errors.js';
 import { SEVERITIES } from '../base/logger.js';
 import type { Severity } from '../base/logger.js';
+import { createRecorderFile } from '../recorder/create-file.js';
 import { CIRCULAR_HEADER, lineOf } from './circular-file.js';
 import { LogError } from './entry.js';
 
@@ -86,16 +87,9 @@ function textOf(values: readonly unknown[]): string {
 }
 
 function create(path: string): number {
-  let file: number | undefined;
   try {
-    const before = lstatSync(path, { throwIfNoEntry: false });
-    if (before?.isFile() === false) throw new Error('it exists, and is not a regular file');
-    if (before !== undefined) renameSync(path, `${path}.1`);
-    file = openSync(path, 'wx', 0o600);
-    writeSync(file, CIRCULAR_HEADER);
-    return file;
+    return createRecorderFile(path, CIRCULAR_HEADER);
   } catch (cause) {
-    if (file !== undefined) closeSync(file);
     throw new LogError(`${path} cannot be created: ${messageOf(cause)}; name a file that this user may write`, {
       cause,
     });

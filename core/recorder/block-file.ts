@@ -1,6 +1,7 @@
-import { close, lstatSync, openSync, renameSync, writeSync, writev } from 'node:fs';
+import { close, writeSync, writev } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { messageOf } from '../base/errors.js';
+import { createRecorderFile } from './create-file.js';
 import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC } from './format.js';
 import type { StopReason } from './format.js';
 
@@ -49,7 +50,7 @@ export class BlockFile {
     private readonly limit: number,
     private readonly stopped: (reason: StopReason, text: string) => void,
   ) {
-    this.file = create(path);
+    this.file = createRecorderFile(path, MAGIC);
     this.timer = setInterval(() => this.flush(), FLUSH_MS).unref();
   }
 
@@ -159,13 +160,4 @@ export class BlockFile {
     // The last write has completed.
     if (this.stopReason !== undefined && this.inFlight === 0) close(this.file, () => undefined);
   }
-}
-
-function create(path: string): number {
-  const before = lstatSync(path, { throwIfNoEntry: false });
-  if (before?.isFile() === false) throw new Error(`${path} exists and is not a regular file`);
-  if (before !== undefined) renameSync(path, `${path}.1`);
-  const file = openSync(path, 'wx', 0o600);
-  writeSync(file, MAGIC, 0, MAGIC.length, 0);
-  return file;
 }
