@@ -16,6 +16,7 @@ const ROOT = resolve(import.meta.dirname, '../../..');
 /** gcc-multilib would add the kernel's headers, but conflicts with the cross compiler that a release needs. */
 const M32 = ['-m32', '-idirafter', '/usr/include/x86_64-linux-gnu'];
 const SERVICES = ['Clm', 'Ckpt', 'Evt', 'Msg', 'Lck', 'Tmr', 'Amf'];
+const FAMILIES = ['openais', 'opensaf'];
 const SA_FORUM = SERVICES.map((name) => `-lSa${name}`);
 
 describe('32-bit programs on a 64-bit daemon', function () {
@@ -29,31 +30,39 @@ describe('32-bit programs on a 64-bit daemon', function () {
       ...(program.startsWith('32') ? M32 : []),
       '-pthread',
       `-I${prefix}/include`,
+      `-I${prefix}/include/openais`,
       `-L${prefix}/lib`,
       `-Wl,-rpath,${prefix}/lib`,
     ];
     execFileSync('cc', [...flags, '-o', at(program), join(ROOT, 'spec-tests', source), ...libraries]);
   }
 
+  function install(folder: string, prefix: string, ...settings: string[]): void {
+    settings.push(`CC=cc ${M32.join(' ')}`, 'CFLAGS=-Werror', `PREFIX=${at(prefix)}`, `BUILD=${at(folder)}`);
+    execFileSync('make', ['-sC', join(ROOT, 'native', folder), 'install', ...settings], { timeout: 400_000 });
+  }
+
   before(function () {
     const input = '#include <corosync/hdb.h>\nint main(void) {}';
     if (spawnSync('cc', [...M32, '-xc', '-o', '/dev/null', '-'], { input }).status !== 0) this.skip();
     directory = mkdtempSync(join(tmpdir(), 'chorale-32-bit-'));
-    const settings = [`CC=cc ${M32.join(' ')}`, 'CFLAGS=-Werror', `PREFIX=${at('32')}`, 'FAMILY=opensaf'];
-    for (const folder of ['ais', 'ccs', 'confdb', 'evs'])
-      execFileSync('make', ['-sC', join(ROOT, 'native', folder), 'install', `BUILD=${at(folder)}`, ...settings], {
-        timeout: 400_000,
-      });
+    for (const folder of ['ccs', 'confdb', 'evs']) install(folder, '32');
+    for (const family of FAMILIES) {
+      install('ais', `32-${family}`, `FAMILY=${family}`);
+      compile(`32-${family}/program`, 'ipc/32-bit/program.c', SA_FORUM);
+      for (const name of ['scenarios', 'component']) compile(`32-${family}/${name}`, `ais/c-abi/${name}.c`, SA_FORUM);
+    }
     makeLibraries(['install', `PREFIX=${at('64')}`, 'FAMILY=opensaf']);
-    for (const bits of [32, 64]) compile(`${bits}/program`, 'ipc/32-bit/program.c', SA_FORUM);
-    for (const name of ['scenarios', 'component']) compile(`32/${name}`, `ais/c-abi/${name}.c`, SA_FORUM);
+    compile('64/program', 'ipc/32-bit/program.c', SA_FORUM);
     compile('32/ccs', 'ccs/ccs-program.c', ['-lccs']);
     for (const name of ['confdb', 'evs']) compile(`32/${name}`, `confdb/${name}-program.c`, [`-l${name}`]);
   });
   after(() => directory && rmSync(directory, { recursive: true }));
 
-  for (const type of ['shm', 'socket']) {
-    describe(`with qb_ipc_type: ${type}`, () => {
+  // The families differ only in their types, and share the code of both kinds of IPC.
+  for (const family of FAMILIES) {
+    const type = family === 'openais' ? 'shm' : 'socket';
+    describe(`of the ${family} family, with qb_ipc_type: ${type}`, () => {
       let cluster: TestCluster;
       let daemon: TestDaemon;
       let env: NodeJS.ProcessEnv;
@@ -71,7 +80,7 @@ describe('32-bit programs on a 64-bit daemon', function () {
         appendFileSync(file, `service {\nname: chorale/cman\nrun_dir: ${cluster.directory}\n}\n`);
         const web = {
           nodes: ['n1'],
-          components: { web: { category: 'sa_aware', instantiate: at('32/component') } },
+          components: { web: { category: 'sa_aware', instantiate: at(`32-${family}/component`) } },
           instances: { page: { work: { http: { type: 'web', attributes: { port: 8080 } } } } },
         };
         writeFileSync(join(cluster.directory, 'amf.json'), JSON.stringify({ applications: { web } }));
@@ -79,7 +88,7 @@ describe('32-bit programs on a 64-bit daemon', function () {
           CHORALE_SOCKET: join(cluster.runDirectory, 'choraled-n1.sock'),
           CHORALE_CCS_SOCKET: join(cluster.directory, 'chorale-ccs'),
         };
-        run('32/scenarios', 'alone');
+        run(`32-${family}/scenarios`, 'alone');
         daemon = cluster.start(1);
         await daemon.synchronized();
       });
@@ -88,13 +97,13 @@ describe('32-bit programs on a 64-bit daemon', function () {
       it('get their work from AMF', () => daemon.log.find(/=http,.*, state 1: port=8080$/));
 
       it('share a checkpoint with 64-bit programs, and get members, events and timers', () => {
-        expect(run('32/program', 'write') + run('64/program', 'read')).to.equal('32 bits\n64 bits\n');
-        expect(run('64/program', 'write') + run('32/program', 'read')).to.equal('64 bits\n32 bits\n');
+        expect(run(`32-${family}/program`, 'write') + run('64/program', 'read')).to.equal('32 bits\n64 bits\n');
+        expect(run('64/program', 'write') + run(`32-${family}/program`, 'read')).to.equal('64 bits\n32 bits\n');
       });
 
       it('poll, fork, and use threads, queues and locks', () => {
         for (const name of ['status', 'selection', 'daemonized', 'finalized-in-child', 'threads', 'versions'])
-          expect(run('32/scenarios', name)).to.equal('');
+          expect(run(`32-${family}/scenarios`, name)).to.equal('');
       });
 
       it('read the configuration through libccs', () => {
@@ -108,7 +117,7 @@ describe('32-bit programs on a 64-bit daemon', function () {
       });
 
       it("notice the daemon's end", async () => {
-        const child = spawn(at('32/program'), ['outlive'], { env, timeout: 120_000 });
+        const child = spawn(at(`32-${family}/program`), ['outlive'], { env, timeout: 120_000 });
         await new Lines(child.stdout).find(/32 bits/);
         await Promise.all([endOf(child), daemon.kill()]);
         expect(child.exitCode).to.equal(0);
