@@ -57,7 +57,10 @@ export function fromLsbStatus(exitCode: number): Translation {
 }
 
 /** The Red Hat cluster suite only tells 0 from the rest, so its agents report a stopped resource with OCF's 7, an init script's code, or just 1. */
-export function fromSuiteStatus(exitCode: number): Translation {
+export function fromSuiteStatus(exitCode: number, output: string): Translation {
+  // Its script.sh exits with 1 whatever the init script has returned, so only its message tells an error from a stopped program.
+  const returned = /: status of .* failed \(returned (\d+)\)/.exec(output)?.[1];
+  if (exitCode === 1 && Number(returned) >= LSB_STATUS.length) return { code: OcfCode.Error };
   return LSB_STATUS[exitCode] ?? { code: exitCode };
 }
 

@@ -17,7 +17,7 @@ export function* stepsOf(call: ResourceAction, isQuery = false): Steps {
     isQuery,
   };
   const translate = !isOcf ? fromLsbStatus : call.dialect === 'cluster-suite' ? fromSuiteStatus : undefined;
-  const result = translate !== undefined && action === 'status' ? translate(exitCode) : { code: exitCode };
+  const result = translate !== undefined && action === 'status' ? translate(exitCode, output) : { code: exitCode };
   if (exitCode === 0) return { ...result, outcome: 'succeeded' };
   const code = isOcf && result.code === exitCode ? ocfCodeText(exitCode) : exitCode;
   return { ...result, outcome: `exited with code ${code}${reasonIn(output)}` };

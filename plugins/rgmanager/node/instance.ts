@@ -30,6 +30,8 @@ export class Instance {
   isDegraded = false;
   /** The reason why this non-critical subtree was given up. It stays stopped until it convalesces or changes. */
   givenUp: string | undefined;
+  /** It has stopped with a subtree that was given up, and no start has reached it since. */
+  isLeftStopped = false;
   needsReconfig = false;
   startedAt = 0;
   /** By depth. */
@@ -45,6 +47,10 @@ export class Instance {
   *all(): Generator<Instance> {
     yield this;
     for (const child of this.children) yield* child.all();
+  }
+
+  leaveStopped(): void {
+    for (const instance of this.all()) instance.isLeftStopped = true;
   }
 
   markRunning(now: number): void {

@@ -48,7 +48,7 @@ export class Operations {
   cancel(isUrgent: boolean): void {
     for (const entry of this.entries) entry.isCancelled ||= entry.kind !== 'stop';
     const action = this.current?.step.action;
-    if (action !== 'stop') this.current?.cancel?.(!isUrgent && action !== 'status');
+    if (action !== 'stop' && this.entries[0]?.kind !== 'stop') this.current?.cancel?.(!isUrgent && action !== 'status');
   }
 
   /** Keeps a slow status check from delaying what follows. */

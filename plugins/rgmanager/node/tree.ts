@@ -53,7 +53,7 @@ export class Tree {
 
   /** Takes the resources for running, except the subtrees that a probe found stopped. */
   adopt(instance = this.root): void {
-    if (instance.givenUp !== undefined) return;
+    if (instance.givenUp !== undefined) return instance.leaveStopped();
     instance.markRunning(this.clock.now());
     this.calls.hold(instance);
     for (const child of instance.children) this.adopt(child);
@@ -74,7 +74,7 @@ export class Tree {
     if (instance.givenUp !== undefined) return undefined;
     let failure: Failure;
     if (!instance.isRunning) {
-      instance.isRefused = instance.isUnstarted = instance.hasExited = false;
+      instance.isRefused = instance.isLeftStopped = instance.isUnstarted = instance.hasExited = false;
       const onLastExit: Step['onLastExit'] = ({ last }) => {
         if (last === 'none') return;
         instance.hasExited = true;
@@ -101,7 +101,7 @@ export class Tree {
     const isAbsent = result.code === OcfCode.NotInstalled && !instance.isRunning;
     const isRefused = instance.isRefused && resourceStateOf(result) === 'refused';
     if (hasSucceeded('stop', result)) instance.isRunning = false;
-    if (!isAbsent && !isRefused && !hasNothingToStop(instance, result))
+    if (!isAbsent && !isRefused && !hasNothingToStop(instance, result) && !(yield* isStillStopped(instance, result)))
       failures.push(failureOf(instance, 'stop', result));
     return failures.find((failure) => failure !== undefined);
   }
@@ -131,6 +131,7 @@ export class Tree {
   *probe(wasStarted: boolean): Work<Presence> {
     const found = new Map<Instance, Presence>();
     let isUnproven = false;
+    let stopSuffices = true;
     for (const instance of this.root.all()) {
       const step = { instance, action: 'status', isProbe: true } as const;
       if (this.calls.skip(step) !== undefined) continue;
@@ -140,7 +141,10 @@ export class Tree {
       instance.isRunning = isMissing && wasStarted && ![...found.values()].includes('stopped');
       found.set(instance, isMissing && !instance.isRunning ? 'stopped' : PRESENCES[resourceStateOf(result)]);
       instance.isUnstarted = !wasStarted && isDown(found.get(instance)!);
-      if (found.get(instance) === 'unclear') this.probeFailure ??= failureOf(instance, 'status', result);
+      if (found.get(instance) === 'unclear') {
+        this.probeFailure ??= failureOf(instance, 'status', result);
+        stopSuffices &&= isErrorOfScript(instance, result);
+      }
       // A hypervisor knows its machines, and rgmanager too leaves them running at its start.
       isUnproven ||= result.isUnproven === true && instance.resource.type !== 'vm' && !outlastsStop(instance.resource);
     }
@@ -161,7 +165,7 @@ export class Tree {
     // Until it is adopted or stopped, another service must not take a shared resource away.
     for (const [instance, presence] of found) if (presence === 'running') this.calls.hold(instance);
     if (!own.includes('running') && !own.includes('mixed'))
-      return lacksDependency([...found]) ? 'dependent' : 'unclear';
+      return stopSuffices || lacksDependency([...found]) ? 'dependent' : 'unclear';
     if (!isRunning(this.root)) return 'mixed';
     return isUnproven ? 'unproven' : 'running';
   }
@@ -226,7 +230,9 @@ export class Tree {
     const { id } = instance.resource;
     this.log.log('error', `${this.service}: stopping the non-critical subtree of ${id}, because ${reason}`);
     instance.givenUp = reason;
-    return yield* this.stop(instance);
+    const failure = yield* this.stop(instance);
+    if (failure === undefined) instance.leaveStopped();
+    return failure;
   }
 }
 
@@ -240,6 +246,20 @@ function isDown(presence: Presence): boolean {
  */
 function hasNothingToStop({ resource, isUnstarted }: Instance, { code, remains }: AgentResult): boolean {
   return resource.agent.kind === 'rgmanager' && isUnstarted && code !== undefined && remains !== 'found';
+}
+
+/**
+ * As in rgmanager, a subtree that was given up is stopped again with its service, because an operator may have started it by hand.
+ * Many agents fail to stop what does not run, and that must not keep the service from moving.
+ */
+function* isStillStopped(instance: Instance, stop: AgentResult): Work<boolean> {
+  if (!instance.isLeftStopped || hasSucceeded('stop', stop) || stop.remains === 'found') return false;
+  return isDown(PRESENCES[resourceStateOf(yield { instance, action: 'status', isProbe: true })]);
+}
+
+/** rgmanager starts a script after a stop, without asking its status, so its users' scripts report a stopped program with any code. */
+function isErrorOfScript({ resource }: Instance, { code }: AgentResult): boolean {
+  return resource.agent.kind === 'rgmanager' && resource.type === 'script' && code === OcfCode.Error;
 }
 
 /** Whether the first unclear resource starts after a stopped one. An address counts only as its ancestor, because it holds no files. */

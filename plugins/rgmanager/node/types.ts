@@ -38,7 +38,8 @@ export type Outcome = { readonly ok: true } | { readonly ok: false; readonly rea
  * - `mixed`: a part is here, so the service must be stopped before it starts anywhere.
  * - `dead`: nothing runs, but a start may have left something.
  * - `unclear`: nothing was found, and an agent has failed.
- * - `dependent`: likewise, but that agent may need a resource that is stopped, such as the file system with its configuration.
+ * - `dependent`: likewise, but a successful stop settles it. That agent may need a resource that is stopped, such as the file system
+ *   with its configuration, or it is rgmanager's own for scripts.
  */
 export type Presence = 'running' | 'unproven' | 'stopped' | 'mixed' | 'dead' | 'unclear' | 'dependent';
 

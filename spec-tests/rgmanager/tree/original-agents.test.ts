@@ -55,6 +55,24 @@ describe("agents with the habits of rgmanager's own", () => {
     expect(real.runner.probeFailureOf('service:s')).to.equal('script:a: script.sh status exited with code 150');
   });
 
+  it("exit with 1 for every failure of a script, and only print the script's own code", async () => {
+    agent('script');
+    const service = await serviceOf('<script name="a"/>');
+    const statusGives = (code: number): void =>
+      writeFileSync(
+        join(directory, 'script.sh'),
+        `#!/bin/sh\n[ $1 != status ] || { echo "script:a: status of /a failed (returned ${code})"; exit 1; }\n`,
+      );
+    const results: string[] = [];
+    for (const code of [255, 1, 3, 4, 127]) {
+      statusGives(code);
+      results.push(await real.probe(service));
+    }
+    expect(results).to.deep.equal(['dependent', 'dead', 'dead', 'dependent', 'dependent']);
+    expect([await real.act('stop', service), await real.act('start', service)]).to.deep.equal(['ok', 'ok']);
+    expect(await real.act('stop', service)).to.match(/cannot be verified.*returned 127/);
+  });
+
   for (const type of ['script', 'netfs']) {
     it(`have the stop of a ${type} confirmed by its status`, async () => {
       agent(type, { status: 1 });

@@ -188,6 +188,24 @@ export const RUNNER_RULES: Readonly<Record<string, () => void>> = {
     expect([bench.start(service).ok, bench.take()]).to.deep.equal([true, 'start a, stop a, start b']);
     expect(bench.events).to.deep.equal(['service:s partial', 'service:s partial']);
   },
+  'a subtree that was given up may fail its second stop, unless it runs again'() {
+    const stops = (meanwhile: (bench: TreeBench) => void): boolean => {
+      const [bench, service] = TreeBench.started(app('a', NON_CRITICAL, app('b')) + app('c'));
+      expect(afterDeath(bench, 'a')).to.equal('stop b, stop a');
+      bench.faults.set('stop b', 1);
+      meanwhile(bench);
+      return bench.stop(service).ok;
+    };
+    expect(stops(() => undefined)).to.equal(true);
+    expect(stops((bench) => bench.running.add('app:b'))).to.equal(false);
+    expect(stops((bench) => bench.faults.set('status b', 1))).to.equal(false);
+    expect(
+      stops((bench) => {
+        bench.result((done) => bench.runner.convalesce('service:s', done));
+        bench.running.clear();
+      }),
+    ).to.equal(false);
+  },
   'a frozen service is not checked, even if a check has begun'() {
     const [bench] = TreeBench.started(app('a', INDEPENDENT));
     bench.durationMs = () => 2000;

@@ -122,6 +122,13 @@ export const resourceTreeMutations: readonly Mutation[] = [
     'return failure;',
     'a non-critical subtree',
   ),
+  mutation(
+    'second-stop-unchecked',
+    'node/tree.ts',
+    'return isDown(PRESENCES[',
+    'return Boolean(PRESENCES[',
+    'a subtree that was given up',
+  ),
   mutation('probe-error-is-stopped', 'node/tree.ts', "unknown: 'unclear'", "unknown: 'stopped'", 'a probe tells'),
   mutation(
     'probe-holds-nothing',
