@@ -49,6 +49,7 @@ const SCENARIOS: Record<
   votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),
   management: async (seed) => (await import('./management-run.js')).runManagement(seed),
   move: async (seed) => (await import('../../management/move-run.js')).runMove(seed),
+  confdb: async (seed) => (await import('../../confdb/run.js')).runConfdb(seed),
   clustermap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed),
   durablemap: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'durable'),
   upgrade: async (seed) => (await import('./cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
