@@ -7,8 +7,17 @@ export interface Owner {
   readonly cluster: string;
   readonly nodeId: number;
   readonly name: string;
+  /** The `cluster_uuid`, if there is one. Releases up to 0.6.0 do not record it. */
+  readonly uuid?: string;
   /** The node is taking over the files of this id. */
   readonly formerId?: number;
+}
+
+/** pcs gives each cluster that it sets up a new UUID, but can also add the first one to a running cluster. */
+export function isOfOtherCluster(one: Owner, other: Owner): boolean {
+  return (
+    one.cluster !== other.cluster || (one.uuid !== undefined && other.uuid !== undefined && one.uuid !== other.uuid)
+  );
 }
 
 export function ownerNameOf(nodeId: number): string {

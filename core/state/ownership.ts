@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { printable } from '../base/printable.js';
 import { diskDirectoryOf } from '../base/service-disk.js';
 import { isLocked } from './lock.js';
-import { nodeIdOf, ownerNameOf, readOwner } from './owner.js';
+import { isOfOtherCluster, nodeIdOf, ownerNameOf, readOwner } from './owner.js';
 import type { Owner } from './owner.js';
 import { inspectLog } from './stored-log.js';
 import type { StoredLog } from './stored-log.js';
@@ -57,9 +57,7 @@ class Inspection {
       await this.checkRenaming(recorded);
     const adopts = await this.formerState(recorded?.formerId);
     const isReused =
-      recorded !== undefined &&
-      recorded.cluster !== owner.cluster &&
-      (await this.usedLogsOf(owner.nodeId)).length === 0;
+      recorded !== undefined && isOfOtherCluster(recorded, owner) && (await this.usedLogsOf(owner.nodeId)).length === 0;
     return {
       ...(adopts && { adopts }),
       ...(isReused && { obsolete: this.logsOf(owner.nodeId) }),

@@ -17,7 +17,7 @@ export interface InitSettings {
   readonly minNodes?: number;
 }
 
-/** What a daemon reads from the file of `chorale init`, after two nodes have joined. */
+/** Returns the settings that a daemon reads from the file of `chorale init`, after two nodes have joined. */
 export async function initSettings(): Promise<InitSettings> {
   const text = new ConfigText(Buffer.from(initialConfig('test', 'n1', [simulatedAddress(1)])), FILE);
   for (const node of NODES.slice(1))

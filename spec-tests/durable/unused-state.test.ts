@@ -9,6 +9,7 @@ import { SnapshotUse } from '../../core/replication/durable/usage.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { defineService } from '../../core/sdk/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { COMBINATIONS, runUnlistedHolders } from '../sim/mutations/unlisted-holders-run.js';
 import { JournalCluster } from './journal-cluster.js';
 
 /** Judges the records as those of a release that sets the flag after any stop, and stores no hash of the replies. */
@@ -123,25 +124,11 @@ describe('hosts with unused logs', () => {
     expect(cluster.durability(1).status.warnings.join()).to.include('accept-loss');
   });
 
-  it('serve in a smaller cluster, and never overwrite a former node that has data', async () => {
-    await cluster.append(2, 'data');
+  it('serve in a smaller cluster that has a majority of the former voters', async () => {
     for (const node of [2, 3]) cluster.crash(node);
-    listed = [1];
-    await cluster.together(1);
-    await cluster.append(1, 'other');
     listed = [1, 2];
     await cluster.together(1, 2);
-    expect([1, 2].map(stateOf)).to.deep.equal(['serving', 'unavailable']);
-  });
-
-  it('still wait if a reload takes the holders off the nodelist of a node that has missed all changes', async () => {
-    await cluster.append(2, 'data');
-    for (const node of [2, 3]) cluster.crash(node);
-    await cluster.together(1);
-    await cluster.run(1000);
-    listed = [1];
-    await cluster.run(5000);
-    expect(cluster.durability(1).status.text).to.match(/waiting for nodes 2.*3/);
+    await cluster.append(1, 'first');
   });
 
   it('do not stand in for the voter whose id they take', async () => {
@@ -162,4 +149,12 @@ describe('hosts with unused logs', () => {
     await cluster.together(1, 2, 3);
     await cluster.append(2, 'more');
   });
+});
+
+describe('a node that has missed all changes', () => {
+  for (let seed = 0; seed < COMBINATIONS; seed++) {
+    it(`waits for holders that are no longer listed (seed ${seed})`, async () => {
+      expect((await runUnlistedHolders(seed)).violations).to.deep.equal([]);
+    });
+  }
 });

@@ -32,8 +32,14 @@ describe('a state directory', () => {
     rmSync(directory, { recursive: true });
   });
 
-  async function claim(nodeId: number, listed = [nodeId], kind: Claimant['kind'] = 'daemon', cluster = 'lab') {
-    const claimant = { directory, owner: { cluster, nodeId, name: `n${nodeId}` }, kind, listed };
+  async function claim(
+    nodeId: number,
+    listed = [nodeId],
+    kind: Claimant['kind'] = 'daemon',
+    cluster = 'lab',
+    uuid?: string,
+  ) {
+    const claimant = { directory, owner: { cluster, nodeId, name: `n${nodeId}`, ...(uuid && { uuid }) }, kind, listed };
     locks.push(
       await claimStateDirectory(claimant, { enabled: () => true, log: (_severity, line) => void lines.push(line) }),
     );
@@ -53,6 +59,18 @@ describe('a state directory', () => {
   }
 
   const logs = (): string[] => readdirSync(directory).filter((name) => name.endsWith('.durable'));
+
+  for (const isUsed of [false, true]) {
+    it(`${isUsed ? 'keeps a used' : 'drops an unused'} log when the cluster_uuid changes`, async () => {
+      await storeLog([1, 2, 3], isUsed);
+      for (const uuid of [undefined, 'first', 'first', 'second']) {
+        expect(logs()).to.have.length(1);
+        await claim(1, [1], 'daemon', 'lab', uuid);
+        await unlock();
+      }
+      expect(logs()).to.have.length(Number(isUsed));
+    });
+  }
 
   it('has one user for each node, and no other beside an embedded node', async () => {
     await claim(1, [1, 2]);

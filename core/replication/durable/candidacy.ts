@@ -31,7 +31,6 @@ export class Candidacy<S> {
   /** This node's report in the current round. */
   reported: Standing | undefined;
   private reportedVote = 0;
-  private firstListed: readonly number[] | undefined;
   private accepted: ((error?: string) => void) | undefined;
 
   constructor(
@@ -64,14 +63,12 @@ export class Candidacy<S> {
     this.epochLease.reporting(standing.resigns);
     this.reportedVote = this.epochLease.vote;
     this.copy.noteNewcomer();
-    this.firstListed ??= standing.configured.nodes;
     return Report.encode({
       ...standing,
       ...this.copy.report(),
       ...this.sources.founding.report(),
       ...(this.copy.charter && { charter: this.copy.charter }),
       knowsCharters: true,
-      keepsVoters: this.copy.hasJoined || this.firstListed.some((node) => !standing.configured.nodes.includes(node)),
       round: this.sources.rounds.current!,
       member: {
         node: context.nodeId,

@@ -38,7 +38,7 @@ export interface Plan {
  * the reason for which the ring cannot serve. The first of these that applies decides whose data survives:
  *
  * 1. The members continue a history if they are certain to have all its committed changes.
- * 2. All listed nodes are present and have stored nothing, so they begin a new history.
+ * 2. All listed nodes and all voters are present and have stored nothing, so they begin a new history.
  * 3. The operator has accepted a loss, so the latest log on the ring begins a new history.
  * 4. A majority that has never had an epoch founds a cluster, empty or from a backup. A charter names other founders.
  *

@@ -42,8 +42,6 @@ export class LocalCopy<S> {
   damage: string | undefined;
   /** The log has committed entries that the other members lack. It then counts as a history of its own. */
   hasDiverged = false;
-  /** It has joined an epoch since its engine started. */
-  hasJoined = false;
   isRingForming = true;
   /** The log has caught up in memory only. As a voter, this node would hold up all commits until it is on disk. */
   isStoring = false;
@@ -166,7 +164,6 @@ export class LocalCopy<S> {
 
   /** The log has become that of an epoch. */
   joined(): void {
-    this.hasJoined = true;
     this.hasDiverged = false;
     if (this.seenHistory === undefined) return;
     this.seenHistory = undefined;

@@ -21,7 +21,7 @@ export interface Succession {
   readonly members: readonly Report[];
   /** The new history, if a charter names it. */
   readonly chartered?: History;
-  /** A node that is no longer listed may have used the members' histories, and must not be overwritten if it returns. */
+  /** A host that was replaced under its id may have used the members' histories, and must not be overwritten if it returns. */
   readonly replacesNothing?: boolean;
 }
 

@@ -11,18 +11,15 @@ function knowRules(reports: readonly Report[]): boolean {
 }
 
 /**
- * Whether the members may begin a new history although their logs name other voters, or voters that have lost their disks. A member
- * may have missed all changes, so it takes every listed node to show that there is nothing to wait for.
+ * Whether the members may begin a new history although voters have lost their disks. A member may have missed all changes, so its
+ * unused log proves nothing about an absent node. That also holds for a voter which is no longer listed.
  */
 export function haveNothingToLose(reports: readonly Report[]): boolean {
   const present = among(reports);
   const isBlank = ({ used, damaged, metadata, charter }: Report): boolean =>
     !used && !damaged && metadata.seenHistory === undefined && charter === undefined;
-  // The voters of a node that has kept running are of this cluster, even if a reload has taken them off the nodelist.
-  const missesNobody = ({ configured, voters, keepsVoters }: Report): boolean =>
-    [configured, ...(keepsVoters || configured.nodes.length === 0 ? voters : [])].every(({ nodes }) =>
-      nodes.every(present),
-    );
+  const missesNobody = ({ configured, voters }: Report): boolean =>
+    [configured, ...voters].every(({ nodes }) => nodes.every(present));
   return knowRules(reports) && reports.every((report) => isBlank(report) && missesNobody(report));
 }
 

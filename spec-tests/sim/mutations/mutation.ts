@@ -42,6 +42,7 @@ export interface Mutation {
     | 'trees'
     | 'fulldisk'
     | 'resize'
+    | 'unlisted-holders'
     | 'confdb'
     | 'clustermap'
     | 'durablemap'

@@ -46,6 +46,7 @@ const SCENARIOS: Record<
   fulldisk: async (seed) => (await import('./full-disk-run.js')).runFullDisk(seed),
   trees: async () => (await import('./tree-run.js')).runTreeRules(),
   resize: async (seed) => (await import('./resize-run.js')).runResize(seed),
+  'unlisted-holders': async (seed) => (await import('./unlisted-holders-run.js')).runUnlistedHolders(seed),
   votes: async (seed) => (await import('./cman-votes-run.js')).runVotes(seed),
   management: async (seed) => (await import('./management-run.js')).runManagement(seed),
   move: async (seed) => (await import('../../management/move-run.js')).runMove(seed),

@@ -27,4 +27,11 @@ export const resizeMutations: readonly Mutation[] = [
     'if (isCommitted && expected < expectedVotes) votequorum',
     ['resize: a majority'],
   ),
+  mutationsOf('resize', 'core', 'unlisted-holders', ['resize: a node that has missed'])(
+    'forgets-unlisted-voters',
+    'a node with an unused log waits for voters that are no longer listed',
+    'replication/durable/reused-hosts.ts',
+    '[configured, ...voters]',
+    '[configured]',
+  ),
 ];
