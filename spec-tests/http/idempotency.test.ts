@@ -7,6 +7,8 @@ import { parseRequest } from '../../core/coordination/daemon/http/thread/parse.j
 import { FIXED_LIMITS } from '../../core/coordination/budget/budget.js';
 import { KeyedMapPart } from '../../core/coordination/idempotency/map-part.js';
 import { once } from '../../core/coordination/idempotency/results.js';
+import { CHOOSE_SPELLING } from '../../core/coordination/protocol/idempotency.js';
+import { ClusterError } from '../../core/protocol/sessions.js';
 import { BaseLayer } from '../../core/coordination/store/layer.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
@@ -60,17 +62,26 @@ describe('changes with an idempotency key', () => {
     ] as const) {
       it(`find the result that 0.5.0 or 0.6.0 has kept for a key in quotes: ${method}`, async () => {
         const command = parseRequest({ method, url, contentType: 'application/json', body: Buffer.from('[]') });
-        const send = (written: { key: string; quoted?: string }): Promise<object> =>
+        const send = (written: { key: string; quoted?: string }, hasOldParent = false): Promise<object> =>
           cluster.settled(
             execute(command, {
               key: { ...written, file: '/etc/shop', token: 'shop', retentionMs: 60_000 },
-              call: (service, operation, request) => (service === 'tally' ? tally : map).call(operation, request),
+              call: (service, operation, request) =>
+                hasOldParent && operation.id === CHOOSE_SPELLING.id
+                  ? Promise.reject(new ClusterError('NOT_SUPPORTED', 'no such call'))
+                  : (service === 'tally' ? tally : map).call(operation, request),
             }),
           );
         const first = [await send({ key: '"a"' }), await send({ key: 'b' }), await send({ key: 'c', quoted: '"c"' })];
         expect(new Set(first.map((result) => JSON.stringify(result))).size).to.equal(3);
         const again = [{ key: 'a', quoted: '"a"' }, { key: 'b', quoted: '"b"' }, { key: 'c' }];
         for (const [at, written] of again.entries()) expect(await send(written)).to.deep.equal(first[at]);
+
+        for (const [at, written] of again.entries()) expect(await send(written, true)).to.deep.equal(first[at]);
+        const quoted = { key: 'd', quoted: '"d"' };
+        const bySatellite = await send(quoted, true);
+        for (const hasOldParent of [true, false]) expect(await send(quoted, hasOldParent)).to.deep.equal(bySatellite);
+        expect(await send({ key: '"d"' }).catch(String)).to.include('without the quotes');
       });
     }
 

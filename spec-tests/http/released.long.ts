@@ -3,7 +3,7 @@ import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { connect } from 'chorale';
 import { expect } from 'chai';
-import { socketIn } from '../coordination/satellite-daemon.js';
+import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { releasedDaemon } from '../long/releases.js';
 import { commitOf, releasesFrom } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
@@ -13,10 +13,10 @@ const TAKE = 'POST /v1/services/tickets/take';
 const RETENTION_MS = 60_000;
 
 /** Outside of the checkout, each daemon gives the service its own SDK. */
-function copyService({ cluster }: ApiCluster): void {
+function copyService({ cluster }: ApiCluster, nodes = [1, 2, 3]): void {
   const service = join(cluster.directory, 'tickets.mjs');
   copyFileSync(TICKETS, service);
-  for (const file of [1, 2, 3].map((node) => cluster.configFile(node)))
+  for (const file of nodes.map((node) => cluster.configFile(node)))
     writeFileSync(file, readFileSync(file, 'utf8').replace(TICKETS, service));
 }
 
@@ -96,5 +96,28 @@ describe('an idempotency key in quotes, from release 0.5.0', function () {
     await old.ended();
     await cluster.start(1).isWith(cluster, [1, 2, 3]);
     expect([await send('"old"', 1), await send('"new"', 3)]).to.deep.equal(first);
+  });
+});
+
+describe('an idempotency key in quotes, on a satellite whose parent runs 0.5.0', function () {
+  this.timeout(600_000);
+  let api: ApiCluster;
+  after(() => api.cluster.close());
+
+  it('takes effect once', async () => {
+    api = await ApiCluster.make(1);
+    const { cluster } = api;
+    copyService(api, [1]);
+    await configureSatellite(cluster, [1]);
+    await api.addSections(SATELLITE, join(cluster.directory, 'satellite.conf'));
+    await cluster.start(1, [], {}, releasedDaemon(releasesFrom('0.5.0')[1]!.commit)).synchronized();
+    await startSatellite(cluster);
+    for (const line of ['PUT /v1/map/shop/a', TAKE]) {
+      const send = async (key: string, node: number) => (await api.persist(line, ['Ada'], { key }, [node])).body;
+      const first = [await send('"old"', 1), await send('"new"', SATELLITE)];
+      expect([await send('"old"', SATELLITE), await send('"new"', SATELLITE)]).to.deep.equal(first);
+      expect(await send('new', 1)).to.deep.equal(first[1]);
+      expect(JSON.stringify((await api.send(line, ['Ada'], { key: '"new"' })).body)).to.include('without the quotes');
+    }
   });
 });

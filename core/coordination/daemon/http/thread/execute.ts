@@ -3,7 +3,7 @@ import { ClusterError, MAX_REQUEST_BYTES } from '../../../../protocol/sessions.j
 import type { SessionOperation } from '../../../../protocol/sessions.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, decodeOptional } from '../../../protocol/defined.js';
 import { Invocation } from '../../../protocol/defined.proto.js';
-import { CHOOSE_SPELLING, KeyedOperations } from '../../../protocol/idempotency.js';
+import { CHOOSE_SPELLING, KEPT_WITHOUT_QUOTES, KeyedOperations } from '../../../protocol/idempotency.js';
 import type { Idempotency } from '../../../protocol/idempotency.proto.js';
 import { MapOperations, quoted } from '../../../protocol/map.js';
 import { Transaction } from '../../../protocol/map.proto.js';
@@ -47,37 +47,39 @@ function read({ range, stale }: { range: Range; stale: boolean }, caller: Caller
   return caller.call(MAP, stale ? MapOperations.readStale : MapOperations.read, range);
 }
 
-async function hashesOf(
+/** Sends a change with the hashes of its key. A key in quotes has two spellings: see idempotency/spelling.ts. */
+async function sendOnce<R>(
   service: string,
-  key: IdempotencyKey,
   request: Uint8Array,
   caller: Caller,
-): Promise<Idempotency> {
+  send: (idempotency: Idempotency) => Promise<R>,
+): Promise<R> {
+  const key = caller.key!;
   const plain = idempotencyOf(key, request);
-  if (key.quoted === undefined) return plain;
+  if (key.quoted === undefined) return send(plain);
   const quoted = idempotencyOf({ ...key, key: key.quoted }, request);
-  try {
-    return (await caller.call(service, CHOOSE_SPELLING, { quoted, plain })).isQuoted ? quoted : plain;
-  } catch (error) {
+  const choice = await caller.call(service, CHOOSE_SPELLING, { quoted, plain }).catch((error: ClusterError) =>
     // A satellite's parent may run a release that neither knows nor grants this read. Any other cause also refuses the change.
-    if (['NOT_SUPPORTED', 'ACCESS_DENIED'].includes((error as ClusterError).code)) return plain;
-    throw error;
-  }
+    ['NOT_SUPPORTED', 'ACCESS_DENIED'].includes(error.code) ? undefined : Promise.reject(error),
+  );
+  if (choice?.isQuoted === false) return send(plain);
+  // With a failure, the change does not run: it returns the result of 0.5.0, or keeps that release from running it later.
+  return send(choice === undefined ? { ...quoted, failure: KEPT_WITHOUT_QUOTES } : quoted).catch((error: Error) =>
+    error.message === KEPT_WITHOUT_QUOTES ? send(plain) : Promise.reject(error),
+  );
 }
 
-async function transact(steps: Step[], caller: Caller): Promise<Outcome> {
+function transact(steps: Step[], caller: Caller): Promise<Outcome> {
   if (caller.key === undefined) return caller.call(MAP, MapOperations.transact, { steps });
-  const idempotency = await hashesOf(MAP, caller.key, Transaction.encode({ steps }), caller);
-  return caller.call(MAP, KeyedOperations.transact, { steps, idempotency }).catch(explainRelease);
+  return sendOnce(MAP, Transaction.encode({ steps }), caller, (idempotency) =>
+    caller.call(MAP, KeyedOperations.transact, { steps, idempotency }).catch(explainRelease),
+  );
 }
 
 /** Only the service knows whether an operation is a read, and it runs a read also when that comes as a change. */
 async function invoke(service: string, invocation: Invocation, caller: Caller): Promise<Uint8Array> {
   const encoded = Invocation.encode(invocation);
-  const { key } = caller;
-  const change = async (): Promise<Uint8Array> => {
-    if (key === undefined) return caller.call(service, DefinedOperations.change, invocation);
-    const idempotency = await hashesOf(service, key, encoded, caller);
+  const keyedChange = (idempotency: Idempotency): Promise<Uint8Array> => {
     const send = (more: { failure?: string }): Promise<Uint8Array> =>
       caller.call(service, KeyedOperations.change, { ...invocation, idempotency: { ...idempotency, ...more } });
     // The thread that would have kept the result is dead. Without a result, every repetition would cost another.
@@ -85,6 +87,10 @@ async function invoke(service: string, invocation: Invocation, caller: Caller): 
       error.code === HANDLER_FAILED ? send({ failure: error.message }) : Promise.reject(error);
     return send({}).catch(keepFailure).catch(explainRelease);
   };
+  const change = (): Promise<Uint8Array> =>
+    caller.key === undefined
+      ? caller.call(service, DefinedOperations.change, invocation)
+      : sendOnce(service, encoded, caller, keyedChange);
   if (encoded.length > MAX_REQUEST_BYTES.read) return change();
   return caller
     .call(service, DefinedOperations.read, invocation)
