@@ -4,6 +4,8 @@ import type { ServiceEngine } from './service-engine.js';
 export interface InMemoryReplica {
   /** Other members are fetching the state from this engine. If it is unloaded now, the ring is re-formed. */
   readonly isDonor: boolean;
+  /** The service requires quorum, and a program has used it. */
+  readonly reliesOnQuorum?: boolean;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
 }

@@ -37,8 +37,8 @@ export const MEMBERSHIP = defineConditions({
     severity: 'warning',
     text: 'with two_node and no fencing, a partition loses acknowledged changes of service {names}; use a quorum device, or set up fencing',
     notes:
-      'It appears once [durable state](../concepts/guarantees.md#two_node-can-lose-changes) is in use, unless the fence ' +
-      "service, fenced or Pacemaker's fencer runs.",
+      'It appears once [durable state](../concepts/guarantees.md#two_node-can-lose-changes) or a service that ' +
+      "requires quorum is in use, unless the fence service, fenced or Pacemaker's fencer runs.",
   },
   'packets-unlisted': {
     severity: 'critical',

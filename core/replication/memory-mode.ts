@@ -130,6 +130,10 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     return this.join?.isDonor === true;
   }
 
+  get reliesOnQuorum(): boolean {
+    return this.touched && this.quorum?.isRequired === true;
+  }
+
   get postponesRequests(): boolean {
     if (this.quorum?.isOpen === false) return true;
     return this.isBehind || this.join?.isCongested === true;

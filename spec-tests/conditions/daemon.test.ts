@@ -1,7 +1,9 @@
 // @slow
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { LckLibrary } from 'chorale/lck';
+import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import { connect } from 'chorale';
 import { openCpg } from 'chorale/cpg';
 import { ControlClient } from '../../core/client/control-client.js';
@@ -93,8 +95,15 @@ describe('two nodes with two_node and host_timeout', () => {
   let control: ControlClient;
 
   before(async () => {
-    cluster = await TestCluster.make({ nodes: 2, quorum: ['provider: corosync_votequorum', 'two_node: 1'] });
-    for (const node of [1, 2]) cluster.configure(node, ['host_timeout: 500']);
+    cluster = await TestCluster.make({
+      nodes: 2,
+      quorum: ['provider: corosync_votequorum', 'two_node: 1'],
+      services: ['chorale/lck'],
+    });
+    for (const node of [1, 2]) {
+      cluster.configure(node, ['host_timeout: 500']);
+      appendFileSync(cluster.configFile(node), 'ais {\nrequire_quorum: yes\n}\n');
+    }
     await cluster.formed();
     path = join(cluster.runDirectory, 'choraled-n1.sock');
     control = await ControlClient.connect({ path });
@@ -118,6 +127,14 @@ describe('two nodes with two_node and host_timeout', () => {
     const client = await connect({ path });
     await client.map.set('color', 'red').finally(() => client.close());
     await endsWithGroup('stonith-ng\0', warns);
+  });
+
+  it('warn of a service that requires quorum, once it is used', async () => {
+    const warns = async () => conditionsOf(await control.overview()).some(({ text }) => /two_node.*\blck\b/.test(text));
+    expect(await warns()).to.equal(false);
+    await using lck = await new LckLibrary({ path }).initialize({}, B_01_01);
+    await lck.resourceOpen('R', 1, SA_TIME_END);
+    await eventually('the warning', warns);
   });
 
   it('leave a killed daemon to the timeouts beside sbd', () =>

@@ -9,6 +9,7 @@ import type { Fault } from '../../config/validation/faults.js';
 import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
 import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
 import type { Candidate, Restart } from '../../config/validation/validator-process.js';
+import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
 import { runsDrbd } from '../../platform/drbd.js';
 import { MEMBERSHIP, NETWORK } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
@@ -95,13 +96,16 @@ export class Validation implements Part {
   }
 }
 
-/** The file alone cannot tell this: Pacemaker may fence, and most clusters with `two_node` have no durable state. */
+/** The file alone cannot tell this: Pacemaker may fence, and most clusters with `two_node` store nothing in Chorale. */
 function unfencedTwoNode(daemon: Composition): Condition[] {
   const { config, node } = daemon;
   const isAlone = config.nodes.length === 1 && !discoversNodes(config);
   if (!config.quorum.twoNode || isAlone || node.host.service('fence') !== undefined) return [];
   if ([KNOWN_GROUPS.pacemakerFencer, KNOWN_GROUPS.fenced].some((group) => nodesIn(group, daemon).length > 0)) return [];
-  const used = node.host.services.filter(({ running, durability }) => running && durability?.status.isUsed);
+  const used = node.host.services.filter(
+    ({ running, durability, engine }) =>
+      running && (durability?.status.isUsed ?? inMemoryReplicaOf(engine)?.reliesOnQuorum),
+  );
   const names = used.map(({ name }) => name).join(', ');
   return names === '' ? [] : [MEMBERSHIP.raise('two-node-without-fencing', { names })];
 }
