@@ -3,22 +3,14 @@ import {
   AisLibrary,
   B_01_01,
   HandleType,
+  SaError,
   counterStart,
   daemonBindings,
   invalid,
   nameBytes,
   nextNumber,
 } from 'chorale/sdk/library';
-import type {
-  CallOptions,
-  LibraryOptions,
-  Operation,
-  Outcome,
-  SaError,
-  SaName,
-  SaTime,
-  Session,
-} from 'chorale/sdk/library';
+import type { CallOptions, LibraryOptions, Operation, Outcome, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { checkAttributes } from './attributes.js';
 import type { CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
@@ -70,14 +62,24 @@ export class CkptLibrary extends AisLibrary<CkptCallbacks, Ckpt> {
   }
 }
 
+/** The operations that can undo the work of a lock's next holder. */
+const OVERWRITING: ReadonlySet<number> = new Set(
+  (['write', 'writeActive', 'overwrite', 'overwriteActive', 'sectionDelete', 'expirationSet', 'unlink'] as const).map(
+    (name) => Operations[name].id,
+  ),
+);
+
 /** A handle of the Checkpoint library (SaCkptHandleT). Methods reject with an SaError. */
 export class Ckpt extends AisHandle<CkptCallbacks> {
   private lastNumber: number;
   readonly #iterations = new Set<number>();
   private readonly opened = new Map<number, CkptCheckpoint>();
+  /** The program's LCK handles, until they have confirmed their locks. From then on, the node refuses a write after a loss. */
+  #unconfirmed: CkptLibrary['lockHolders'] | undefined;
 
   constructor(session: Session<CkptCallbacks>) {
     super(session);
+    this.#unconfirmed = session.library.lockHolders;
     this.lastNumber = counterStart(session.library.bindings);
     this.onNotice(changed, ({ handle }) => this.opened.get(handle)?.changes?.wake());
     this.onNotice(replaced, ({ handle }) => {
@@ -127,7 +129,7 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   /** saCkptCheckpointUnlink: frees the name; open handles remain valid. ERR_INVALID_PARAM, ERR_NOT_EXIST. */
   async checkpointUnlink(name: SaName): Promise<void> {
-    await this.call(Operations.unlink, { name: checkedName(name) });
+    await this.request(Operations.unlink, { name: checkedName(name) });
   }
 
   /** The checkpoint with this handle. Throws ERR_BAD_HANDLE. */
@@ -144,7 +146,19 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
 
   /** @internal Sends a request, in parts if its size `bytes` exceeds one message. */
   request<Q, R>(operation: Operation<Q, R>, request: Q, bytes = 0, options?: CallOptions<R>): Promise<R> {
+    const confirming = this.#unconfirmed && OVERWRITING.has(operation.id) ? this.#confirmLocks() : undefined;
+    if (confirming !== undefined) return confirming.then(() => this.request(operation, request, bytes, options));
     return bytes <= PART_BYTES ? this.call(operation, request, options) : this.#requestInParts(operation, request);
+  }
+
+  /** Returns nothing if the answer is yes at once, so that the write keeps its place among the program's calls. */
+  #confirmLocks(): Promise<void> | undefined {
+    const answers = Array.from(this.#unconfirmed!, (holder) => holder.confirm());
+    if (answers.every((answer) => answer === true)) return void (this.#unconfirmed = undefined);
+    return Promise.all(answers).then((areHeld) => {
+      if (areHeld.includes(false))
+        throw new SaError('ERR_LIBRARY', 'this process has lost a lock; finalize its LCK handle, and lock again');
+    });
   }
 
   async #requestInParts<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {

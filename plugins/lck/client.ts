@@ -100,11 +100,22 @@ export class Lck extends AisHandle<LckCallbacks> {
     },
   });
   #endedBy: SaError | undefined;
+  /** The handle has ended with granted locks. */
+  #hasLostLocks = false;
+  readonly #holders: LckLibrary['lockHolders'];
+  readonly #holder = { confirm: () => this.#confirmLocks() };
 
   constructor(session: Session<LckCallbacks>) {
     super(session);
     this.lastNumber = counterStart(session.library.bindings);
-    this.onNotice(lease, (renewal) => this.#lease.renewed(renewal));
+    const holders = (this.#holders = session.library.lockHolders);
+    // A program that initializes again has given up its lost locks, even if it never finalizes their handle.
+    for (const holder of holders) if (holder.confirm() === false) holders.delete(holder);
+    this.onNotice(lease, (renewal) => {
+      if (renewal.guardsWrites === true) holders.add(this.#holder);
+      else holders.delete(this.#holder);
+      this.#lease.renewed(renewal);
+    });
     this.onNotice(waiter, ({ signal, lock, held, requested }) => {
       const { lockWaiter } = this.callbacks;
       const { id } = this.held.get(lock) ?? {};
@@ -266,8 +277,33 @@ export class Lck extends AisHandle<LckCallbacks> {
   /** @internal */
   protected override handleEnded(error: SaError): void {
     this.#endedBy = error;
+    this.#hasLostLocks = error.spec === 'SA_AIS_ERR_LIBRARY' && this.#holdsLocks();
+    if (!this.#hasLostLocks) this.#holders.delete(this.#holder);
     this.#lease.stop();
     for (const held of this.held.values()) if (held.isGranted) this.#strip(held);
+  }
+
+  /** @internal If the handle has ended, the program now learns of that. */
+  noteLossReported(): void {
+    if (this.#endedBy === undefined) return;
+    this.#hasLostLocks = false;
+    this.#holders.delete(this.#holder);
+  }
+
+  /** @internal Every call begins with this. */
+  protected override check(): void {
+    this.noteLossReported();
+    super.check();
+  }
+
+  #holdsLocks(): boolean {
+    for (const { isGranted } of this.held.values()) if (isGranted) return true;
+    return false;
+  }
+
+  #confirmLocks(): boolean | Promise<boolean> {
+    if (this.#lease.isValid || !this.#holdsLocks()) return !this.#hasLostLocks;
+    return new Promise((resolve) => this.#lease.whenDecided(() => resolve(!this.#hasLostLocks)));
   }
 
   /** A grant is pending only while the lease is valid. Otherwise it leaves the queue, and returns with the next renewal. */
@@ -307,7 +343,11 @@ export class Lck extends AisHandle<LckCallbacks> {
   #strip(held: Held): void {
     this.forget(held);
     const { lockStripped } = this.callbacks;
-    if (lockStripped) this.queue(() => lockStripped(held.id));
+    if (!lockStripped) return;
+    this.queue(() => {
+      this.noteLossReported();
+      lockStripped(held.id);
+    });
   }
 
   private openRequest(name: SaName, flags: number): OpenRequest {

@@ -91,7 +91,8 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       times: this.times,
       holds: (owner) => this.state.holds(owner),
       holdsRequests: () => this.ring.synchronizing,
-      send: (owner, body) => this.notifyAtOnce(owner, lease, body),
+      send: (owner, body) =>
+        this.notifyAtOnce(owner, lease, this.servesOnlyWithQuorum ? { ...body, guardsWrites: true } : body),
     });
     this.state.effects = this.effects;
     this.serveLocal(Operations.acknowledge, ({ clockMs, expired }, { owner }) => {

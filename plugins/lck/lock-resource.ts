@@ -65,6 +65,7 @@ export class LckResource {
 
   /** @internal Throws ERR_BAD_HANDLE once it is closed. */
   check(): void {
+    this.lck.noteLossReported();
     if (!this.open) throw badHandle('lock resource');
   }
 

@@ -10,6 +10,8 @@ import { libraries } from './libraries.js';
 import { MsgCluster, text } from './msg/cluster.js';
 
 const { ONE } = DispatchFlags;
+/** This long after a node's pause, the leases of its holders are in their grace period. */
+const LEASE_OVER_MS = 1000;
 
 /** Whether a program that waits for the selection object wakes up within this time. */
 async function wakes(ais: AisCluster, object: SelectionObject, milliseconds: number): Promise<boolean> {
@@ -86,6 +88,22 @@ export function selectionTests(): void {
     });
 
     if (libraries.language === 'C') {
+      for (const isStopped of [false, true]) {
+        it(`a readable object leads to its callback when the lease of a ${isStopped ? 'stopped' : 'busy'} holder has run out`, async () => {
+          const { ais, lck, process } = await holder();
+          const clock = process.program.clock as VirtualClock;
+          const object = lck.selectionObjectGet();
+          (await process.open()).lockAsync(1n, PR, 0, 0n);
+          await ais.settled(object.ready());
+          ais.cluster.pause(1);
+          if (isStopped) clock.pause();
+          await ais.quiet(isStopped ? 3000 : LEASE_OVER_MS);
+          if (isStopped) clock.resume();
+          expect(await ais.outcome(() => lck.dispatch(ONE))).to.equal(isStopped ? 'LIBRARY' : 'OK');
+          expect(process.log).to.have.length(1);
+        });
+      }
+
       it('dispatch does not succeed in a holder that was stopped beyond its lease', async () => {
         const { ais, lck, process } = await holder();
         const clock = process.program.clock as VirtualClock;

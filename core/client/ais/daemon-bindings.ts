@@ -19,6 +19,7 @@ export function daemonBindings(options: LibraryOptions = {}): LibraryBindings {
   if ('entropy' in options) return options;
   return {
     connect: (service) => connect(service, options),
+    daemonName: options.path ?? options.instance ?? '',
     clock: nodeClock,
     entropy: new NodeEntropy(),
   };

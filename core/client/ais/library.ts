@@ -13,6 +13,8 @@ import { CallbackQueue } from './dispatch.js';
 import type { DispatchFlags, QueueOptions, SelectionObject } from './dispatch.js';
 import { SaError, saErrorOf } from '../../protocol/ais/error.js';
 import { HandleDatabase, HandleType, badHandle } from './handles.js';
+import { lockHoldersOf } from './lock-holders.js';
+import type { LockHolder } from './lock-holders.js';
 import { SA_TIME_END, timeoutMs } from '../../protocol/ais/time.js';
 import type { SaTime } from '../../protocol/ais/time.js';
 import { negotiateVersion } from '../../protocol/ais/version.js';
@@ -28,6 +30,8 @@ export interface LibraryBindings {
   readonly entropy: Entropy;
   /** @internal Each counter of a handle wraps after so many numbers. */
   readonly numbersBeforeWrap?: number;
+  /** @internal Bindings with the same value lead to the same daemon. */
+  readonly daemonName?: string;
 }
 
 export interface InitializeOptions {
@@ -61,6 +65,8 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
   readonly handles: HandleDatabase;
   /** @internal */
   readonly type: HandleType<H>;
+  /** @internal All libraries of a program share this set. */
+  readonly lockHolders: Set<LockHolder>;
   /** A random id of this process, for services that keep state for each process. */
   readonly processId: string;
 
@@ -69,6 +75,7 @@ export class AisLibrary<C extends object, H extends AisHandle<C>> {
     /** @internal */
     readonly bindings: LibraryBindings,
   ) {
+    this.lockHolders = lockHoldersOf(bindings);
     this.handles = new HandleDatabase(bindings.entropy);
     this.type = new HandleType(`handle of the ${description.service} library`);
     const word = (): string =>

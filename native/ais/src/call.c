@@ -138,8 +138,8 @@ int64_t deadline_of(SaTimeT timeout) {
     return timeout >= WIRE_NEVER - now ? WIRE_NEVER : now + timeout;
 }
 
-SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
-                         SaTimeT timeout, session_arrived *arrived, void *about) {
+static SaAisErrorT call_and_wait(struct session *session, const struct operation *operation, const void *request,
+                                 SaTimeT timeout, session_arrived *arrived, void *about) {
     if (timeout < 0) return SA_AIS_ERR_INVALID_PARAM;
     TRY(session_state(session));
     if (timeout == 0) return SA_AIS_ERR_TIMEOUT;
@@ -157,6 +157,14 @@ SaAisErrorT session_call(struct session *session, const struct operation *operat
     if (error == SA_AIS_OK) return waiting.error;
     take_call(session, waiting.call.number);
     requests_take_back(session, waiting.call.number);
+    return error;
+}
+
+SaAisErrorT session_call(struct session *session, const struct operation *operation, const void *request,
+                         SaTimeT timeout, session_arrived *arrived, void *about) {
+    selection_resume(session);
+    SaAisErrorT error = call_and_wait(session, operation, request, timeout, arrived, about);
+    if (error == SA_AIS_ERR_LIBRARY) session->is_loss_known = true;
     return error;
 }
 
@@ -192,7 +200,8 @@ SaAisErrorT session_start(struct session *session, const struct operation *opera
     if (callback == NULL) return SA_AIS_ERR_NO_MEMORY;
     callback->call.ended = started_ended;
     callback->call.dropped = started_dropped;
-    if (callback->run != NULL) selection_resume(session);
+    selection_resume(session);
+    if (session->state == SESSION_LOST) session->is_loss_known = true;
     if (session->call_count > MAX_UNREAD) session_poll(session);
     struct proto_parts parts;
     SaAisErrorT error = write_request(session, operation, request, &callback->call, &parts);
@@ -277,6 +286,14 @@ void calls_retry(struct session *session) {
 }
 
 /* ---- Replies ---- */
+
+bool call_is_silent(const struct session *session, uint32_t number) {
+    const struct call *call = session->calls;
+    while (call != NULL && call->number != number) call = call->next;
+    if (call == NULL || call->ended == background_ended) return true;
+    const struct callback *callback = (const struct callback *)call;
+    return call->ended == started_ended && callback->run == NULL && callback->answered == NULL;
+}
 
 void calls_take(struct session *session, uint32_t number, SaAisErrorT error, const void *body, size_t length) {
     struct call *call = take_call(session, number);

@@ -29,6 +29,7 @@ void session_queue(void *queued) {
     struct callback *callback = queued;
     if (callback == NULL) return;
     struct session *session = callback->session;
+    selection_resume(session);
     struct callback *last = session->last_callback;
     struct callback **link = &session->callbacks;
     if (last != NULL && last->priority <= callback->priority) link = &last->next;
@@ -54,7 +55,7 @@ static bool is_valid(struct callback *callback) {
     return callback->valid == NULL || callback->valid(callback);
 }
 
-static enum readiness readiness_of(struct session *session) {
+enum readiness readiness_of(struct session *session) {
     bool asks = session->state == SESSION_OPEN && session->library->readiness != NULL;
     return asks ? session->library->readiness(session) : RUNS_CALLBACKS;
 }
@@ -132,13 +133,13 @@ SaAisErrorT session_dispatch(const struct library *library, SaUint64T handle, Sa
     /* Not ENTER: a cancelled thread leaves in its cleanup handler, and with -fexceptions it would leave twice. */
     struct session *session = session_enter(library, handle);
     if (session == NULL) return SA_AIS_ERR_BAD_HANDLE;
-    selection_resume(session);
     SaAisErrorT result = run_due(session, flags);
     while (flags == SA_DISPATCH_BLOCKING && session->state == SESSION_OPEN) {
         session_wait_cancellable(session, dispatch_is_due, session);
         result = run_due(session, flags);
     }
     bool is_lost = session->state == SESSION_LOST;
+    if (is_lost) session->is_loss_known = true;
     object_leave(session);
     return is_lost ? SA_AIS_ERR_LIBRARY : result;
 }

@@ -19,7 +19,9 @@ static void reset_in_child(struct session *session) {
     session->waiters = NULL;
     session->signalled_count = 0;
     session->sync_calls = 0;
+    session->is_inherited = true;
     calls_leave_waiting(session);
+    selection_inherit(session);
 }
 
 #else
@@ -34,14 +36,10 @@ static void reset_in_child(struct session *session) {
 
 #endif
 
-/*
- * Either process may go on with an openais handle, and a watcher in the other would take its events. So neither has one until it
- * shows that it expects callbacks.
- */
 static void before_fork(void) {
     watchers_lock();
     objects_lock();
-    if (AIS_OPENAIS) object_sessions(selection_suspend);
+    if (AIS_OPENAIS) object_sessions(selection_share);
 }
 
 static void after_fork(void) {

@@ -141,8 +141,12 @@ struct library {
     size_t callbacks_size;
     /* The rest is optional. The list of notices ends with id 0. */
     const struct notice *notices;
+    /* The id of a periodic notice that has no callback, and supersedes its predecessors. */
+    uint32_t renewal;
     /* Called before the session connects. */
     void (*created)(struct session *session);
+    /* Without the lock: called last by a successful Initialize, with its wire_origin. */
+    void (*initialized)(uint64_t origin);
     /* With the lock: see session_alarm. */
     void (*alarmed)(struct session *session);
     /* With the lock. The result may change only with an event or an alarm. */
@@ -245,6 +249,9 @@ bool session_is_awaited(const struct session *session);
 /* From now on, a thread of the library handles events and alarms between the program's calls, if the system has the resources. */
 void session_watch(struct session *session);
 
+/* With the lock: whether the program has a selection object, and it is readable. */
+bool session_is_selected(const struct session *session);
+
 /* ---- Callbacks: queued for Dispatch ---- */
 
 /* A pending request. Private to the runtime. */
@@ -327,6 +334,10 @@ struct session {
     uint64_t dispatches;
     pthread_mutex_t lock;
     enum { SESSION_OPEN, SESSION_LOST, SESSION_FINALIZED } state;
+    /* The program knows that the service is gone. */
+    bool is_loss_known;
+    /* A parent process has created the session. */
+    bool is_inherited;
     uint32_t last_number;
     /* All objects, by number. */
     struct object **slots;

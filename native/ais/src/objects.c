@@ -213,3 +213,14 @@ void object_sessions(void (*each)(struct session *session)) {
         if (places[i].object != NULL && places[i].object->kind == &SESSION) each(places[i].object->session);
     }
 }
+
+SaUint64T object_next_session(uint32_t *from) {
+    SaUint64T handle = 0;
+    objects_lock();
+    for (; handle == 0 && *from < place_count; ++*from) {
+        const struct object *object = places[*from].object;
+        if (object != NULL && object->kind == &SESSION) handle = object->handle;
+    }
+    objects_unlock();
+    return handle;
+}

@@ -13,6 +13,8 @@ void object_invalidate(struct object *object);
 void object_drop(struct object *object);
 /* Calls `each` for all sessions of this library, while nothing is opened or closed. Without any lock. */
 void object_sessions(void (*each)(struct session *session));
+/* Without any lock: the handle of the next session from this position in the table, or 0 after the last. */
+SaUint64T object_next_session(uint32_t *from);
 void objects_lock(void);
 void objects_unlock(void);
 extern const struct kind SESSION;
@@ -20,6 +22,8 @@ extern const struct kind SESSION;
 /* ---- call.c ---- */
 
 void calls_take(struct session *session, uint32_t number, SaAisErrorT error, const void *body, size_t length);
+/* Whether the reply with this number leads to no callback. */
+bool call_is_silent(const struct session *session, uint32_t number);
 /* Fails all calls with ERR_LIBRARY if the service is gone, and drops them if the session is finalized. */
 void calls_end(struct session *session);
 /* Unlinks the synchronous calls in a forked child, where their threads and stacks are gone. */
@@ -69,6 +73,12 @@ void session_unlock(struct session *session);
 void session_wake_by(struct session *session, int64_t at);
 /* Handles a batch of the events that have arrived, and the alarms. Unlike session_poll, it keeps the lock. */
 void session_take_arrived(struct session *session);
+/* Handles a result of wire_receive. */
+void session_take_event(struct session *session, const void *event, ssize_t length);
+bool event_is_renewal(const struct session *session, const void *event, ssize_t length);
+bool event_is_silent_reply(const struct session *session, const void *event, ssize_t length);
+/* Handles the retries and alarms that are due. */
+void session_check_deadlines(struct session *session);
 /* Like session_wait without a deadline, but the thread can be cancelled, and then leaves the session. */
 SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *about), void *about);
 
@@ -76,18 +86,27 @@ SaAisErrorT session_wait_cancellable(struct session *session, bool (*is)(void *a
 
 /* Whether Dispatch would run a callback, or report the session's end. */
 bool dispatch_is_due(void *session);
+enum readiness readiness_of(struct session *session);
 void callbacks_drop(struct session *session);
 
 /* ---- selection.c: the selection object, from the first session_watch on ---- */
 
 /* Makes the selection object readable exactly while there is something to dispatch. */
 void selection_update(struct session *session);
-/* The watcher's work. Returns false while the watcher is suspended. */
-bool selection_serve(struct session *session);
-/* With objects_lock and watchers_lock instead of the session's: the program polls the connection in place of the watcher. */
-void selection_suspend(struct session *session);
-/* This process expects callbacks, so its watcher takes over. The selection stays suspended if no thread can be started. */
-void selection_resume(struct session *session);
+/* When the watcher has its next work. */
+enum watch { WATCH_SOURCES, WATCH_PERIODICALLY, WATCH_NOTHING };
+/* The watcher's work. `has_paused`: nobody has woken it since its last work. */
+enum watch selection_serve(struct session *session, bool has_paused);
+/* With objects_lock and watchers_lock instead of the session's: before a fork, and in its child. See sharing.h. */
+void selection_share(struct session *session);
+void selection_inherit(struct session *session);
+/*
+ * The program uses the handle in this process, so this one receives. Returns true if it may have handled events. If no thread can be
+ * started, the selection stays suspended: the program polls the connection in place of the watcher.
+ */
+bool selection_resume(struct session *session);
+/* False if the events of the session belong to a parent or a child. */
+bool session_receives_here(const struct session *session);
 /* In a forked child, which has no watcher. */
 void selection_forked(struct session *session);
 /* For a finalized session. It releases the lock while the watcher ends. */
@@ -96,7 +115,7 @@ void selection_close(struct session *session);
 /* ---- watcher.c ---- */
 
 /* Starts a thread that calls selection_serve whenever `sources` is readable, until the session ends. Returns NULL on failure. */
-struct watcher *watcher_start(struct session *session, int sources);
+struct watcher *watcher_start(struct session *session, int sources, enum watch first);
 void watcher_wake(struct watcher *watcher);
 /* Releases the lock until the thread has ended, and frees the watcher. */
 void watcher_join(struct watcher *watcher);

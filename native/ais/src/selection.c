@@ -1,9 +1,11 @@
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "runtime.h"
+#include "sharing.h"
 
 /*
  * The invariant: the program's descriptor is readable only while Dispatch has a callback to run or an error to return. Many events and
@@ -16,8 +18,13 @@ struct selection {
     /* An epoll descriptor with the alarms, and with the connection while `is_watched`. */
     int sources;
     struct watcher *watcher;
-    /* Changed only with objects_lock, because fork() cannot take the session's lock. */
+    /* These are changed only with objects_lock, because fork() cannot take the session's lock. */
     atomic_bool is_suspended;
+    struct sharing *_Atomic sharing;
+    /* The program has asked for the selection object. */
+    atomic_bool is_given;
+    /* The library handles events on its own account, which is no sign that the program goes on in this process. */
+    bool is_serving;
     int pending;
     bool is_pending;
     bool is_watched;
@@ -64,9 +71,27 @@ static void set_alarms(const struct session *session) {
     }
 }
 
+/* A program that has seen the object readable must get its callback, so the library cannot hold that back unnoticed. */
+static bool should_be_pending(struct session *session) {
+    return dispatch_is_due(session) || (session_is_selected(session) && readiness_of(session) == HOLDS_CALLBACKS);
+}
+
+static bool is_claimed(const struct selection *selection) {
+    return selection->sharing == NULL || sharing_is_claimed(selection->sharing);
+}
+
+bool session_is_selected(const struct session *session) {
+    return session->selection != NULL && session->selection->is_given && session->selection->is_pending;
+}
+
+bool session_receives_here(const struct session *session) {
+    const struct sharing *sharing = session->selection == NULL ? NULL : session->selection->sharing;
+    return sharing == NULL ? !session->is_inherited : !sharing_is_elsewhere(sharing);
+}
+
 void selection_update(struct session *session) {
-    if (session->selection == NULL) return;
-    bool is_due = dispatch_is_due(session);
+    if (session->selection == NULL || !is_claimed(session->selection)) return;
+    bool is_due = should_be_pending(session);
     /* Events stay in the connection behind a pending callback, as back-pressure. But an event may be needed to postpone an alarm. */
     bool needs_events = !is_due || session->alarms[WIRE_MONOTONIC] != WIRE_NEVER;
     set_watched(session, needs_events && session->sync_calls == 0 && session->waiters == NULL);
@@ -74,16 +99,47 @@ void selection_update(struct session *session) {
     set_pending(session->selection, is_due);
 }
 
-bool selection_serve(struct session *session) {
+static void serve(struct session *session) {
     struct selection *selection = session->selection;
-    if (selection->is_suspended) return false;
     session_take_arrived(session);
     /* A timer that has fired stays readable until it is set again, also if the wall clock has been set back since. */
     if (selection->alarms[WIRE_REALTIME] != WIRE_NEVER) selection->alarms[WIRE_REALTIME] = -1;
     selection_update(session);
     /* The watcher would spin until that thread has taken the event. That thread then updates the selection. */
     if (session->receiver != NULL) set_watched(session, false);
-    return true;
+}
+
+/* Another process has had the same descriptors, and may have left them in any state. */
+static void adopt_descriptors(struct session *session) {
+    struct selection *selection = session->selection;
+    selection->is_pending = poll(&(struct pollfd){.fd = selection->pending, .events = POLLIN}, 1, 0) > 0;
+    selection->is_watched = false;
+    set_watched(session, true);
+    selection->alarms[WIRE_MONOTONIC] = selection->alarms[WIRE_REALTIME] = -1;
+}
+
+static void screen(struct session *session) {
+    bool is_idle = session->receiver == NULL && session->waiters == NULL;
+    bool has_event = is_idle && sharing_screen(session->selection->sharing, session);
+    if (is_idle && !has_event) session_check_deadlines(session);
+    set_pending(session->selection, has_event || should_be_pending(session));
+}
+
+enum watch selection_serve(struct session *session, bool has_paused) {
+    struct selection *selection = session->selection;
+    struct sharing *sharing = selection->sharing;
+    /* The parent in daemon() exits at once, and an event that its watcher was just receiving would be lost. */
+    if (selection->is_suspended || (!is_claimed(selection) && !has_paused)) return WATCH_PERIODICALLY;
+    bool has_taken_over = false;
+    enum share share = sharing == NULL ? SHARE_CLAIMED : sharing_enter(sharing, &has_taken_over);
+    if (share == SHARE_CLOSED) return WATCH_NOTHING;
+    if (has_taken_over) adopt_descriptors(session);
+    selection->is_serving = true;
+    if (share == SHARE_CLAIMED) serve(session);
+    if (share == SHARE_UNCLAIMED) screen(session);
+    selection->is_serving = false;
+    if (sharing != NULL) sharing_leave(sharing);
+    return share == SHARE_CLAIMED ? WATCH_SOURCES : WATCH_PERIODICALLY;
 }
 
 static void set_suspended(struct selection *selection, bool is_suspended) {
@@ -91,24 +147,54 @@ static void set_suspended(struct selection *selection, bool is_suspended) {
     enable(selection->epoll, selection->sources, is_suspended);
 }
 
-void selection_suspend(struct session *session) {
-    if (session->selection != NULL) set_suspended(session->selection, true);
+static bool are_descriptors_closed(const struct selection *selection) {
+    return selection->sharing != NULL && !sharing_is_open(selection->sharing);
 }
 
-void selection_resume(struct session *session) {
+void selection_share(struct session *session) {
     struct selection *selection = session->selection;
-    if (selection == NULL || !selection->is_suspended || session->state != SESSION_OPEN) return;
+    if (selection == NULL || are_descriptors_closed(selection)) return;
+    /* Each wake-up postpones the periodic work, which a program that keeps forking must not starve. */
+    if (selection->watcher != NULL && is_claimed(selection)) watcher_wake(selection->watcher);
+    if (selection->sharing == NULL) selection->sharing = sharing_create(session->library->max_message);
+    if (selection->sharing == NULL) set_suspended(selection, true);
+    else sharing_before_fork(selection->sharing);
+}
+
+void selection_inherit(struct session *session) {
+    struct selection *selection = session->selection;
+    if (selection == NULL || selection->sharing == NULL) return;
+    selection->is_serving = false;
+    sharing_in_child(selection->sharing);
+    if (are_descriptors_closed(selection) || !selection->is_given || session->state != SESSION_OPEN) return;
+    /* The parent may exit, and the child then poll without another call. */
+    selection->watcher = watcher_start(session, selection->sources, WATCH_PERIODICALLY);
+    if (selection->watcher == NULL) set_suspended(selection, true);
+}
+
+bool selection_resume(struct session *session) {
+    struct selection *selection = session->selection;
+    if (selection == NULL || selection->is_serving || session->state != SESSION_OPEN) return false;
+    bool claims = !is_claimed(selection);
+    if (!claims && !selection->is_suspended) return false;
     objects_lock();
-    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources);
+    if (claims) sharing_claim(selection->sharing);
+    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources, WATCH_SOURCES);
     else watcher_wake(selection->watcher);
-    if (selection->watcher != NULL) set_suspended(selection, false);
+    set_suspended(selection, selection->watcher == NULL);
     objects_unlock();
+    if (!claims) return false;
+    adopt_descriptors(session);
+    selection->is_serving = true;
+    sharing_replay(selection->sharing, session);
+    selection->is_serving = false;
+    return true;
 }
 
 void selection_forked(struct session *session) {
     struct selection *selection = session->selection;
     if (selection == NULL || selection->watcher == NULL) return;
-    watcher_free(selection->watcher);
+    if (!are_descriptors_closed(selection)) watcher_free(selection->watcher);
     selection->watcher = NULL;
 }
 
@@ -116,6 +202,7 @@ static void selection_free(struct selection *selection) {
     if (selection->epoll >= 0) close(selection->epoll);
     if (selection->sources >= 0) close(selection->sources);
     if (selection->pending >= 0) close(selection->pending);
+    if (selection->sharing != NULL) sharing_free(selection->sharing);
     free(selection);
 }
 
@@ -154,6 +241,7 @@ SaAisErrorT session_selection_object_get(const struct library *library, SaUint64
     ENTER(struct session *session, session_enter(library, handle));
     session_watch(session);
     if (session->selection == NULL) return SA_AIS_ERR_NO_RESOURCES;
+    session->selection->is_given = true;
     /* The program may poll before the watcher has run. */
     session_take_arrived(session);
     *object = (SaSelectionObjectT)session->selection->epoll;

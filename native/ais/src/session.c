@@ -45,6 +45,7 @@ static SaAisErrorT create_session(const struct library *library, SaUint64T *hand
         wire_close(session->wire);
         error = SA_AIS_ERR_NO_MEMORY;
     }
+    if (error == SA_AIS_OK && library->initialized != NULL) library->initialized(wire_origin(session->wire));
     if (error == SA_AIS_OK) *handle = session->object.handle;
     else object_drop(&session->object);
     return error;
@@ -75,6 +76,7 @@ uint32_t session_number(struct session *session) {
 }
 
 void session_alarm(struct session *session, enum wire_clock clock, int64_t at) {
+    selection_resume(session);
     session->alarms[clock] = at;
     /* A wall clock alarm wakes the receiving thread at once, to recompute its deadline. */
     session_wake_by(session, clock == WIRE_MONOTONIC ? at : at == WIRE_NEVER ? WIRE_NEVER : 0);

@@ -92,17 +92,33 @@ static void take_notice(struct session *session, uint32_t id, const void *body, 
 }
 
 /* Returns false for a malformed event, which means that the service and this library do not match. */
-static bool take_event(struct session *session, size_t length) {
-    const struct event_head *head = session->event;
+static bool take_event(struct session *session, const void *event, size_t length) {
+    const struct event_head *head = event;
     if (length < sizeof *head) return false;
     if (head->id != 0) {
         take_notice(session, head->id, head + 1, length - sizeof *head);
         return true;
     }
-    const struct completion *completion = session->event;
+    const struct completion *completion = event;
     if (length < sizeof *completion) return false;
     calls_take(session, completion->call, (SaAisErrorT)head->error, completion + 1, length - sizeof *completion);
     return true;
+}
+
+void session_take_event(struct session *session, const void *event, ssize_t length) {
+    if (length < 0 || (length > 0 && !take_event(session, event, (size_t)length))) lose(session);
+}
+
+bool event_is_renewal(const struct session *session, const void *event, ssize_t length) {
+    const struct event_head *head = event;
+    return length >= (ssize_t)sizeof *head && head->id != 0 && head->id == session->library->renewal;
+}
+
+bool event_is_silent_reply(const struct session *session, const void *event, ssize_t length) {
+    const struct completion *completion = event;
+    if (length < (ssize_t)sizeof *completion || completion->head.id != 0) return false;
+    /* A refused background call has to be repeated. */
+    return completion->head.error != SA_AIS_ERR_TRY_AGAIN && call_is_silent(session, completion->call);
 }
 
 static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
@@ -122,7 +138,7 @@ static int64_t first_deadline(const struct session *session) {
     return first;
 }
 
-static void check_deadlines(struct session *session) {
+void session_check_deadlines(struct session *session) {
     if (session->state != SESSION_OPEN) return;
     calls_retry(session);
     for (int clock = WIRE_MONOTONIC; clock <= WIRE_REALTIME; clock++) {
@@ -136,7 +152,7 @@ static void check_deadlines(struct session *session) {
 /* Processes a received event and all pending ones before any thread is woken. */
 static void take_events(struct session *session, ssize_t length) {
     int left = MAX_EVENT_BATCH;
-    while (length > 0 && take_event(session, (size_t)length)) {
+    while (length > 0 && take_event(session, session->event, (size_t)length)) {
         if (session->calls == NULL || --left == 0) return;
         length = wire_receive(session->wire, session->event, session->library->max_message, 0);
     }
@@ -159,7 +175,7 @@ static bool receive(struct session *session, struct waiter *self, int64_t deadli
         return false;
     }
     take_events(session, length);
-    check_deadlines(session);
+    session_check_deadlines(session);
     session_wake(session);
     selection_update(session);
     return length > 0;
@@ -174,7 +190,8 @@ static void hand_over(struct session *session) {
 
 void session_poll(struct session *session) {
     struct waiter self = {.deadline = WIRE_NEVER};
-    check_deadlines(session);
+    selection_resume(session);
+    session_check_deadlines(session);
     while (session->receiver == NULL && session->state == SESSION_OPEN && receive(session, &self, 0)) continue;
     hand_over(session);
 }
@@ -183,9 +200,9 @@ void session_take_arrived(struct session *session) {
     for (int left = MAX_EVENT_BATCH; left > 0 && session->receiver == NULL && session->state == SESSION_OPEN; left--) {
         ssize_t length = wire_receive(session->wire, session->event, session->library->max_message, 0);
         if (length == 0) break;
-        if (length < 0 || !take_event(session, (size_t)length)) lose(session);
+        session_take_event(session, session->event, length);
     }
-    check_deadlines(session);
+    session_check_deadlines(session);
     session_wake(session);
 }
 
@@ -221,6 +238,7 @@ static SaAisErrorT wait_for(struct waiter *self) {
         SaAisErrorT error = session_state(session);
         if (error == SA_AIS_OK && is_due(self->deadline)) error = SA_AIS_ERR_TIMEOUT;
         if (error != SA_AIS_OK) return error;
+        if (selection_resume(session)) continue;
         if (session->receiver == NULL) receive(session, self, first_deadline(session));
         else sleep_until_signalled(self);
     }

@@ -1,16 +1,23 @@
+#include <linux/futex.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "runtime.h"
+
+enum { PERIOD_NS = 20000000 };
 
 /* The library's own thread for one session. It handles events and alarms while no thread of the program does, and runs no callback. */
 struct watcher {
     struct session *session;
     int sources;
+    enum watch watch;
+    /* A wake-up goes to both. A forked child may close and reuse any descriptor, so a periodic wait uses none. */
     int woken;
+    atomic_int is_woken;
     pthread_t thread;
 };
 
@@ -21,18 +28,26 @@ void watchers_lock(void) { pthread_mutex_lock(&working); }
 
 void watchers_unlock(void) { pthread_mutex_unlock(&working); }
 
+static void await_work(struct watcher *watcher) {
+    struct pollfd ready[] = {{.fd = watcher->woken, .events = POLLIN}, {.fd = watcher->sources, .events = POLLIN}};
+    /* This system call takes two longs, whatever the size of time_t. */
+    const long period[] = {0, PERIOD_NS};
+    eventfd_t value;
+    if (watcher->watch == WATCH_PERIODICALLY) syscall(SYS_futex, &watcher->is_woken, FUTEX_WAIT_PRIVATE, 0, period);
+    else poll(ready, 2, -1);
+    if (ready[0].revents != 0) eventfd_read(watcher->woken, &value);
+}
+
 static void *watch(void *about) {
-    const struct watcher *watcher = about;
+    struct watcher *watcher = about;
     struct session *session = watcher->session;
-    for (bool is_open = true, is_active = true; is_open;) {
-        struct pollfd ready[] = {{.fd = watcher->woken, .events = POLLIN}, {.fd = watcher->sources, .events = POLLIN}};
-        eventfd_t value;
-        poll(ready, is_active ? 2 : 1, -1);
-        if (ready[0].revents != 0) eventfd_read(watcher->woken, &value);
+    while (watcher->watch != WATCH_NOTHING) {
+        await_work(watcher);
         watchers_lock();
         pthread_mutex_lock(&session->lock);
-        is_active = session->state == SESSION_OPEN && selection_serve(session);
-        is_open = session->state == SESSION_OPEN;
+        bool has_paused = atomic_exchange(&watcher->is_woken, 0) == 0;
+        if (session->state == SESSION_OPEN) watcher->watch = selection_serve(session, has_paused);
+        if (session->state != SESSION_OPEN) watcher->watch = WATCH_NOTHING;
         session_unlock(session);
         watchers_unlock();
     }
@@ -49,16 +64,21 @@ static bool start_thread(struct watcher *watcher) {
     return error == 0;
 }
 
-struct watcher *watcher_start(struct session *session, int sources) {
+struct watcher *watcher_start(struct session *session, int sources, enum watch first) {
     struct watcher *watcher = malloc(sizeof *watcher);
     if (watcher == NULL) return NULL;
-    *watcher = (struct watcher){.session = session, .sources = sources, .woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    int woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    *watcher = (struct watcher){.session = session, .sources = sources, .watch = first, .woken = woken};
     if (watcher->woken >= 0 && start_thread(watcher)) return watcher;
     watcher_free(watcher);
     return NULL;
 }
 
-void watcher_wake(struct watcher *watcher) { eventfd_write(watcher->woken, 1); }
+void watcher_wake(struct watcher *watcher) {
+    watcher->is_woken = 1;
+    syscall(SYS_futex, &watcher->is_woken, FUTEX_WAKE_PRIVATE, 1);
+    eventfd_write(watcher->woken, 1);
+}
 
 void watcher_join(struct watcher *watcher) {
     watcher_wake(watcher);

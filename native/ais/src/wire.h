@@ -34,6 +34,9 @@ SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **
 /* Identifies this process in the cluster: 16 hexadecimal digits, the same for all its connections. */
 const char *wire_process(struct wire *wire);
 
+/* The result is the same for a program's connections to one daemon, in all libraries and across the daemon's restarts. */
+uint64_t wire_origin(struct wire *wire);
+
 /*
  * Sends one request at once. ERR_TRY_AGAIN: there is no room now, nothing was sent. ERR_TOO_BIG. ERR_LIBRARY: the
  * service is gone.

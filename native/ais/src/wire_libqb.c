@@ -39,6 +39,7 @@ struct wire {
     unsigned wakeups;
     /* Forked children have the same connection. */
     pid_t owner;
+    uint64_t origin;
     char process[PROCESS_DIGITS + 1];
 };
 
@@ -136,11 +137,14 @@ SaAisErrorT wire_connect(const char *service, size_t max_message, struct wire **
         return SA_AIS_ERR_NO_RESOURCES;
     }
     name_process(wire->process);
+    for (const char *at = daemon; *at != '\0'; at++) wire->origin = 257 * wire->origin + (unsigned char)*at;
     *made = wire;
     return SA_AIS_OK;
 }
 
 const char *wire_process(struct wire *wire) { return wire->process; }
+
+uint64_t wire_origin(struct wire *wire) { return wire->origin; }
 
 void wire_close(struct wire *wire) {
     if (wire->owner == getpid()) {

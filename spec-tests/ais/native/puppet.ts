@@ -87,8 +87,12 @@ export class Puppet {
       this.clock = bindings.clock;
       this.alarm = this.clock.timer(() => this.exchange(Order.TIME, []));
     }
-    this.processes.set(++this.lastProcess, bindings);
-    return this.lastProcess;
+    // The upper half of the number is the same for all libraries of one program.
+    const own = ++this.lastProcess & 0x7fff;
+    const [sibling = own << 16] = [...this.processes].find(([, other]) => other === bindings) ?? [];
+    const number = (sibling & ~0xffff) | own;
+    this.processes.set(number, bindings);
+    return number;
   }
 
   /** Calls a function of a library. It has returned, or waits, when this does. */

@@ -156,6 +156,9 @@ static SaAisErrorT connect_wire(const char *service, struct wire **connected) {
 
 const char *wire_process(struct wire *wire) { return wire->process; }
 
+/* See `process` in puppet.ts. */
+uint64_t wire_origin(struct wire *wire) { return strtoull(wire->process, NULL, 16) >> 16; }
+
 static SaAisErrorT send_request(struct wire *wire, const struct iovec *parts, size_t count) {
     if (wire->state == ENDED) return SA_AIS_ERR_LIBRARY;
     /* The real one has no room now and then. */

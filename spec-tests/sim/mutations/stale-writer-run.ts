@@ -1,4 +1,4 @@
-import { B_01_01, SA_TIME_END as END } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END as END } from 'chorale/sdk';
 import type { LibraryBindings } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import ckptPlugin from '../../../plugins/ckpt/index.js';
@@ -52,7 +52,19 @@ async function open(name: string, program: LibraryBindings) {
   ];
   const write = () => Promise.all(writes.map((one) => one().then(() => 'OK', outcomeName)));
   const read = async () => text((await checkpoint.read([{ sectionId: 's' }]))[0]);
-  return { name, checkpoint, channel, msg, lock, own, events, write, read };
+  const reopenAndWrite = async () => {
+    const fresh = await libraries.ckpt(program).initialize({}, B_01_01);
+    const reopened = await fresh.checkpointOpen('C', ATTRIBUTES, RWC, END);
+    return reopened.sectionOverwrite('s', name).then(() => 'OK', outcomeName);
+  };
+  /** Each of these tells the program of a lost lock, or shows that it knows. */
+  const recoveries: (() => Promise<unknown>)[] = [
+    () => lck.finalize(),
+    () => lck.dispatch(DispatchFlags.ALL),
+    () => lock.close(),
+    () => libraries.lck(program).initialize({}, B_01_01),
+  ];
+  return { reopenAndWrite, recoveries, name, checkpoint, channel, msg, lock, own, events, write, read };
 }
 
 class StaleWriterRun extends ClusterRun {
@@ -98,6 +110,8 @@ class StaleWriterRun extends ClusterRun {
     ] as const)
       await cluster.settled(next.checkpoint.sectionCreate({ sectionId }, new Uint8Array(bytes)));
     await cluster.settled(holder.lock.lock(LockMode.EX, 0, 0n, END));
+    // After its first write, only the node guards a handle.
+    await cluster.settled(holder.checkpoint.sectionOverwrite('s', ''));
     await cluster.run(random.uniform(0, 300));
 
     const stale = isLeftOut ? [holder, lockless] : [holder];
@@ -128,6 +142,8 @@ class StaleWriterRun extends ClusterRun {
     if (!isLeftOut) await takeOver();
     await reach('afterwards');
     const outcomes = (await cluster.settled(Promise.all(writing))).flat();
+    const reopened = await cluster.settled(holder.reopenAndWrite());
+    if (reopened !== 'LIBRARY') this.violate(NO_WRITE, `${fault}: a handle from after the loss gave ${reopened}`);
     await cluster.run(500);
 
     const messages: string[] = [];
@@ -143,6 +159,9 @@ class StaleWriterRun extends ClusterRun {
     const status = await cluster.settled(locking);
     if (status !== LockStatus.GRANTED) this.violate(KEPT, `the lock of an idle handle gave ${status}`);
     await this.expectWrites(isLeftOut ? await start('new', node) : lockless);
+    await cluster.settled(Promise.allSettled([random.pick(holder.recoveries)()]));
+    const recovered = await cluster.settled(holder.reopenAndWrite());
+    if (recovered !== 'OK') this.violate(KEPT, `a holder that knows of its loss got ${recovered}`);
   }
 
   private async interruptReturn(node: number, others: number[]): Promise<void> {

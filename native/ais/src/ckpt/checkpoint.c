@@ -1,5 +1,7 @@
 /* Library handles, and checkpoints as a whole. */
 #include "ckpt.h"
+#include "confirm.h"
+#include "runtime.h"
 
 static const struct notice NOTICES[] = {{CKPT_CHANGED, &ckpt_handle_request_type, track_changed}, {0}};
 
@@ -21,6 +23,22 @@ bool checkpoint_writes_all(const struct checkpoint *checkpoint) {
     return (checkpoint->creation_flags & SA_CKPT_WR_ALL_REPLICAS) != 0;
 }
 
+static SaAisErrorT confirm_locks(struct session *session) {
+    struct ckpt *ckpt = (struct ckpt *)session;
+    if (ckpt->has_confirmed_locks || saLckChoraleConfirm == NULL) return SA_AIS_OK;
+    uint64_t origin = wire_origin(session->wire);
+    session_unlock(session);
+    SaAisErrorT error = saLckChoraleConfirm(origin);
+    pthread_mutex_lock(&session->lock);
+    ckpt->has_confirmed_locks = error == SA_AIS_OK;
+    return error;
+}
+
+SaAisErrorT checkpoint_begin_overwrite(struct checkpoint *checkpoint) {
+    TRY(confirm_locks(checkpoint->object.session));
+    return checkpoint_begin_change(checkpoint);
+}
+
 SaAisErrorT checkpoint_begin_change(struct checkpoint *checkpoint) {
     checkpoint->change_count++;
     return object_allows(checkpoint, SA_CKPT_CHECKPOINT_WRITE);
@@ -38,7 +56,9 @@ SaAisErrorT saCkptCheckpointClose(SaCkptCheckpointHandleT checkpointHandle) {
 SaAisErrorT saCkptCheckpointUnlink(SaCkptHandleT ckptHandle, const SaNameT *checkpointName) {
     struct ckpt_name_request request;
     TRY(checkpoint_name(checkpointName, &request.name));
-    return library_call(&CKPT, ckptHandle, &CKPT_UNLINK, &request);
+    ENTER(struct session *session, session_enter(&CKPT, ckptHandle));
+    TRY(confirm_locks(session));
+    return object_call(session, &CKPT_UNLINK, &request);
 }
 
 SaAisErrorT saCkptCheckpointRetentionDurationSet(SaCkptCheckpointHandleT checkpointHandle, SaTimeT retentionDuration) {

@@ -14,6 +14,8 @@ struct ckpt {
     SaCkptCheckpointTrackCallbackT track_callback;
     /* Between saCkptTrack and saCkptTrackStop. */
     bool tracks_all;
+    /* The process had lost no lock at the first write. From then on, the node refuses a write after a loss. */
+    bool has_confirmed_locks;
 };
 
 struct checkpoint {
@@ -32,6 +34,9 @@ struct checkpoint {
 
 /* With the lock: precedes a change of sections. Returns ERR_ACCESS unless the checkpoint is open for writing. */
 SaAisErrorT checkpoint_begin_change(struct checkpoint *checkpoint);
+
+/* The same for a change that can undo the work of a lock's next holder. It may release the lock for a while. */
+SaAisErrorT checkpoint_begin_overwrite(struct checkpoint *checkpoint);
 
 /* With the lock: applies a saCkptTrack or saCkptTrackStop that was called while the open was under way. */
 void track_opened(struct checkpoint *checkpoint);

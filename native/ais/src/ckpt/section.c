@@ -47,7 +47,7 @@ SaAisErrorT saCkptSectionDelete(SaCkptCheckpointHandleT checkpointHandle, const 
     struct ckpt_section_request request;
     TRY(section_id(sectionId, &request.id));
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(checkpoint_begin_change(checkpoint));
+    TRY(checkpoint_begin_overwrite(checkpoint));
     request.handle = checkpoint->object.number;
     return object_call(checkpoint, &CKPT_SECTION_DELETE, &request);
 }
@@ -58,7 +58,7 @@ SaAisErrorT saCkptSectionExpirationTimeSet(SaCkptCheckpointHandleT checkpointHan
     TRY(section_id(sectionId, &request.id));
     if (expirationTime < 0) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(checkpoint_begin_change(checkpoint));
+    TRY(checkpoint_begin_overwrite(checkpoint));
     request.handle = checkpoint->object.number;
     return object_call(checkpoint, &CKPT_EXPIRATION_SET, &request);
 }

@@ -35,7 +35,7 @@ static SaAisErrorT write_all(SaCkptCheckpointHandleT handle, const SaCkptIOVecto
         length += ELEMENT_BYTES + elements[i].id.length + elements[i].data.length;
     }
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, handle));
-    TRY(checkpoint_begin_change(checkpoint));
+    TRY(checkpoint_begin_overwrite(checkpoint));
     const struct ckpt_write_request request = {checkpoint->object.number, {elements, count}};
     bool for_all = is_long(length) || checkpoint_writes_all(checkpoint);
     const struct operation *operation = for_all ? &CKPT_WRITE : &CKPT_WRITE_ACTIVE;
@@ -60,7 +60,7 @@ SaAisErrorT saCkptSectionOverwrite(SaCkptCheckpointHandleT checkpointHandle, con
     TRY(section_id(sectionId, &request.id));
     if (dataBuffer == NULL || dataSize > MAX_DATA) return SA_AIS_ERR_INVALID_PARAM;
     ENTER(struct checkpoint *checkpoint, object_enter(&CHECKPOINT, checkpointHandle));
-    TRY(checkpoint_begin_change(checkpoint));
+    TRY(checkpoint_begin_overwrite(checkpoint));
     request.handle = checkpoint->object.number;
     bool for_all = is_long(dataSize) || checkpoint_writes_all(checkpoint);
     return long_call(checkpoint->object.session, for_all ? &CKPT_OVERWRITE : &CKPT_OVERWRITE_ACTIVE, &request,

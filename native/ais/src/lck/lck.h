@@ -17,6 +17,8 @@ struct lease {
     int64_t grace_from;
     /* The grace period has ended too, and the program has not been told yet. */
     bool has_expired;
+    /* The node requires quorum, so a former holder may not write. */
+    bool guards_writes;
 };
 
 struct lck {
@@ -45,6 +47,9 @@ extern const struct kind LOCK;
 /* Handle the service's notices: a request is waiting for a lock, and a lock was revoked in a partition merge. */
 void lck_waiter(struct session *session, const void *message);
 void lck_stripped(struct session *session, const void *message);
+
+/* A program that initializes again has given up its lost locks, even if it never finalizes their handle. */
+void lck_initialized(uint64_t origin);
 
 /* The time that the service needs to express a lease on this process's clock, in milliseconds. */
 double lease_clock(void);

@@ -27,6 +27,7 @@ void lease_renewed(struct session *session, const void *message) {
     if (now < until || now > lease->grace_from + lease->grace) lease->is_in_grace = false;
     if (until != WIRE_NEVER) session_watch(session);
     lease->has_expired = false;
+    lease->guards_writes = notice->guards_writes;
     lease->until = until;
     lease->grace = notice->grace_ms * MILLISECOND;
     session_alarm(session, WIRE_MONOTONIC, lease->is_in_grace ? lease->grace_from + lease->grace : until);
@@ -66,18 +67,26 @@ SaAisErrorT lease_await(struct session *session, int64_t deadline) {
     return session_state(session);
 }
 
+/* The next holder waits for the grace period too, so the locks are held during one that began in time. */
+static bool is_certain(const struct lease *lease) {
+    int64_t now = wire_now(WIRE_MONOTONIC);
+    int64_t seen_at = lease->is_in_grace ? lease->grace_from : now;
+    return seen_at - lease->until <= MAX_LATENESS && now - seen_at <= lease->grace;
+}
+
 enum readiness lease_readiness(struct session *session) {
-    if (((struct lck *)session)->lease.has_expired) return ENDS_SESSION;
-    return is_valid(session) ? RUNS_CALLBACKS : HOLDS_CALLBACKS;
+    const struct lease *lease = &((struct lck *)session)->lease;
+    if (lease->has_expired) return ENDS_SESSION;
+    return is_valid(session) || (session_is_selected(session) && is_certain(lease)) ? RUNS_CALLBACKS : HOLDS_CALLBACKS;
 }
 
 SaAisErrorT lease_dispatching(struct session *session, SaDispatchFlagsT flags) {
     const struct lease *lease = &((struct lck *)session)->lease;
     if (lease->has_expired) give_up(session);
-    if (((struct lck *)session)->held_count == 0) return SA_AIS_OK;
-    /* Programs take SA_AIS_OK to mean that they hold their locks. That is true during a grace period that began in time. */
-    int64_t seen_at = lease->is_in_grace ? lease->grace_from : wire_now(WIRE_MONOTONIC);
-    if (seen_at - lease->until <= MAX_LATENESS) return SA_AIS_OK;
-    SaAisErrorT error = lease_await(session, flags == SA_DISPATCH_ONE ? deadline_of(ANSWER_TIME) : WIRE_NEVER);
+    /* Programs take SA_AIS_OK to mean that they hold their locks, and a readable selection object has promised them a callback. */
+    bool is_selected = session_is_selected(session);
+    if (is_certain(lease) || (((struct lck *)session)->held_count == 0 && !is_selected)) return SA_AIS_OK;
+    bool is_brief = flags == SA_DISPATCH_ONE && !is_selected;
+    SaAisErrorT error = lease_await(session, is_brief ? deadline_of(ANSWER_TIME) : WIRE_NEVER);
     return error == SA_AIS_ERR_TIMEOUT ? SA_AIS_ERR_TRY_AGAIN : SA_AIS_OK;
 }

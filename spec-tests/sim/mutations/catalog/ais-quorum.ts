@@ -29,6 +29,13 @@ export const aisQuorumMutations: readonly Mutation[] = [
   stale('outage-ends-handles', 'handles outlast an outage in which nobody served', STALE, 'this.hasMissedRing &&', '', [
     'AIS handles: the other',
   ]),
+  mutationsOf('ais', 'plugins/ckpt', 'stale-writer', ['AIS handles: a former holder'])(
+    'new-handle-writes',
+    'a holder that does not know of its loss writes through no new handle',
+    'client.ts',
+    'this.#unconfirmed = session.library.lockHolders;',
+    '',
+  ),
   mutationsOf('ais', 'plugins/evt', 'ais-quorum')(
     'silent-loss',
     'a subscriber that has missed events is told',
