@@ -20,6 +20,7 @@ export class Rack {
   readonly hosts = new DebianHosts([1, 2, 3, OUTSIDE_HOST]);
   /** The hosts that the power switch has switched on, which ends each fencing. */
   readonly fenced: number[] = [];
+  readonly switchedOff: number[] = [];
   private readonly programs: ChildProcess[] = [];
 
   constructor(readonly ids: readonly number[]) {}
@@ -31,6 +32,7 @@ export class Rack {
     ip(namespaceOf(OUTSIDE_HOST), 'address add 192.0.2.9/24 dev eth1');
     this.follow(['../database/power-switch.mjs', switchAddress, PASSWORD, ...this.ids.map(String)], (action, host) => {
       if (action === 'on') this.fenced.push(Number(host));
+      else this.switchedOff.push(Number(host));
     });
     await this.onAll(PREPARATION);
   }
