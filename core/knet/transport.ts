@@ -155,10 +155,10 @@ export class KnetTransport implements Transport {
     this.links.list(new Set(peers.map(({ nodeId }) => nodeId)));
   }
 
-  multicast(frame: number, length: number, toSelf: boolean): void {
+  multicast(frame: number, length: number, toSelf: boolean, copies = 1): void {
     if (this.closed) return;
     if (toSelf) this.loopBack(frame, length);
-    this.send(frame, length, undefined);
+    this.send(frame, length, undefined, false, copies);
   }
 
   /** As `multicast`, to one other host. Unlike `unicast` it writes no target into the frame, so many frames leave in one flush. */
@@ -271,7 +271,7 @@ export class KnetTransport implements Transport {
   }
 
   /** Fragments a frame and queues the packets on the selected links. Without `only` it is a broadcast. */
-  private send(frame: number, length: number, only: RemoteHost | undefined, isLate = false): void {
+  private send(frame: number, length: number, only: RemoteHost | undefined, isLate = false, copies = 1): void {
     const { links, header } = this;
     // A broadcast with no reachable host does not count as a loss.
     if (only === undefined && links.reachable === 0) return;
@@ -293,7 +293,7 @@ export class KnetTransport implements Transport {
     header.toAll = only === undefined;
     header.fragments = fragments;
     this.turn++;
-    if (only === undefined) this.sendToAll(frame, length);
+    if (only === undefined) for (let copy = 0; copy < copies; copy++) this.sendToAll(frame, length);
     else if (isLate) this.sendBothWays(only, frame, length);
     else this.sendTo(only, frame, length);
     if (this.seq % SEQ_MARK === 0) links.mark(this.dependencies.clock.now(), this.seq);

@@ -34,8 +34,8 @@ export class ForwardingTransport implements Transport, FrameReceiver {
     this.inner.setPeers(peers);
   }
 
-  multicast(frame: number, length: number, toSelf: boolean): void {
-    this.inner.multicast(frame, length, toSelf);
+  multicast(frame: number, length: number, toSelf: boolean, copies?: number): void {
+    this.inner.multicast(frame, length, toSelf, copies);
   }
 
   unicast(frame: number, length: number, nodeId: number): boolean {

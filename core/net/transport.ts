@@ -59,8 +59,11 @@ export interface Transport {
   open(receiver: FrameReceiver): void;
   /** Sets the nodes to send to and receive from, this node included. May be called while open (configuration reload). */
   setPeers(peers: readonly Peer[]): void;
-  /** Queues a copy for every other peer; with `toSelf` this node receives a copy too, on a later turn of the event loop. */
-  multicast(frame: number, length: number, toSelf: boolean): void;
+  /**
+   * Queues a copy for every other peer; with `toSelf` this node receives a copy too, on a later turn of the event loop. A transport that
+   * fragments the frame sends each fragment `copies` times, of which a receiver needs one.
+   */
+  multicast(frame: number, length: number, toSelf: boolean, copies?: number): void;
   /** Queues a frame for one node. A frame to this node arrives on a later turn. Returns false if the node is not a peer. */
   unicast(frame: number, length: number, nodeId: number): boolean;
   flush(): void;

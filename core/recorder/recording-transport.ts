@@ -53,9 +53,9 @@ export class RecordingTransport extends ForwardingTransport {
     this.recorder.input(Tag.INTERFACE, [Number(up)], () => super.interfaceChanged(up));
   }
 
-  override multicast(frame: number, length: number, toSelf: boolean): void {
+  override multicast(frame: number, length: number, toSelf: boolean, copies?: number): void {
     if (this.recorder.on) this.recorder.digest.sent(toSelf ? 1 : 0, this.frames, frame, length);
-    super.multicast(frame, length, toSelf);
+    super.multicast(frame, length, toSelf, copies);
   }
 
   override unicast(frame: number, length: number, nodeId: number): boolean {

@@ -10,6 +10,8 @@ const PROBE_ROUNDS = 3;
 const LAN_ROUND_MS = 2;
 /** Bounds the memory and the bursts on a long link. */
 const MAX_GROWTH = 8;
+/** A single pause must not permit a long queue for good, so an unavoidable delay fades by this factor in each round. */
+const DECAY = 0.97;
 
 /**
  * The number of chunks that a state transfer has in flight, by delay-based congestion control. On a slow link a larger window only
@@ -22,6 +24,9 @@ export class TransferWindow {
   /** It counts from the first slow round on. */
   private rounds = 0;
   private shortestMs = Infinity;
+  /** The longest recent round with one chunk in flight. Losses or other senders cause such a delay, and no smaller window avoids it. */
+  private unavoidableMs = 0;
+  private earlierSize = 0;
 
   constructor(
     private readonly clock: Pick<Clock, 'now'>,
@@ -42,9 +47,12 @@ export class TransferWindow {
     const isSlow = roundMs > TARGET_MS;
     // The earlier rounds may have used a burst allowance of the link.
     this.shortestMs = isSlow && this.rounds === 0 ? roundMs : Math.min(this.shortestMs, roundMs);
+    this.unavoidableMs = Math.max(DECAY * this.unavoidableMs, size === 1 && this.earlierSize === 1 ? roundMs : 0);
+    this.earlierSize = size;
     const maximum = Math.floor(initial * Math.min(MAX_GROWTH, Math.max(1, this.shortestMs / LAN_ROUND_MS)));
     if ((isSlow || this.rounds > 0) && ++this.rounds <= PROBE_ROUNDS) this.size = 1;
-    else if (roundMs <= TOLERANCE * this.shortestMs) this.size = Math.min(maximum, size + 1);
+    else if (roundMs <= TOLERANCE * Math.max(this.shortestMs, this.unavoidableMs))
+      this.size = Math.min(maximum, size + 1);
     else if (isSlow) this.size = Math.max(1, size >> 1);
     else this.size += Math.sign(initial - size);
   }

@@ -9,6 +9,8 @@ export class Packet {
   from = 0;
   /** Copies that are still on their way. */
   copies = 0;
+  /** How often each of its fragments was sent. */
+  fragmentCopies = 1;
 
   readonly bytes: Uint8Array;
   readonly words: Int32Array;
@@ -60,6 +62,7 @@ export class PacketPool {
     packet.length = length;
     packet.type = length > TYPE_AT ? packet.bytes[TYPE_AT]! : -1;
     packet.from = from;
+    packet.fragmentCopies = 1;
     packet.unicast = unicast;
     return packet.copy();
   }

@@ -28,7 +28,7 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
   /** The receive queues, in the order in which they are read. */
   protected readonly sockets = [new Fifo<Packet>()];
   private readonly batch: { count: number; readonly frames: Int32Array; readonly lengths: Int32Array };
-  private readonly queued = new Fifo<{ frame: number; length: number; to: number }>();
+  private readonly queued = new Fifo<{ frame: number; length: number; to: number; copies: number }>();
   private peers: number[];
   private receiver: FrameReceiver | undefined;
   private closed = false;
@@ -61,17 +61,17 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
       .filter((position) => position !== this.node);
   }
 
-  multicast(frame: number, length: number, toSelf: boolean): void {
+  multicast(frame: number, length: number, toSelf: boolean, copies = 1): void {
     if (this.closed) return;
     if (toSelf) this.network.loop(this.capture(frame, length, false));
-    this.queued.push({ frame, length, to: -1 });
+    this.queued.push({ frame, length, to: -1, copies });
   }
 
   unicast(frame: number, length: number, nodeId: number): boolean {
     if (this.closed) return false;
     const to = this.positionOf.get(nodeId);
     if (to === this.node) this.network.loop(this.capture(frame, length, true));
-    else if (to !== undefined && this.peers.includes(to)) this.queued.push({ frame, length, to });
+    else if (to !== undefined && this.peers.includes(to)) this.queued.push({ frame, length, to, copies: 1 });
     else {
       this.counters.sendNoPeer++;
       return false;
@@ -83,8 +83,8 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
     if (this.queued.length === 0) return;
     this.frames.takeBack();
     while (this.queued.length > 0) {
-      const { frame, length, to } = this.queued.shift()!;
-      this.transmit(frame, length, to);
+      const { frame, length, to, copies } = this.queued.shift()!;
+      this.transmit(frame, length, to, copies);
     }
     this.network.flush(this.node);
   }
@@ -157,10 +157,12 @@ export class VirtualTransport implements SimTransport, ScheduledEvent {
   }
 
   /** `to` is -1 for a multicast. */
-  protected transmit(frame: number, length: number, to: number): void {
+  protected transmit(frame: number, length: number, to: number, copies: number): void {
     this.counters.sent++;
     if (to < 0) this.frames.lend(frame);
-    this.network.send(this.capture(frame, length, to >= 0), to < 0 ? this.peers : to);
+    const packet = this.capture(frame, length, to >= 0);
+    packet.fragmentCopies = copies;
+    this.network.send(packet, to < 0 ? this.peers : to);
   }
 
   protected drop(packet: Packet, why: 'queueOverflow' | 'noFrame'): void {

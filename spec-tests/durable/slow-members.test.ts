@@ -13,15 +13,42 @@ describe('a member with a bad line', () => {
     });
   }
 
-  for (const seed of [1, 2, 3, 4, 5, 31]) {
+  for (const seed of [1, 2, 3, 4, 5, 31, 34, 35]) {
     it(`leaves the others their ring at 30 % loss, with seed ${seed}`, async () => {
       expect((await runLossyNode(seed)).violations).to.deep.equal([]);
+    });
+  }
+
+  for (const [loss, distanceMs, limitMs] of [
+    [0.01, 20, 5000],
+    [0.1, 4, 3000],
+  ] as const) {
+    it(`catches up with 3.4 MB beside a writer, at ${100 * loss} % loss with reordering, ${distanceMs} ms away`, async () => {
+      const cluster = new FaultyCluster({ nodes: [1, 2, 3], distanceMs: (from, to) => (from === to ? 0 : distanceMs) });
+      cluster.useLongFrames();
+      cluster.start();
+      const program = cluster.program(2);
+      const { map } = await cluster.settled(connect(program));
+      const write = (key: number): Promise<unknown> => map.set(`key${key}`, new Uint8Array(60_000));
+      await cluster.settled(write(0));
+      await cluster.leave(3);
+      await cluster.settled(Promise.all(Array.from({ length: 57 }, (_, key) => write(key))));
+      cluster.start(3);
+      await cluster.formed(1, 2, 3);
+      cluster.faults.begin({ kind: 'loss', probability: loss });
+      cluster.faults.begin({ kind: 'reorder', probability: 1, delayMs: distanceMs });
+      const writer = program.clock.timer(() => void write(0).then(() => writer.start(200)));
+      writer.start(0);
+      const { durability } = cluster.node(3).host.service('coordination')!;
+      await cluster.until(() => durability!.status.state === 'serving', 'the catch-up', limitMs);
+      cluster.close();
     });
   }
 
   it('returns to a node that has not seen it fail, when that node needs it for a majority', async () => {
     const cluster = new FaultyCluster({ nodes: [1, 2, 3], distanceMs: (from, to) => (from === to ? 0 : 4) });
     cluster.useLongFrames();
+    cluster.network.maxFragmentCopies = 1;
     cluster.start(1, 3);
     await cluster.formed(1, 3);
     const client = await cluster.settled(connect(cluster.program(1)));

@@ -22,4 +22,15 @@ describe('the window of a state transfer', () => {
       expect([...new Set(sizes.slice(60))]).to.have.members(expected);
     });
   }
+
+  it('does not stay at one chunk when losses delay the rounds after a quick one', () => {
+    let now = 0;
+    const window = new TransferWindow({ now: () => now }, 6);
+    for (let chunks = 0, round = 0; chunks < 106; round++) {
+      now += round === 3 ? 10 : [250, 400, 330][round % 3]!;
+      for (let left = window.size; left > 0; left--, chunks++) window.delivered();
+    }
+    // One chunk in each round would take 35 s.
+    expect(now).to.be.below(10_000);
+  });
 });

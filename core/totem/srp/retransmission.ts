@@ -1,4 +1,5 @@
 import { type OrfToken, MAX_RETRANSMIT_ENTRIES } from '../wire/orf-token.js';
+import { FragmentCopies } from './fragment-copies.js';
 import { checkFrame } from './invariants.js';
 import type { RingOrder } from './ring-order.js';
 import type { RingState } from './ring-state.js';
@@ -30,6 +31,7 @@ export class Retransmission {
   private stuckAru = NaN;
   private stuckAt = 0;
   private overdue: number | undefined;
+  private readonly copies = new FragmentCopies();
 
   constructor(
     private readonly ring: RingState,
@@ -38,6 +40,7 @@ export class Retransmission {
 
   reset(): void {
     this.visits = this.answered = this.failures = this.unrequestedCount = this.helpUntil = 0;
+    this.copies.reset();
     this.stuckAru = NaN;
     this.overdue = undefined;
   }
@@ -95,7 +98,8 @@ export class Retransmission {
   private retransmit(order: RingOrder, seq: number): void {
     const { queue } = order;
     checkFrame(this.ring, order, seq);
-    this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false);
+    const copies = this.copies.next(seq, queue.bytesAt(seq), this.visits);
+    this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false, copies);
     queue.answered(seq, this.visits);
   }
 

@@ -41,6 +41,8 @@ export class FaultyNetwork extends VirtualNetwork {
   readonly bottlenecks: Bottleneck[] = [];
   /** A longer frame travels in fragments, and is lost with any of them. */
   packetBytes = Infinity;
+  /** Corosync and earlier releases send each fragment once. */
+  maxFragmentCopies = Infinity;
   /** Of the bursts being filled, by destination. */
   private readonly extraDelay: Float64Array;
 
@@ -93,8 +95,12 @@ export class FaultyNetwork extends VirtualNetwork {
     let { length } = packet;
     let lacksFragment = false;
     for (; length > this.packetBytes; length -= this.packetBytes) {
-      const isLost = this.conditions.fateOf(from, to, packet.type, this.packetBytes).lost !== '';
-      if (isLost || this.queueingMs(from, to, this.packetBytes) === Infinity) lacksFragment = true;
+      let hasArrived = false;
+      for (let copy = 0; copy < Math.min(packet.fragmentCopies, this.maxFragmentCopies); copy++) {
+        const isLost = this.conditions.fateOf(from, to, packet.type, this.packetBytes).lost !== '';
+        if (!isLost && this.queueingMs(from, to, this.packetBytes) < Infinity) hasArrived = true;
+      }
+      lacksFragment ||= !hasArrived;
     }
     const { lost, corrupt, twice, delayMs, overtakenMs } = this.conditions.fateOf(from, to, packet.type, length);
     if (lost !== '') return this.lose(packet.copy(), to, lost);

@@ -30,8 +30,8 @@ export class FaultyTransport extends VirtualTransport {
     return this.network.conditions.isUp(this.node);
   }
 
-  protected override transmit(frame: number, length: number, to: number): void {
-    if (this.isUp()) super.transmit(frame, length, to);
+  protected override transmit(frame: number, length: number, to: number, copies: number): void {
+    if (this.isUp()) super.transmit(frame, length, to, copies);
     else this.counters.sendInterfaceDown++;
   }
 

@@ -8,8 +8,9 @@ import type { ServiceRunResult } from './cluster-run.js';
 const PROPERTY = 'lossy node: the others form at most three rings, and it returns after the fault';
 const LOSS = 0.3;
 const FAULT_MS = 25_000;
+const MAX_WRITE_MS = 3000;
 
-/** One node loses packets while the others write values of 60 KB. Leases, the loss's directions, the node and its kind vary by seed. */
+/** One node loses packets while the others write values of 60 KB. Leases, the loss's directions, the node and the releases vary by seed. */
 export function runLossyNode(seed: number): Promise<ServiceRunResult> {
   return new LossyNodeRun(seed).play(PROPERTY);
 }
@@ -19,6 +20,7 @@ class LossyNodeRun extends ClusterRun {
   protected readonly cluster: FaultyCluster;
   private readonly lossy: number;
   private isOver = false;
+  private longestWriteMs = 0;
 
   constructor(private readonly seed: number) {
     super();
@@ -38,6 +40,8 @@ class LossyNodeRun extends ClusterRun {
     const returnsAtOnce = !hasLeases && this.seed % 8 >= 4;
     cluster.start();
     await cluster.formed(...nodeIds);
+    const isRepaired = this.seed % 64 >= 32;
+    if (!isRepaired) cluster.network.maxFragmentCopies = 1;
     if (returnsAtOnce) this.returnAtOnce();
     const others = nodeIds.filter((node) => node !== lossy);
     const writers = Promise.all([this.write(others[0]!, 100, 100), this.write(others[1]!, 60_000, 500)]);
@@ -52,6 +56,7 @@ class LossyNodeRun extends ClusterRun {
     await cluster.run(FAULT_MS);
     const rings = Math.max(...others.map((node, at) => ringsOf(node) - before[at]!));
     if (rings > (returnsAtOnce || hasLeases ? 3 : 1)) this.violate(PROPERTY, `they have formed ${rings} rings`);
+    if (isRepaired && !hasLeases && rings > 0) this.violate(PROPERTY, 'retransmissions have not reached the node');
     cluster.faults.clear();
     this.isOver = true;
     await cluster.until(
@@ -60,6 +65,8 @@ class LossyNodeRun extends ClusterRun {
       returnsAtOnce ? 45_000 : 15_000,
     );
     await cluster.settled(writers);
+    if (isRepaired && this.longestWriteMs > MAX_WRITE_MS)
+      this.violate(PROPERTY, `a write took ${Math.round(this.longestWriteMs)} ms`);
   }
 
   /** Corosync does not wait for a full-size frame, nor does an earlier release that has missed the others' JOINs. */
@@ -72,7 +79,9 @@ class LossyNodeRun extends ClusterRun {
     const program = this.cluster.program(node);
     const { map } = await connect({ ...program, timeoutMs: Infinity });
     while (!this.isOver) {
+      const began = this.cluster.now;
       await map.set(`key${node}`, new Uint8Array(bytes));
+      this.longestWriteMs = Math.max(this.longestWriteMs, this.cluster.now - began);
       await new Promise<void>((resolve) => program.clock.timer(resolve).start(restMs));
     }
   }

@@ -64,6 +64,7 @@ export const faultyNodeMutations: readonly Mutation[] = [
     'this.isFromDepartedNode(join)',
     'false',
   ),
+  lossy('single-fragments', 'a long frame reaches the node', 'fragment-copies.ts', 'MAX_COPIES = 5', 'MAX_COPIES = 1'),
   lossy('returns-early', 'the node waits for a full-size frame', 'excluded-nodes.ts', 'this.excludeAll();', ';'),
   lossy(
     'always-admitted',

@@ -36,7 +36,7 @@ export const orderingMutations: readonly Mutation[] = [
     id: 'retransmit-wrong-frame',
     breaks: 'what is sent again is what was asked for',
     file: RETRANSMISSION,
-    find: 'this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false);',
+    find: 'this.ring.transport.multicast(queue.frameAt(seq), queue.bytesAt(seq), false, copies);',
     replace:
       'const wrong = queue.has(next(seq)) ? next(seq) : seq;\n' +
       'this.ring.transport.multicast(queue.frameAt(wrong), queue.bytesAt(wrong), false);',
