@@ -124,6 +124,8 @@ export interface Ring extends OrderedMulticast {
   /** Installs a new configuration with the same members, so that all services synchronize again. */
   reform(): void;
   readonly extensions: Partial<RingExtensions>;
+  /** @internal The next message begins a frame. */
+  endFrame?(): void;
 }
 
 /** Optional features of a ring. A plugin names those that it needs in `ringExtensions`. */

@@ -98,6 +98,8 @@ export class Router {
   featureLevel: () => number = () => 0;
   /** @internal */
   readonly causal: CausalOrder;
+  /** @internal The service that has queued this node's last multicast. */
+  lastSender: ServiceRing | undefined;
   private readonly limit = new RateLimit(1);
   private readonly group: RingGroup;
   private keepsListening = false;
@@ -277,6 +279,7 @@ const nothing = new Uint8Array(0);
 /** One service's sending side. The header and the list of parts are made once and reused for every message. */
 class RoutedRing implements ServiceRing {
   readonly extensions: Partial<ServiceRingExtensions>;
+  needsOwnFrames: (() => boolean) | undefined;
   private readonly proxy: GroupProxy | undefined;
   private readonly appender: GroupAppender | undefined;
   private readonly header = new Uint8Array(REQUEST_HEADER);
@@ -386,7 +389,9 @@ class RoutedRing implements ServiceRing {
     if (guarantee === Guarantee.SAFE) ringExtension(this, 'safeDelivery');
     if (name !== undefined) ringExtension(this, 'proxySend');
     parts = toByteParts(parts, 'a message');
-    const { causal } = this.router;
+    const { causal, lastSender, synchronizing, ring } = this.router;
+    if ((lastSender !== this || causal.stampBytes > 0) && !synchronizing && this.needsOwnFrames?.() === true)
+      ring.endFrame?.();
     const isMessage = log?.owner.functions.has(fn) !== true;
     if (isMessage && !causal.announce()) return false;
     if (fn === log?.owner.entryFunction && !causal.announce(log.key)) return false;
@@ -406,6 +411,7 @@ class RoutedRing implements ServiceRing {
     for (let i = 1; i < list.length; i++) list[i] = nothing;
     if (!taken) return false;
     tx[fn]!++;
+    this.router.lastSender = this;
     causal.own.onSent(isMessage);
     if (name !== undefined) causal.own.loseCount();
     return true;

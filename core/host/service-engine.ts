@@ -244,6 +244,8 @@ export interface ServiceRing {
   multicastAs?(name: number, fn: number, parts: readonly Uint8Array[], guarantee?: 0 | 1): boolean;
   /** @deprecated Use the extension `proxySend`. */
   withdraw?(): void;
+  /** @internal While this returns true, nothing of another service lies between two of this service's messages in one frame. */
+  needsOwnFrames?: (() => boolean) | undefined;
   /** See `RingGroup.unicast`. The handler of such a message must not change replicated state. */
   unicast?(nodeId: number, fn: number, body: Uint8Array): boolean;
   /** @deprecated Use the extension `appendInPlace`. */

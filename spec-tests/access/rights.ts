@@ -14,7 +14,7 @@ export const CALL_RIGHTS: Readonly<Record<string, Rows>> = {
   keyed: { token: 'transact spelling' },
   locks: { write: 'acquire', read: 'holder nextHolder list', service: 'release setLease renew', operator: 'expire' },
   queues: { write: 'add take done data retry drop clear', read: 'list failed', service: 'giveBack', operator: 'due' },
-  topics: { write: 'publish', read: 'subscribe', service: 'unsubscribe' },
+  topics: { write: 'publish', read: 'subscribe', service: 'unsubscribe progress' },
   members: { service: 'next' },
   defined: {
     service: 'change read wait',

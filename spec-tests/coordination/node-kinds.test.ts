@@ -72,6 +72,25 @@ for (const [kind, deploy] of Object.entries(NODE_KINDS)) {
       expect(await failureOf(here.service(missing).one)).to.match(/^NOT_SUPPORTED: .*"missing"/);
     });
 
+    it('shows changes and publications in the order in which they were made', async () => {
+      const seen: string[] = [];
+      const subscription = here.topic('ordered').subscribe();
+      await subscription.ready;
+      const { revision: afterRevision } = await elsewhere.map.set('ordered', 'none');
+      void (async () => {
+        for await (const { value } of here.map.watch<string>('ordered', { afterRevision })) seen.push(value!);
+      })();
+      void (async () => {
+        for await (const { data } of subscription) seen.push(data as string);
+      })();
+      for (const i of range(30)) {
+        await elsewhere.map.set('ordered', `set ${i}`);
+        await elsewhere.topic('ordered').publish(`told ${i}`);
+      }
+      await eventually('all changes and publications', () => seen.length === 60);
+      expect(seen).to.deep.equal(range(30).flatMap((i) => [`set ${i}`, `told ${i}`]));
+    });
+
     it('returns values with their types', async () => {
       for (const value of ['', 'grün', 0, null, { list: [1.5, true] }, Uint8Array.of(0, 255)]) {
         await here.map.set('typed', value);

@@ -12,7 +12,7 @@ describe('the causal order across services', () => {
     });
   }
 
-  for (const seed of seeds(96)) {
+  for (const seed of seeds(128)) {
     it(`holds with seed ${seed}`, async () => {
       expect((await runCausal(seed)).violations.slice(0, 3)).to.deep.equal([]);
     });

@@ -14,6 +14,8 @@ export interface CallOptions<R> {
   readonly perConnection?: boolean | undefined;
   /** @internal A short query that is sent before the others, also while the window is full. */
   readonly isUrgent?: boolean | undefined;
+  /** @internal The reply does not wait behind messages, and neither does an urgent query's. See `OrderedOutput`. */
+  readonly isUnordered?: boolean | undefined;
   /** @internal It changes nothing, even if it travels as a change. */
   readonly isRead?: boolean | undefined;
   /** The call does not keep the process alive. */

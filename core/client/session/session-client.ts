@@ -25,6 +25,7 @@ import { ClusterPin } from './cluster-pin.js';
 import { Connector } from './connector.js';
 import { causeOf, closedError, connectError, serviceError } from './errors.js';
 import { OrderedOutput } from './ordered-output.js';
+import type { OutputKind } from './ordered-output.js';
 import { PendingCalls } from './pending-calls.js';
 
 export type { SessionBindings, SessionOptions } from './bindings.js';
@@ -69,9 +70,8 @@ export class SessionClient {
   isAvailable = false;
   /** The reason why calls cannot complete at present. */
   trouble = '';
-  /** @internal The id of the notice that carries other clients' messages. See `OrderedOutput`. */
-  messageNotice: number | undefined;
-  readonly #output: OrderedOutput;
+  /** @internal */
+  readonly output: OrderedOutput;
   /** Until the cluster has served this client once, a lack of the service on other members fails calls at once. */
   private support: 'unknown' | 'lacking' | 'seen' = 'unknown';
   private readonly connector: Connector;
@@ -108,20 +108,20 @@ export class SessionClient {
     // Only the bindings of real nodes keep a process alive.
     this.#pin = new ClusterPin(bindings.keepAlive !== undefined);
     this.pending = new PendingCalls(clock, this.timeoutMs, (call, afterMs) => this.timedOut(call, afterMs));
-    this.#output = new OrderedOutput(bindings, {
-      isMessage: (entry) => this.#isMessage(entry),
+    this.output = new OrderedOutput(bindings, {
+      kindOf: (entry) => this.#kindOf(entry),
       take: (entry) => this.#take(entry),
       taken: () => this.flushSoon(),
     });
     this.connector = new Connector(service, bindings, {
-      entries: (entries) => this.#output.add(entries),
+      entries: (entries) => this.output.add(entries),
       refused: (reason) => {
         this.trouble = reason;
         this.retryLater();
       },
       writable: () => this.flushSoon(),
       lost: (reason) => {
-        this.#output.finish();
+        this.output.finish();
         this.lost((this.#parent && !this.isConnected && this.#parent.#expectsServices) || causeOf(reason));
         this.#followDenial(connectError(reason));
       },
@@ -217,7 +217,7 @@ export class SessionClient {
   /** @internal Handles the node's output and sends the waiting calls now, before other code of the program can block the event loop. */
   exchange(): void {
     this.connector.channel?.poll();
-    this.#output.finish();
+    this.output.reportLosses();
     this.flush();
   }
 
@@ -395,9 +395,15 @@ export class SessionClient {
       for (const call of this.pending.calls) call.giveUp(code, message);
   }
 
-  #isMessage({ kind, id }: OutputEntry): boolean | undefined {
-    if (kind === EntryKind.CALL_RESULT && this.calls.broadcast.find(id) !== undefined) return undefined;
-    return kind === EntryKind.NOTICE && id === this.messageNotice;
+  #kindOf({ kind, id, body }: OutputEntry): OutputKind {
+    if (kind === EntryKind.NOTICE) {
+      const isLoss = id === Notices.state.id ? !viewed(Notices.state.body, body).available : id === Notices.detached.id;
+      return isLoss ? 'loss' : (this.output.gate?.kindOfNotice(id) ?? 'result');
+    }
+    if (kind !== EntryKind.CALL_RESULT) return 'result';
+    const options = (this.calls.read.find(id) ?? this.calls.query.find(id))?.options;
+    if (options === undefined) return 'neutral';
+    return options.isUrgent === true || options.isUnordered === true ? 'unordered' : 'result';
   }
 
   #take(entry: OutputEntry): void {

@@ -4,7 +4,7 @@ import type { Item, Page, Poll, Range } from '../protocol/map.proto.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import type { WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
-import { WatchPages } from './watch-pages.js';
+import { NO_POSITION, WatchOrder } from './watch-order.js';
 
 /** The keys of a range at one revision, in order. They are read in pages, and the changes made meanwhile are applied to them. */
 export async function readRange(
@@ -44,40 +44,43 @@ export function watchRange<T>(
   convert: (item: Item) => T,
 ): AsyncIterableIterator<T> & AsyncDisposable {
   return untilStopped(link, signal, async function* (stop) {
-    for await (const items of pages(link, range, afterRevision, stop)) {
-      for (const item of items) {
-        if (stop.aborted || link.isClosed) return;
-        yield convert(item);
+    const order = WatchOrder.of(link);
+    const cursor = order.open();
+    const options = { signal: stop, isUnordered: true };
+    const polling = { ...options, timeoutMs: Infinity, arrived: () => (cursor.polledAfter = undefined) };
+    // The initial values may have replaced some that precede a message. They go first unless a subscription is older than the watch.
+    let goesFirst = afterRevision === undefined && !order.hasSubscribed;
+    try {
+      // Only the first request has a timeout, so that a cluster which cannot serve at all is reported.
+      for (let page = await firstPage(link, range, afterRevision, options); ; goesFirst = false) {
+        for (const item of page.items) {
+          const turn = order.turnOf(cursor, goesFirst ? NO_POSITION : item.revision || page.revision);
+          if (turn !== undefined) await turn;
+          if (stop.aborted || link.isClosed) return;
+          yield convert(item);
+          order.awaited(cursor);
+        }
+        order.polling(cursor, page.revision);
+        page = await poll(link, { ...range, after: page.revision, wait: true }, polling);
       }
+    } finally {
+      order.close(cursor);
     }
   });
 }
 
-async function* pages(
+async function firstPage(
   link: SessionClient,
   range: Range,
   afterRevision: number | undefined,
-  signal: AbortSignal,
-): AsyncIterable<Item[]> {
-  // Only the first request has a timeout, so that a cluster which cannot serve at all is reported.
-  let page: Omit<Page, 'more'>;
-  if (afterRevision === undefined) {
-    page = await readRange(link, range, { signal });
-    page.items.sort((a, b) => a.revision - b.revision);
-    if (!range.prefix && page.items.length === 0)
-      page.items.push({ key: range.key, value: new Uint8Array(0), revision: 0 });
-  } else {
-    page = await pollCurrent(link, { ...range, after: afterRevision, wait: false }, { signal });
-  }
-  yield page.items;
-  const changes = new WatchPages(link, page.revision, (after, watch) =>
-    poll(link, { ...range, after, wait: true, watch }, { signal, timeoutMs: Infinity }),
-  );
-  try {
-    for (;;) yield await changes.next();
-  } finally {
-    changes.close();
-  }
+  options: WaitOptions,
+): Promise<Omit<Page, 'more'>> {
+  if (afterRevision !== undefined) return pollCurrent(link, { ...range, after: afterRevision, wait: false }, options);
+  const page = await readRange(link, range, options);
+  page.items.sort((a, b) => a.revision - b.revision);
+  if (!range.prefix && page.items.length === 0)
+    page.items.push({ key: range.key, value: new Uint8Array(0), revision: 0 });
+  return page;
 }
 
 async function poll(link: SessionClient, request: Poll, options: WaitOptions): Promise<Page> {

@@ -7,7 +7,6 @@ import {
   THROWN,
   decodeOptional,
   encodeOptional,
-  hashOf,
   invocationOf,
   isThenable,
   validatorsOf,
@@ -18,7 +17,9 @@ import type { Defined, ServiceDefinition } from '../protocol/definition.js';
 import { invalid } from '../protocol/values.js';
 import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
+import { watchRead } from './service-watch.js';
 import { untilStopped } from './until-stopped.js';
+import { WatchOrder } from './watch-order.js';
 
 type Arguments<Handler> = Handler extends (context: never, ...args: infer A) => unknown ? A : never;
 type Result<Handler> = Handler extends (...args: never) => infer R ? R : never;
@@ -55,6 +56,7 @@ export class Services {
       );
     checkOptions('cluster.service', options, WAIT_OPTIONS);
     const link = this.main.clientOf(code.name);
+    const order = WatchOrder.of(this.main);
     const client: Record<string, unknown> = {};
     for (const name of Object.keys(code.changes ?? {})) {
       client[name] = async (...args: unknown[]) => {
@@ -72,13 +74,13 @@ export class Services {
         untilStopped(link, options.signal, async function* (signal) {
           const invocation = await prepare(code, name, args);
           // Only the first read has a timeout, so that a service which cannot serve at all is reported.
-          for (let { timeoutMs } = options, known = -1; ; timeoutMs = Infinity) {
-            const result = await read(link, code.name, invocation, { signal, timeoutMs, isRead: true });
-            const hash = hashOf(result);
-            if (hash !== known) yield decodeOptional(result);
-            known = hash;
-            await link.call(DefinedOperations.wait, { ...invocation, known }, { signal, timeoutMs: Infinity });
-          }
+          const readNow = (isFirst: boolean): Promise<Uint8Array> =>
+            read(link, code.name, invocation, {
+              signal,
+              timeoutMs: isFirst ? options.timeoutMs : Infinity,
+              isRead: true,
+            });
+          yield* watchRead(order, { service: code.name, link, invocation, read: readNow }, signal);
         });
       client[name] = Object.assign(call, { watch });
     }

@@ -8,6 +8,7 @@ import { closedError } from '../../client/session/errors.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { WAIT_OPTIONS, checkOptions } from './options.js';
 import type { WaitOptions } from './options.js';
+import { WatchOrder } from './watch-order.js';
 
 export interface Message<T = Value> {
   readonly data: T;
@@ -57,7 +58,9 @@ export class Subscriptions {
   private readonly topics = new Map<string, Set<Inbox>>();
 
   constructor(private readonly link: SessionClient) {
-    link.messageNotice = TopicNotices.message.id;
+    WatchOrder.of(link).overflow = () => {
+      for (const [topic, inboxes] of this.topics) for (const inbox of inboxes) inbox.end(overflow(topic));
+    };
     link.onNotice(TopicNotices.message, (message) => {
       // A view would retain the whole event.
       const kept = { ...message, value: message.value.slice() };
@@ -98,6 +101,7 @@ export class Subscriptions {
   private async register(topic: string, inboxes: readonly Inbox[]): Promise<void> {
     try {
       await this.link.call(Topics.subscribe, { topic }, ONCE);
+      WatchOrder.of(this.link).hasSubscribed = true;
       for (const inbox of inboxes) inbox.registered();
     } catch (thrown) {
       // The next connection registers the topic again.

@@ -71,7 +71,7 @@ function createEngine(context: PluginContext, nodes: NodeLookup): CoordinationEn
     (host) => new LockPart(host),
     (host) => new QueuePart(host),
     (host) => new MembersPart(host, nodes),
-    (host) => new TopicsPart(host, (connection) => map.reads.updateWatches(connection)),
+    (host) => new TopicsPart(host, (connection) => map.reads.answerPolls(connection)),
     (host) => new KeyedMapPart(host, map),
   ];
   const engine: CoordinationEngine = new CoordinationEngine(context, parts);

@@ -16,7 +16,8 @@ export class MembersPart implements LocalPart {
     host: PartHost<unknown>,
     private readonly lookUp: NodeLookup,
   ) {
-    host.serveQuery(NEXT_MEMBERS, ({ members }, call) => {
+    // The members do not depend on the log, so the query must not wait for missing entries.
+    host.serveUrgentQuery!(NEXT_MEMBERS, ({ members }, call) => {
       const known = members.map(({ nodeId }) => nodeId);
       if (known.join() !== this.nodeIds.join()) return this.list();
       this.waiting.add(call);

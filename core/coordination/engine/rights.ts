@@ -56,6 +56,7 @@ export function coordinationRights(queues: PartHost<JobTable>): Grantable[] {
     grantable(LockOperations.renew),
     grantable(QueueOperations.giveBack),
     grantable(Topics.unsubscribe),
+    grantable(Topics.progress),
     grantable(NEXT_MEMBERS),
   ];
 }

@@ -4,19 +4,22 @@ import type { TopicMessage } from '../protocol/topics.proto.js';
 import type { Connection, LocalPart, PartHost } from '../../replication/sessions/part.js';
 import type { WideTopics } from '../../rings/wide/topics.js';
 import { limitExceeded } from '../protocol/values.js';
+import { ProgressReports } from './progress-reports.js';
 import { WidePublisher } from './wide-publisher.js';
 
 /** Passes published messages, in the ring's order, to the subscribers on this node. Nothing is stored or replicated. */
 export class TopicsPart implements LocalPart {
   private readonly subscribers = new Map<string, Set<Connection>>();
   private readonly topics = new Map<Connection, Set<string>>();
+  private readonly progress: ProgressReports;
   private wide: WidePublisher | undefined;
 
-  /** @param beforeMessage sends a subscriber what it has to see first */
+  /** @param answerPolls see `ProgressReports` */
   constructor(
     private readonly host: PartHost<unknown>,
-    private readonly beforeMessage?: (connection: Connection) => void,
+    answerPolls: (connection: Connection) => void = () => undefined,
   ) {
+    this.progress = new ProgressReports(host, answerPolls);
     // A publication goes to the ring at once, and must not pass its client's subscription.
     const serve: typeof host.serveQuery = (query, handle) =>
       host.serveUrgentQuery!(query, handle, { usesState: false });
@@ -70,7 +73,7 @@ export class TopicsPart implements LocalPart {
 
   private deliverTo(connection: Connection, message: TopicMessage): void {
     const { topic } = message;
-    this.beforeMessage?.(connection);
+    this.progress.beforeMessage(connection);
     if (connection.backlog < MAX_UNREAD_BYTES) this.host.notify(connection, TopicNotices.message, message);
     else {
       this.unsubscribe(topic, connection);

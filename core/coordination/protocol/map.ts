@@ -1,5 +1,5 @@
-import { change, Nothing, notice, query, read } from '../../protocol/sessions.js';
-import { CmapChange, Import, Outcome, Page, Poll, PushedPage, Range, Transaction } from './map.proto.js';
+import { change, Nothing, query, read } from '../../protocol/sessions.js';
+import { CmapChange, Import, Outcome, Page, Poll, Range, Transaction } from './map.proto.js';
 import type { Item } from './map.proto.js';
 import { MAX_VALUE_BYTES, limitExceeded } from './values.js';
 
@@ -16,8 +16,6 @@ export const MapOperations = {
   cmapChange: change(21, CmapChange, Nothing),
   import: change(22, Import, Nothing),
 } as const;
-
-export const PUSHED_PAGE = notice(16, PushedPage);
 
 /** An encoded value is never empty. */
 export function exists({ value }: Item): boolean {

@@ -1,14 +1,14 @@
 import { Fifo } from '../../base/fifo.js';
 import type { CausalOrder } from './causal-order.js';
+import { MissingEntries } from './missing-entries.js';
+import type { ReadRoom } from './missing-entries.js';
 import { isBeyond, isLaterFrame } from './stamp.js';
 import type { LogPosition, Stamp } from './stamp.js';
 import type { WaitCause, WaitStart } from './waits.js';
 
-/** The longest time for which local reads wait for a log that something has overtaken. */
-export const MAX_READ_WAIT_MS = 3000;
-
 /** A durable service, as the causal order sees it. */
 export interface LogOwner {
+  readonly name: string;
   /** The ring functions of the log's own protocol. They never wait, because a held message may depend on them. */
   readonly functions: ReadonlySet<number>;
   /** The one among them that carries an entry. */
@@ -23,11 +23,6 @@ export interface LogOwner {
   commit(position: LogPosition): void;
   /** `mayApply` has become true. */
   resume(): void;
-}
-
-export interface ReadRoom {
-  /** Calls `read` once, when local reads no longer have to wait. */
-  whenRoom(read: () => void): void;
 }
 
 /** A frame of one of `CausalOrder.rings`. */
@@ -54,12 +49,9 @@ export class CausalLog {
   private isBlocked = false;
   /** The service's own messages that it is still passing to its clients. */
   private readonly unfinished = new Set<RingFrame>();
-  /** Local reads wait for this entry. */
-  private owed: LogPosition | undefined;
-  private owedSince = 0;
-  /** A wait for this log has reached its limit, so nothing but reads waits for it until it has `owed`. */
+  private readonly missing: MissingEntries;
+  /** A wait for this log has reached its limit, so only its readers wait for it until it has the overtaken entries. */
   private isLagging = false;
-  private readonly readers: (() => void)[] = [];
   private cached: Stamp | undefined;
   private cachedChanges = 0;
   private isClosed = false;
@@ -74,7 +66,9 @@ export class CausalLog {
     readonly owner: LogOwner,
     private readonly run: (callback: () => void) => void,
     private readonly isDeferring: () => boolean,
-  ) {}
+  ) {
+    this.missing = new MissingEntries(order.waits, () => owner.standing() === 'unavailable');
+  }
 
   /** The stamp of this node, without this log. It stays the same object while it is unchanged. */
   get stamp(): Stamp {
@@ -86,13 +80,20 @@ export class CausalLog {
 
   /** Set while a local read could miss a change that this node's clients have reason to expect. */
   get readRoom(): ReadRoom | undefined {
-    if (this.owed === undefined || this.isClosed || this.owner.standing() === 'unavailable') return undefined;
-    return this.order.clock.now() < this.owedSince + MAX_READ_WAIT_MS ? this : undefined;
+    return this.missing.room;
   }
 
-  whenRoom(read: () => void): void {
-    this.readers.push(read);
-    this.order.waits.add(this.resumeReads);
+  get isOvertaken(): boolean {
+    return this.missing.overtaken !== undefined;
+  }
+
+  /** The last entry that this node's clients have reason to expect. */
+  get expectedIndex(): number {
+    return Math.max(this.missing.overtaken?.index ?? 0, this.visible?.index ?? 0);
+  }
+
+  availabilityChanged(): void {
+    if (this.owner.standing() === 'unavailable') this.missing.becameUnavailable();
   }
 
   /** Returns a function that has `attempt` repeated until it returns true. */
@@ -122,7 +123,8 @@ export class CausalLog {
     this.dependencies.clear();
     for (const dependency of kept) this.dependencies.push(dependency);
     this.lastFollowed = undefined;
-    if (this.visible !== undefined && this.owner.standing() === 'current') this.owe(last);
+    if (this.visible !== undefined && this.owner.standing() === 'current' && isBeyond(last, this.completed))
+      this.missing.adopt(last);
   }
 
   /** If not, the owner's `resume` follows. */
@@ -172,7 +174,7 @@ export class CausalLog {
       if (!this.order.waits.isOver(start, this.causeOfWait(position))) return true;
       this.isLagging = true;
     }
-    this.owe(position);
+    this.missing.overtake(position);
     return false;
   }
 
@@ -186,7 +188,6 @@ export class CausalLog {
   }
 
   ringBegan(): void {
-    this.owedSince = this.order.clock.now();
     if (this.visible !== undefined) this.show(this.visible);
   }
 
@@ -208,7 +209,9 @@ export class CausalLog {
     if (this.key !== undefined) logs.delete(this.key);
     if (key !== undefined && !this.isClosed) logs.set(key, this);
     this.key = key;
-    this.cached = this.owed = undefined;
+    this.cached = undefined;
+    // The listeners of a service that has ended must not run.
+    this.missing.clear(!this.isClosed);
     this.isLagging = false;
   }
 
@@ -220,15 +223,8 @@ export class CausalLog {
   private complete(position: LogPosition): void {
     if (isBeyond(position, this.completed)) this.order.waits.wake();
     this.completed = position;
-    if (this.owed === undefined || isBeyond(this.owed, position)) return;
-    this.owed = undefined;
-    this.isLagging = false;
-  }
-
-  private owe(position: LogPosition): void {
-    if (!isBeyond(position, this.owed ?? this.completed)) return;
-    if (this.owed === undefined) this.owedSince = this.order.clock.now();
-    this.owed = position;
+    this.missing.applied(position);
+    this.isLagging &&= this.isOvertaken;
   }
 
   private isMet(dependency: Dependency): boolean {
@@ -237,16 +233,13 @@ export class CausalLog {
     const { oldestFrame } = order.held;
     if (oldestFrame !== undefined && ring === order.rings && !isLaterFrame(oldestFrame, frame)) return false;
     const start = (dependency.start ??= order.waits.start);
-    return !order.mustWait(logs, start, this.key) && this.hasFinished(dependency, start);
+    return !order.mustWait(logs, start, this.key) && this.hasFinished(dependency);
   }
 
-  private hasFinished({ ring, frame }: RingFrame, start: WaitStart): boolean {
+  /** This wait has no limit, because only the service itself waits for its own work. */
+  private hasFinished({ ring, frame }: RingFrame): boolean {
     const [oldest] = this.unfinished;
-    if (oldest === undefined || (oldest.ring === ring ? isLaterFrame(oldest.frame, frame) : oldest.ring > ring))
-      return true;
-    if (!this.order.waits.isOver(start, 'busy')) return false;
-    this.unfinished.clear();
-    return true;
+    return oldest === undefined || (oldest.ring === ring ? isLaterFrame(oldest.frame, frame) : oldest.ring > ring);
   }
 
   private readonly resumeEntries = (): boolean => {
@@ -258,11 +251,5 @@ export class CausalLog {
       this.run(() => this.owner.resume());
     }
     return true;
-  };
-
-  private readonly resumeReads = (): boolean => {
-    if (this.readRoom !== undefined) return false;
-    for (const read of this.readers.splice(0)) read();
-    return this.readers.length === 0;
   };
 }

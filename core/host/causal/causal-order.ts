@@ -8,7 +8,7 @@ import { HeldMessages } from './held-messages.js';
 import { OwnMessages } from './own-messages.js';
 import { bytesOfPositions, decodePositions, encodePositions, isBeyond, isLaterFrame, merged } from './stamp.js';
 import type { LogPosition, LogPositions } from './stamp.js';
-import { MAX_MISSING_MS, Waits } from './waits.js';
+import { Waits } from './waits.js';
 import type { WaitStart } from './waits.js';
 
 /** A queued stamp can outlast its ring, and Corosync and earlier releases ignore a group that they do not know. */
@@ -48,13 +48,11 @@ export class CausalOrder {
   /** @param isInUse all members read stamps, and no synchronization is running */
   constructor(
     private readonly ring: Ring,
-    readonly clock: Clock,
+    clock: Clock,
     private readonly isInUse: () => boolean,
   ) {
     this.source = ring.extensions.orderPosition ?? NO_POSITION;
-    // An entry arrives unless a member fails, and the ring's next configuration then ends the wait. This limit must not come first.
-    const maxTransitMs = (): number => Math.max(MAX_MISSING_MS, 2 * (ring.extensions.contact?.timeoutMs ?? 0));
-    this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame), maxTransitMs);
+    this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame), ring.extensions.contact);
     this.held = new HeldMessages(this.waits, (logs, start) => this.mustWait(logs, start));
     this.group = ring.join(STAMP_GROUP, (message, sender) => this.receive(message, sender));
   }
@@ -77,6 +75,12 @@ export class CausalOrder {
   get stampBytes(): number {
     const { size } = this.unannounced;
     return size === 0 || !this.isInUse() ? 0 : STAMP_OVERHEAD_BYTES + bytesOfPositions(size);
+  }
+
+  /** See `CausalLog.expectedIndex`. */
+  expectedIndex(service: string): number | undefined {
+    for (const log of this.logs.values()) if (log.owner.name === service) return log.expectedIndex;
+    return undefined;
   }
 
   /** Whether the ring has delivered all messages up to the end of a frame. They may still be held. */

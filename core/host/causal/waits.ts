@@ -1,9 +1,12 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import type { RingContact } from '../../base/ring.js';
 
 const TICK_MS = 5;
 /** The longest wait for a log that waits itself: for an election, a catch-up or another log. */
 export const MAX_MISSING_MS = 1000;
-/** The longest wait for a service that has what it needs, and is only slow. */
+/** That wait grows by so many round trips: an election and a short catch-up take about six ordered messages in a row. */
+const ELECTION_ROUND_TRIPS = 24;
+/** The longest wait for a service that has what it needs, and is only slow. The network has no part in it. */
 export const MAX_BUSY_MS = 50;
 
 export type WaitCause = 'busy' | 'in transit' | 'missing';
@@ -34,7 +37,7 @@ export class Waits {
   constructor(
     private readonly clock: Clock,
     private readonly turnBegins: () => void,
-    private readonly maxTransitMs: () => number,
+    private readonly contact: RingContact | undefined,
   ) {}
 
   get start(): WaitStart {
@@ -46,8 +49,11 @@ export class Waits {
     const isBusy = cause === 'busy';
     this.wasBusy ||= isBusy;
     this.wasInTransit ||= cause === 'in transit';
-    if (this.transitMs - start.transitMs >= this.maxTransitMs()) return true;
-    return this.waitedMs - start.waitedMs >= MAX_MISSING_MS || (isBusy && this.busyMs - start.busyMs >= MAX_BUSY_MS);
+    const missingMs = MAX_MISSING_MS + ELECTION_ROUND_TRIPS * (this.contact?.roundTripMs?.() ?? 0);
+    // An entry arrives unless a member fails, and the ring's next configuration then ends the wait. This limit must not come first.
+    const transitMs = Math.max(missingMs, 2 * (this.contact?.timeoutMs ?? 0));
+    if (this.transitMs - start.transitMs >= transitMs) return true;
+    return this.waitedMs - start.waitedMs >= missingMs || (isBusy && this.busyMs - start.busyMs >= MAX_BUSY_MS);
   }
 
   /** Calls `attempt` after each `wake` and at each tick, until it returns true. */

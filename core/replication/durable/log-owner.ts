@@ -10,6 +10,7 @@ const FUNCTIONS: ReadonlySet<number> = new Set(Object.values(Fn));
 export function logOwnerOf<S>(copy: LocalCopy<S>, requests: Requests, epochOf: () => Epoch<S> | undefined): LogOwner {
   const { machine, log } = copy;
   return {
+    name: copy.service.name,
     functions: FUNCTIONS,
     entryFunction: Fn.ENTRY,
     standing: () => {

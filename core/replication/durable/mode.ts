@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Turns } from '../../base/turns.js';
-import type { ReadRoom } from '../../host/causal/causal-log.js';
+import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { RequestPostponed } from '../../host/service-engine.js';
@@ -197,6 +197,13 @@ export class DurableMode<S> implements ReplicationMode {
     if (refusal !== undefined && this.sessions === undefined)
       throw new SaError('ERR_TRY_AGAIN', `service ${this.engine.name} is unavailable: ${refusal}`);
     const room = this.sessions === undefined ? this.readRoom : undefined;
+    if (room?.isOutOfReach) {
+      const { text } = this.replica.requests.availability;
+      throw new SaError(
+        'ERR_TRY_AGAIN',
+        `service ${this.engine.name} lacks a change here, and is unavailable: ${text}`,
+      );
+    }
     if (room !== undefined) throw new RequestPostponed(room);
   }
 
@@ -278,6 +285,7 @@ export class DurableMode<S> implements ReplicationMode {
       onVolatile: (body, sender) => this.onVolatile(body, sender),
       refuse: (to, error, cause) => engine.clients.refuse(to, error, cause),
       availabilityChanged: () => {
+        this.replica.causal?.availabilityChanged();
         timekeeper.availabilityChanged();
         this.hooks?.availabilityChanged();
       },

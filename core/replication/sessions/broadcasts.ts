@@ -43,7 +43,7 @@ export class BroadcastPieces {
   }
 }
 
-/** Hands delivered broadcasts to the parts, in order and in steps. Later changes wait for them only briefly. */
+/** Hands delivered broadcasts to the parts, in order and in steps. Later changes wait for them. */
 export class BroadcastDelivery {
   private readonly queue: TurnQueue;
   private bytes = 0;

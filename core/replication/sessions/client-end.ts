@@ -1,6 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
+import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { Client } from '../../host/service-engine.js';
 import { EventWriter } from '../../protocol/operations.js';
 import type { Codec, Notice } from '../../protocol/operations.js';
@@ -48,6 +49,8 @@ export class ClientEnd implements Connection {
   readonly satellite: number;
   /** Reads and queries that may run, but wait for their turn or for the client to read its output. Queries go first. */
   readonly waiting: Readonly<Record<'query' | 'read', Call[]>> = { query: [], read: [] };
+  /** By number: the queries that wait for missing entries. */
+  readonly deferred = new Map<number, { readonly call: Call; readonly room: ReadRoom }>();
   /** Waiting calls that the caller has given up. They still run, because a query may have an effect, but do not stay open. */
   readonly cancelled = new Set<Call>();
   /** The rest of a long read, for which the others wait. */

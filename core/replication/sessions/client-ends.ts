@@ -1,7 +1,7 @@
 import { CsError } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { Steps, TurnTask, Turns } from '../../base/turns.js';
-import type { ReadRoom } from '../../host/causal/causal-log.js';
+import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { Client } from '../../host/service-engine.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
@@ -26,7 +26,7 @@ export class ClientEnds {
   /** The ends with waiting calls, which take turns. */
   private readonly ready = new Set<ClientEnd>();
   private readonly answering: TurnTask;
-  private awaitsRoom = false;
+  private awaitedRoom: ReadRoom | undefined;
 
   constructor(
     private readonly parts: Parts,
@@ -89,7 +89,9 @@ export class ClientEnds {
         this.parts.answer(kind, end, call);
         continue;
       }
-      end.waiting[kind].push(call);
+      const room = kind === 'query' ? this.readRoom?.() : undefined;
+      if (room === undefined) end.waiting[kind].push(call);
+      else this.defer(end, call, room);
       this.charge(end, CALL_BYTES + call.body.length);
     }
     this.answer(end);
@@ -103,23 +105,32 @@ export class ClientEnds {
   }
 
   private canAnswer(end: ClientEnd): boolean {
-    const hasCalls = end.unfinished !== undefined || end.waiting.read.length > 0 || this.hasQuery(end);
+    const hasCalls = end.unfinished !== undefined || end.waiting.read.length > 0 || end.waiting.query.length > 0;
     return hasCalls && !this.isPaused && end.isOpen && end.backlog < FRAGMENT_BYTES;
   }
 
-  /** A query reads this node's copy without a barrier, so it waits while a message has overtaken that copy. */
-  private hasQuery(end: ClientEnd): boolean {
-    if (end.waiting.query.length === 0) return false;
-    const room = this.readRoom?.();
-    if (room === undefined) return true;
-    if (!this.awaitsRoom) room.whenRoom(() => this.resumeQueries());
-    this.awaitsRoom = true;
-    return false;
+  /** A query reads this node's copy without a barrier, so it waits for the entries that were missing when it arrived. */
+  private defer(end: ClientEnd, call: Call, room: ReadRoom): void {
+    this.dropDeferred(end, call.number);
+    end.deferred.set(call.number, { call, room });
+    if (room !== this.awaitedRoom) room.whenApplied(() => this.resumeQueries(room));
+    this.awaitedRoom = room;
   }
 
-  private resumeQueries(): void {
-    this.awaitsRoom = false;
-    for (const end of this.byOwner.values()) if (end.waiting.query.length > 0) this.ready.add(end);
+  private dropDeferred(end: ClientEnd, number: number): void {
+    const deferred = end.deferred.get(number);
+    if (end.deferred.delete(number)) this.charge(end, -CALL_BYTES - deferred!.call.body.length);
+  }
+
+  private resumeQueries(opened: ReadRoom): void {
+    for (const end of this.byOwner.values()) {
+      for (const { call, room } of end.deferred.values()) {
+        if (room !== opened) break;
+        end.deferred.delete(call.number);
+        end.waiting.query.push(call);
+        this.ready.add(end);
+      }
+    }
     this.answering.schedule();
   }
 
@@ -144,7 +155,7 @@ export class ClientEnds {
       if (end.unfinished.next().done === true) end.unfinished = undefined;
       return;
     }
-    const kind = this.hasQuery(end) ? 'query' : 'read';
+    const kind = end.waiting.query.length > 0 ? 'query' : 'read';
     const call = end.waiting[kind].shift()!;
     this.charge(end, -CALL_BYTES - call.body.length);
     this.parts.answer(kind, end, call);
@@ -154,6 +165,7 @@ export class ClientEnds {
   /** The caller has given up a call, which may not have had its turn yet. */
   cancel(end: ClientEnd, number: number): void {
     end.cancel(number);
+    this.dropDeferred(end, number);
     for (const call of [...end.waiting.query, ...end.waiting.read]) if (call.number === number) end.cancelled.add(call);
   }
 

@@ -2,7 +2,8 @@ import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
 import type { Steps } from '../../base/turns.js';
-import type { ReadRoom } from '../../host/causal/causal-log.js';
+import type { CausalLog } from '../../host/causal/causal-log.js';
+import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { AuthorityLease } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Nothing } from '../../protocol/operations.js';
@@ -90,6 +91,8 @@ export interface PartHost<S> {
   readonly serviceClock?: Clock;
   /** @internal The timers of all parts. */
   readonly deadlines?: Expiries;
+  /** @internal */
+  readonly causal?: CausalLog | undefined;
   /** @internal See `CausalLog.readRoom`. */
   readonly readRoom?: ReadRoom | undefined;
   /** @internal Some of this node's own changes are not applied yet. */

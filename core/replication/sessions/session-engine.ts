@@ -434,6 +434,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       get hasQueuedCommands() {
         return engine[DURABLE]!.replica.requests.proposals.commands > 0;
       },
+      causal: this[DURABLE]!.replica.causal,
       get readRoom() {
         return engine[DURABLE]!.readRoom;
       },

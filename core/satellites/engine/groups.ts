@@ -109,10 +109,13 @@ export class SatelliteGroups implements OutsideNodes {
 
   start(): void {
     this.options.cpg.serveOutside(this);
+    // A satellite gets the group messages of one frame together, so no other output can be placed between them.
+    this.outside.ring.needsOwnFrames = () => this.followed.size > 0;
   }
 
   stop(): void {
     this.options.cpg.serveOutside(undefined);
+    this.outside.ring.needsOwnFrames = undefined;
     this.tunnelOrder.stalled();
     this.queue.stop();
   }

@@ -1,4 +1,4 @@
-import { CsErrorCode } from '../../base/errors.js';
+import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { printable } from '../../base/printable.js';
 import { describeClient, logAdministrative } from '../../host/request-rights.js';
@@ -43,7 +43,9 @@ export class ClientWrites {
   /** Postpones a read of a replicated key or prefix while this node lacks writes that the client may know of. */
   awaitShared(key: string): void {
     const room = this.shared?.readRoom;
-    if (room !== undefined && this.shared!.owns(key)) throw new RequestPostponed(room);
+    if (room === undefined || !this.shared!.owns(key)) return;
+    if (!room.isOutOfReach) throw new RequestPostponed(room);
+    throw new CsError('ERR_TRY_AGAIN', 'this node lacks a change of the map, and cannot fetch it; see chorale status');
   }
 
   permits(client: Client, key: string, map: KeyMap = this.icmap): boolean {

@@ -1,5 +1,5 @@
 import type { CsErrorNumber } from '../../base/errors.js';
-import type { ReadRoom } from '../../host/causal/causal-log.js';
+import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { CmapValue, ValueType } from '../../protocol/cmap.js';
 
 export type KeyUpdate =

@@ -105,6 +105,11 @@ export class Packing implements OrderedMulticast, Released, RingPortListener {
     return true;
   }
 
+  /** @internal */
+  endFrame(): void {
+    this.sender.flush();
+  }
+
   withdraw(): void {
     this.receiver.withdraw(this.port.nodeId);
     this.port.withdraw();

@@ -2,17 +2,22 @@ import { openCmap } from '../../../core/client/cmap/index.js';
 import type { CmapClient } from '../../../core/client/cmap/index.js';
 import { openCpg } from '../../../core/client/cpg/index.js';
 import type { CpgClient } from '../../../core/client/cpg/index.js';
+import { EvsClient } from '../../../core/client/evs/client.js';
 import { connect } from '../../../core/coordination/client/index.js';
 import type { Cluster } from '../../../core/coordination/client/index.js';
 import type { Plugin } from '../../../core/host/plugin.js';
 import type { ServiceEngine } from '../../../core/host/service-engine.js';
 import type { Replica } from '../../../core/replication/durable/replica.js';
 import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
-import { defineService } from '../../../core/sdk/index.js';
+import { B_01_01, defineService } from '../../../core/sdk/index.js';
+import { evsPlugin } from '../../../core/services/evs/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import type { SimulatedClusterOptions } from '../../../core/sim/cluster.js';
 import { SimulatedProgram } from '../../../core/sim/program.js';
 import type { VirtualStreams } from '../../../core/sim/virtual-streams.js';
+import counterPlugin, { CounterClient } from '../../../examples/counter/index.js';
+import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags } from '../../../plugins/ckpt/index.js';
+import type { CkptCheckpoint } from '../../../plugins/ckpt/index.js';
 import { JournalClient } from '../../durable/journal-cluster.js';
 import { JOURNAL, JournalEngine, journalPlugin } from '../../durable/journal.js';
 import { Satellites, TIMES } from '../../satellites/cluster.js';
@@ -43,13 +48,31 @@ export interface Program {
   readonly journal?: JournalClient;
 }
 
+/** A program's clients of `MEMORY_PLUGINS`: EVS, an SA Forum service and a user's plugin. */
+export interface MemoryClients {
+  readonly evs: EvsClient;
+  /** It has a section `ckpt.NODE` for each program. */
+  readonly checkpoint: CkptCheckpoint;
+  readonly counter: CounterClient;
+}
+
+export const MEMORY_PLUGINS: readonly Plugin[] = [evsPlugin(), ckptPlugin, counterPlugin];
+const CHECKPOINT = {
+  creationFlags: CreationFlags.WR_ALL_REPLICAS,
+  checkpointSize: 1000,
+  retentionDuration: 0n,
+  maxSections: 10,
+  maxSectionSize: 100,
+  maxSectionIdSize: 32,
+};
+
 /** Nodes with the core services, a durable plugin and a defined service, which each have their own log, and perhaps a satellite. */
 export class CausalCluster extends Satellites {
   readonly cluster: SimulatedCluster;
   protected readonly streams: VirtualStreams;
 
   constructor(
-    options: Omit<SimulatedClusterOptions, 'plugins'>,
+    options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>,
     hasSatellite = false,
     applied?: (node: number, text: string) => void,
   ) {
@@ -58,6 +81,7 @@ export class CausalCluster extends Satellites {
       ...options,
       parameters: QUICK_RING,
       plugins: (node) => [
+        ...(options.plugins?.(node) ?? []),
         register,
         journalWith((text) => applied?.(node, text)),
         ...(hasSatellite ? this.pluginsOf(node, () => this.cluster.node(node).clients).slice(-1) : []),
@@ -86,6 +110,17 @@ export class CausalCluster extends Satellites {
       cmap: await openCmap(program),
       journal,
     };
+  }
+
+  async memoryClientsOn(node: number): Promise<MemoryClients> {
+    const program = this.cluster.program(node);
+    const evs = new EvsClient(await program.connect('evs'), { clock: program.clock });
+    await evs.join('group');
+    const handle = await new CkptLibrary(program).initialize({}, B_01_01);
+    const flags = OpenFlags.CREATE | OpenFlags.READ | OpenFlags.WRITE;
+    const checkpoint = await handle.checkpointOpen('checkpoint', CHECKPOINT, flags, 30_000_000_000n);
+    await checkpoint.sectionCreate({ sectionId: `ckpt.${node}` }, 'none');
+    return { evs, checkpoint, counter: new CounterClient(await program.connect('counter')) };
   }
 
   private async programOnSatellite(): Promise<Program> {

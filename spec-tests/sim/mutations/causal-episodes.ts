@@ -1,5 +1,4 @@
 import { MessageView } from '../../../core/base/message-view.js';
-import { MAX_READ_WAIT_MS } from '../../../core/host/causal/causal-log.js';
 import { MAX_HELD_BYTES } from '../../../core/host/causal/held-messages.js';
 import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../../core/host/causal/waits.js';
 import { Fn } from '../../../core/replication/durable/wire.js';
@@ -7,7 +6,7 @@ import { SESSIONS } from '../../../core/replication/sessions/session-engine.js';
 import type { SessionEngine } from '../../../core/replication/sessions/session-engine.js';
 import { Operations } from '../../durable/journal.js';
 import { keepRingOrder } from '../../durable/ring-order.js';
-import { CausalCluster, SATELLITE } from './causal-cluster.js';
+import { CausalCluster, SATELLITE, register } from './causal-cluster.js';
 import type { Program } from './causal-cluster.js';
 import { CAUSAL } from './causal-run.js';
 import { ClusterRun, QUICK_RING } from './cluster-run.js';
@@ -17,6 +16,8 @@ const BOUNDED = 'causal order: a service that is behind delays others only for a
 const SYNCHRONY = 'causal order: a message that waits stays in its configuration';
 const SLACK_MS = 20;
 const MAX_TRANSIT_MS = 2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs);
+/** A delay beyond every limit for a service that is behind. */
+const LONG_MS = 4200;
 const KEY = 'cluster.key';
 
 /** Seed n runs the episode at position n. */
@@ -35,6 +36,11 @@ export const EPISODES = [
   'lateEntry',
   'missingCommit',
   'lateGroupMessage',
+  'startingWatch',
+  'overtakenWatch',
+  'definedWatch',
+  'lostQuorum',
+  'sharedFrame',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -54,7 +60,7 @@ class Episode extends ClusterRun {
   constructor(private readonly name: (typeof EPISODES)[number]) {
     super();
     const stepsPerTurn = (node: number): number => (node === 3 ? 8 : 512);
-    const hasSatellite = name === 'stalledRing' || name === 'lateGroupMessage';
+    const hasSatellite = ['stalledRing', 'lateGroupMessage', 'sharedFrame'].includes(name);
     this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, hasSatellite);
     this.cluster = this.world.cluster;
   }
@@ -77,11 +83,12 @@ class Episode extends ClusterRun {
   }
 
   async busyService(): Promise<void> {
-    this.world.replica(3)['copy'].machine.hold();
+    void this.world.sleep(LONG_MS).then(this.world.replica(3)['copy'].machine.hold());
     await this.change();
     await this.takes('a message', MAX_BUSY_MS, this.message());
-    await this.takes("another service's change", 0, this.receiver.journal!.append('line'));
-    await this.takes('a local read', MAX_READ_WAIT_MS, this.receiver.cmap!.get(KEY));
+    await this.takes("another service's change", 0, this.receiver.client.service(register).set('value'));
+    await this.takes('the list of members', 0, this.receiver.client.members.get());
+    await this.expectChanges();
   }
 
   async crashedLeader(): Promise<void> {
@@ -179,44 +186,35 @@ class Episode extends ClusterRun {
       this.violate(CAUSAL, 'a change has overtaken a held message');
   }
 
-  /** A watch's next poll has not reached the node when further changes and publications do. */
+  /** A watch's next poll has not reached the node when megabytes of changes, and publications, do. */
   async watchBetweenPolls(): Promise<void> {
     const { sender, receiver, world } = this;
-    const seen: unknown[] = [];
-    void (async () => {
-      for await (const { value } of receiver.client.map.watch('price')) seen.push(value ?? 0);
-    })();
-    void (async () => {
-      for await (const { data } of receiver.client.topic('prices').subscribe()) seen.push(`told ${Number(data)}`);
-    })();
-    await world.sleep(SLACK_MS);
+    const seen = await this.follow(receiver.client.map.watch('price'));
     const { ends } = (this.cluster.node(3).host.service('coordination')!.engine as SessionEngine)[SESSIONS];
     ends.isPaused = true;
     for (const price of [1, 2, 3]) {
-      await sender.client.map.set('price', price);
+      await sender.client.map.set('price', String(price).padEnd(600_000));
       await sender.client.topic('prices').publish(price);
     }
     await world.sleep(SLACK_MS);
     ends.isPaused = false;
     await receiver.client.map.get('price');
     await sender.client.map.set('price', 4);
-    await world.sleep(SLACK_MS);
-    if (seen.join() !== '0,1,told 1,2,told 2,3,told 3,4') this.violate(CAUSAL, `a program has seen ${seen.join()}`);
+    await this.expectSeen(seen, '0,1,told 1,2,told 2,3,told 3,4');
   }
 
   /** A lossy line, or the removal of a failed leader, takes longer than the limits for a service that is behind. */
   async lateEntry(): Promise<void> {
-    const delayMs = MAX_MISSING_MS + MAX_READ_WAIT_MS + 200;
-    void this.world.sleep(delayMs).then(this.withhold('journal'));
+    void this.world.sleep(LONG_MS).then(this.withhold('journal'));
     await this.change();
     await this.message();
-    await this.expectChanges();
+    if (this.world.replica(3, 'journal').causal!.isOvertaken) this.violate(CAUSAL, 'a message has overtaken an entry');
   }
 
   async missingCommit(): Promise<void> {
     this.world.replica(3).direct!.commits.learn = () => undefined;
     await this.change();
-    await this.takes('a message', MAX_MISSING_MS, this.message());
+    await this.takes('a message', MAX_MISSING_MS + SLACK_MS, this.message());
   }
 
   /** A group's message becomes safe as late as after a lost token. */
@@ -235,6 +233,120 @@ class Episode extends ClusterRun {
     await client.map.get(KEY, { stale: true });
     await world.sleep(1);
     if (!hasMessage) this.violate(CAUSAL, "a satellite's read has overtaken a group message");
+  }
+
+  /** The initial read of a watch is still waiting when a publication arrives. */
+  async startingWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const { ends } = (this.cluster.node(3).host.service('coordination')!.engine as SessionEngine)[SESSIONS];
+    ends.isPaused = true;
+    const seen = await this.follow(receiver.client.map.watch('price'));
+    await sender.client.map.set('price', 1);
+    await sender.client.topic('prices').publish(1);
+    await world.sleep(SLACK_MS);
+    ends.isPaused = false;
+    await receiver.client.map.get('price');
+    await this.expectSeen(seen, '1,told 1');
+  }
+
+  /** The publications no longer wait on the node, because its map is busy. */
+  async overtakenWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const seen = await this.follow(receiver.client.map.watch('price'));
+    const release = world.replica(3)['copy'].machine.hold();
+    for (const price of [1, 2]) {
+      await sender.client.map.set('price', price);
+      await sender.client.topic('prices').publish(price);
+    }
+    await sender.client.map.set('price', 3);
+    await world.sleep(2 * MAX_BUSY_MS).then(release);
+    await this.expectSeen(seen, '0,1,told 1,2,told 2,3');
+  }
+
+  async definedWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const { set } = sender.client.service(register);
+    const seen = await this.follow(receiver.client.service(register).get.watch());
+    await sender.client.topic('prices').publish(0);
+    await world.sleep(SLACK_MS);
+    await set('1');
+    await sender.client.topic('prices').publish(1);
+    await world.sleep(SLACK_MS);
+    await sender.client.topic('prices').publish(2);
+    await set('2');
+    await this.expectSeen(seen, '0,told 0,1,told 1,told 2,2');
+  }
+
+  /** The receiver has a message, and is cut off before the earlier entries arrive. */
+  async lostQuorum(): Promise<void> {
+    const { client, cmap, journal } = this.receiver;
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    this.part([3]);
+    await arrived;
+    for (const release of releases) release();
+    const reads = await Promise.allSettled([
+      client.map.get(KEY, { stale: true, timeoutMs: 500 }),
+      cmap!.get(KEY),
+      journal!.call(Operations.readStale, null),
+    ]);
+    if (reads.some(({ status }) => status === 'fulfilled'))
+      this.violate(CAUSAL, 'a node without quorum shows an overtaken copy');
+    this.part([]);
+    await client.map.get(KEY);
+    await this.world.sleep(SLACK_MS);
+    await this.expectChanges();
+  }
+
+  /** The sender's node has all three messages before it sends a frame. */
+  async sharedFrame(): Promise<void> {
+    const { sender, world } = this;
+    const { client, cpg } = await world.programOn(SATELLITE);
+    await cpg.join('group');
+    await client.topic('prices').subscribe().ready;
+    await world.sleep(SLACK_MS);
+    const port = this.cluster.node(1)['ring'];
+    const { router } = this.cluster.node(2)['services'];
+    const frames = new Set<number>();
+    const deliver = router['deliver'].bind(router);
+    router['deliver'] = (target, ...rest) => {
+      if (target.name === 'cpg') frames.add(router.causal.position.highDelivered);
+      deliver(target, ...rest);
+    };
+    const { sender: packer } = this.cluster.node(1)['services'].router.ring as unknown as {
+      sender: { tokenReceived(): void };
+    };
+    const { tokenReceived } = packer;
+    packer.tokenReceived = () => undefined;
+    await sender.cpg.multicast('first').then(() => world.sleep(1));
+    void sender.client.topic('prices').publish(1);
+    await world.sleep(1);
+    await sender.cpg.multicast('second').then(() => world.sleep(1));
+    packer.tokenReceived = tokenReceived;
+    port.wantToken();
+    await world.sleep(SLACK_MS);
+    if (frames.size !== 2)
+      this.violate(CAUSAL, 'a satellite gets two group messages together, before a publication between them');
+  }
+
+  /** Records the numbers that a watch yields, and the publications. */
+  private async follow(watch: AsyncIterable<{ value: unknown } | string | undefined>): Promise<unknown[]> {
+    const seen: unknown[] = [];
+    void (async () => {
+      for await (const item of watch) seen.push(Number((typeof item === 'object' ? item.value : item) ?? 0));
+    })();
+    void (async () => {
+      for await (const { data } of this.receiver.client.topic('prices').subscribe()) seen.push(`told ${Number(data)}`);
+    })();
+    await this.world.sleep(SLACK_MS);
+    return seen;
+  }
+
+  private async expectSeen(seen: readonly unknown[], expected: string): Promise<void> {
+    await this.world.sleep(SLACK_MS);
+    if (seen.join() !== expected) this.violate(CAUSAL, `a program has seen ${seen.join()}`);
   }
 
   private async prepare(): Promise<void> {

@@ -1,28 +1,43 @@
 import { levelOf } from '../../../core/base/features.js';
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
-import { CausalCluster, SATELLITE, register } from './causal-cluster.js';
-import type { Program } from './causal-cluster.js';
+import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../../authority/quorum-device.js';
+import { votequorumPlugins } from '../../durable/journal-cluster.js';
+import { CausalCluster, MEMORY_PLUGINS, SATELLITE, register } from './causal-cluster.js';
+import type { MemoryClients, Program } from './causal-cluster.js';
 import { ClusterRun, unequalDistances } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 
 export const CAUSAL = 'causal order: what a node has seen before it sends, every receiver sees first';
 const FINISHES = 'causal order: every call completes';
 /** Seed n has the setting at position n. */
-const SETTINGS = ['loss', 'satellite', 'crash', 'short turns', 'earlier release', 'new ring'] as const;
-const CHANNELS = ['cpg', 'topic', 'map', 'cmap', 'journal', 'register'] as const;
+const SETTINGS = [
+  'loss',
+  'satellite',
+  'crash',
+  'short turns',
+  'earlier release',
+  'new ring',
+  'quorum device',
+  'heavy loss',
+] as const;
+const CHANNELS = ['cpg', 'topic', 'map', 'cmap', 'journal', 'register', 'evs', 'ckpt', 'counter'] as const;
+const MESSAGES: readonly Channel[] = ['cpg', 'topic', 'evs'];
+const DEVICE = { 'device.model': 'net', 'device.votes': 1, 'device.timeout': DEVICE_TIMEOUT_MS };
 const STEPS = 50;
-/** A program reads its connections in no particular order, so those count as simultaneous within this time. */
+/** A program reads its connections in no particular order, so events on different connections count as simultaneous within this time. */
 const INSTANT_MS = 0.001;
 
 type Channel = (typeof CHANNELS)[number];
-/** By `CHANNEL.NODE`: the last number. An event is `CHANNEL.NODE NUMBER`, with any padding after that. */
+/** A vector maps each source, `CHANNEL.NODE`, to the number of its last event. An event is the text `SOURCE NUMBER`, perhaps padded. */
 type Vector = Map<string, number>;
 
 interface Observer extends Program {
-  /** What it has learnt in any way, and the messages that it has sent. */
+  /** A satellite has none of these clients. */
+  readonly memory: MemoryClients | undefined;
+  /** The events that the program has learnt of in any way, and the messages that the program has sent. */
   readonly past: Vector;
-  /** What its group, its subscription, its watch and its node's journal have shown. */
+  /** The events that the program's listeners and its node's journal have received. */
   readonly shown: Vector;
   isDown: boolean;
 }
@@ -47,19 +62,25 @@ class CausalRun extends ClusterRun {
   private readonly random: Random;
   private readonly setting: (typeof SETTINGS)[number];
   private readonly observers: Observer[] = [];
-  /** By an event's number: its sender's past. */
+  /** The past of each event's sender, indexed by the event's number. */
   private readonly pasts: Vector[] = [new Map()];
-  /** A message cannot wait beyond its configuration, so only reads then show the changes before it. */
+  /** A message cannot wait beyond its configuration, so during a change of the ring an engine may apply an earlier change late. */
   private isRingChanging = false;
+  private device: QuorumDevice | undefined;
 
   constructor(seed: number) {
     super();
     const random = (this.random = new Random(seed, 'causal'));
     const setting = (this.setting = SETTINGS[(seed - 1) % SETTINGS.length]!);
-    const nodes = (this.nodeIds = [1, 2, 3, 4, 5].slice(0, 3 + random.below(3)));
+    const nodes = (this.nodeIds = [1, 2, 3, 4, 5].slice(0, setting === 'quorum device' ? 2 : 3 + random.below(3)));
     const turns = setting === 'short turns' && { stepsPerTurn: () => 1 + random.below(6) };
+    const votes = new Map(nodes.map((node) => [node, 1]));
+    const plugins = (node: number) => [
+      ...(setting === 'quorum device' ? votequorumPlugins(node, DEVICE, votes) : []),
+      ...MEMORY_PLUGINS,
+    ];
     this.world = new CausalCluster(
-      { nodes, seed, ...unequalDistances(seed), ...turns },
+      { nodes, seed, plugins, ...unequalDistances(seed), ...turns },
       setting === 'satellite',
       (node, text) => this.show(this.observers[node - 1]!, text),
     );
@@ -72,10 +93,12 @@ class CausalRun extends ClusterRun {
     if (setting === 'earlier release')
       for (const node of nodeIds) cluster.node(node)['services'].router.featureLevel = () => levelOf('directPath');
     await cluster.formed(...nodeIds);
+    if (setting === 'quorum device') await this.startDevice();
     for (const node of setting === 'satellite' ? [...nodeIds, SATELLITE] : nodeIds)
       await cluster.settled(this.add(node));
     await cluster.run(300);
-    if (setting !== 'satellite') cluster.lose(0.02);
+    if (setting === 'heavy loss') cluster.lose(0.3);
+    else if (setting !== 'satellite') cluster.lose(0.02);
     const acting = this.observers.map((one) => this.unlessDown(one, this.act(one)));
     await cluster.run(600 + this.random.below(400));
     this.changeRing();
@@ -83,18 +106,34 @@ class CausalRun extends ClusterRun {
     await cluster.run(300);
   }
 
+  private async startDevice(): Promise<void> {
+    const device = (this.device = new QuorumDevice(this.cluster, this.nodeIds.length, 'ffsplit', false));
+    // A device's client ends with an error when its node crashes.
+    for (const node of this.nodeIds) device.start(node).catch(() => undefined);
+    await this.cluster.run(1000);
+  }
+
   private changeRing(): void {
     const { cluster, setting } = this;
     const leader = this.world.replica(1).direct?.leader || 1;
-    this.isRingChanging = setting === 'crash' || setting === 'new ring';
+    const crashes = setting === 'crash' || setting === 'quorum device';
+    this.isRingChanging = crashes || setting === 'new ring';
     if (setting === 'new ring') cluster.node(leader)['services'].router.ring.reform();
-    if (setting !== 'crash') return;
+    if (!crashes) return;
+    this.device?.stop(leader);
     this.observers[leader - 1]!.isDown = true;
     cluster.crash(leader);
   }
 
   private async add(node: number): Promise<void> {
-    const one: Observer = { ...(await this.world.programOn(node)), past: new Map(), shown: new Map(), isDown: false };
+    const memory = node === SATELLITE ? undefined : await this.world.memoryClientsOn(node);
+    const one: Observer = {
+      ...(await this.world.programOn(node)),
+      memory,
+      past: new Map(),
+      shown: new Map(),
+      isDown: false,
+    };
     const each = async <T>(items: AsyncIterable<T>, eventOf: (item: T) => unknown): Promise<void> => {
       for await (const item of items) this.show(one, eventOf(item) as string);
     };
@@ -108,6 +147,17 @@ class CausalRun extends ClusterRun {
       one,
       each(one.client.map.watch('map.', { prefix: true }), ({ value }) => value),
     );
+    if (memory !== undefined) {
+      memory.evs.listen(
+        (event) => void (event.kind === 'message' && this.show(one, new TextDecoder().decode(event.data))),
+      );
+      await memory.counter.watch((event) => this.show(one, event));
+      const results = one.client.service(register).get.watch();
+      void this.unlessDown(
+        one,
+        each(results, (event) => event ?? 'register.0 0'),
+      );
+    }
     await one.cpg.join('group');
     await one.client.map.set('ready', node);
   }
@@ -118,26 +168,29 @@ class CausalRun extends ClusterRun {
     for (let step = 0; step < STEPS; step++) {
       const channel = channels[random.below(channels.length)]!;
       await this.send(one, channel);
-      if (channel === 'cpg' || channel === 'topic') continue;
+      if (MESSAGES.includes(channel)) continue;
       if (random.below(10) === 0) this.changeLeader(one, random.below(2) === 0 ? 'coordination' : 'journal');
       if (random.below(3) === 0) await this.read(one);
     }
   }
 
-  /** Only changes are awaited. */
+  /** The program awaits the result of a change, but not the delivery of a message. */
   private async send(one: Observer, channel: Channel): Promise<void> {
     const { client } = one;
     const source = `${channel}.${one.node}`;
     const event = `${source} ${this.pasts.push(new Map(one.past)) - 1}`;
-    // The ring carries a large entry.
+    // The padding makes some entries too large for the direct path, so that the ring carries them.
     const padding = this.random.below(12) === 0 ? ' '.padEnd(34_000, 'x') : '';
     if (channel === 'cpg') await one.cpg.multicast(event);
     else if (channel === 'topic') void this.unlessDown(one, client.topic('topic').publish(event));
     else if (channel === 'map') await client.map.set(source, event + padding);
     else if (channel === 'cmap') await one.cmap!.set(`cluster.${source}`, 'string', event);
     else if (channel === 'journal') await one.journal!.append({ text: event, padding });
+    else if (channel === 'evs') await one.memory!.evs.mcastJoined(new TextEncoder().encode(event));
+    else if (channel === 'ckpt') await one.memory!.checkpoint.sectionOverwrite(source, event);
+    else if (channel === 'counter') await one.memory!.counter.add(event);
     else await client.service(register).set(event);
-    if (channel !== 'cpg' && channel !== 'topic') return this.learn(one, event);
+    if (!MESSAGES.includes(channel)) return this.learn(one, event);
     // The node takes a message at once, except while it synchronizes.
     await this.world.sleep(INSTANT_MS);
     if (!this.isRingChanging) note(one.past, event);
@@ -176,18 +229,27 @@ class CausalRun extends ClusterRun {
         if (channels.includes(channelOf(source))) expect(source, number, one.shown.get(source) ?? 0, 'its listener');
     };
     if (channelOf(event) === 'map') expectShown('topic');
-    if (channelOf(event) === 'topic' && !this.isRingChanging) expectShown('map');
+    if (channelOf(event) === 'topic') expectShown('map');
     if (one.journal !== undefined && !this.isRingChanging) expectShown('journal');
     const later = async (): Promise<void> => {
       await this.world.sleep(INSTANT_MS);
-      expectShown('cpg', 'topic');
-      const [source, number] = past.filter(([of]) => /^c?map/.test(of)).sort((a, b) => b[1] - a[1])[0] ?? [];
+      expectShown('cpg');
+      if (one.memory !== undefined) expectShown('evs', 'counter');
+      const [source, number] =
+        past
+          .filter(([of]) => /^c?map/.test(of) || (one.memory && channelOf(of) === 'ckpt'))
+          .sort((a, b) => b[1] - a[1])[0] ?? [];
       if (source !== undefined) expect(source, number!, numberOf(await this.readLocally(one, source)), 'a local read');
+      // A publication may be waiting for a watch, but the result of a call on the same connection follows it.
+      await one.client.map.get('ready', { stale: true });
+      expectShown('topic');
     };
     void this.unlessDown(one, later());
   }
 
-  private async readLocally({ client, cmap }: Observer, source: string): Promise<unknown> {
+  private async readLocally({ client, cmap, memory }: Observer, source: string): Promise<unknown> {
+    if (channelOf(source) === 'ckpt')
+      return new TextDecoder().decode((await memory!.checkpoint.read([{ sectionId: source }]))[0]);
     const key = channelOf(source) === 'cmap' ? `cluster.${source}` : source;
     return cmap !== undefined && key !== source
       ? cmap.get(key, 'string')

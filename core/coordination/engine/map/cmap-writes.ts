@@ -1,6 +1,6 @@
 import { CsErrorCode } from '../../../base/errors.js';
 import type { CsErrorNumber } from '../../../base/errors.js';
-import type { ReadRoom } from '../../../host/causal/causal-log.js';
+import type { ReadRoom } from '../../../host/causal/missing-entries.js';
 import { hasDisjointQuorums } from '../../../host/durability.js';
 import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
 import type { CmapValue, ValueType } from '../../../protocol/cmap.js';

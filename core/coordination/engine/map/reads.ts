@@ -12,7 +12,6 @@ import type { Change } from './change.js';
 import type { Entry } from './entry.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
 import type { MapState } from './state.js';
-import { WatchPushes } from './watch-pushes.js';
 
 const PAGE_BYTES = 256 * 1024;
 const PAGE_ITEMS = 2000;
@@ -38,7 +37,6 @@ export class MapReads {
   /** Polls to answer, in all and by connection. Each has missed nothing up to its `after`. */
   private readonly due = new Fifo<Waiting>();
   private readonly dueOf = new WeakMap<Connection, Set<Waiting>>();
-  private readonly pushes: WatchPushes;
   private replacedShare = 0;
   private readonly answering: TurnTask;
 
@@ -56,7 +54,6 @@ export class MapReads {
     host.serveQuery(MapOperations.readStale, (range) => this.read(range));
     host.serveQuery(MapOperations.poll, (poll, call) => this.poll(poll, call));
     host.serveRead(MapOperations.pollCurrent, (poll, call) => this.poll(poll, call));
-    this.pushes = new WatchPushes(host, (poll, after) => this.changesAfter(poll, after));
     this.answering = turnsOf(host.context).task(() => this.answerNext());
   }
 
@@ -76,11 +73,10 @@ export class MapReads {
     this.wakeAll(revision - 1);
   }
 
-  /** Sends a client's watches all changes so far. */
-  updateWatches(connection: Connection): void {
+  /** Answers those polls of a client that have changes. */
+  answerPolls(connection: Connection): void {
     const due = this.dueOf.get(connection);
     if (due !== undefined) for (const waiting of due) this.answer(waiting);
-    this.pushes.push(connection);
   }
 
   /** The state was replaced, so the polls may have missed changes. */
@@ -107,12 +103,8 @@ export class MapReads {
   }
 
   private poll(poll: Poll, call: OpenCall<Page>): Page | typeof LATER {
-    this.pushes.polled(call.connection, poll);
     const page = this.changesAfter(poll, poll.after);
-    if (!poll.wait || page.items.length > 0 || page.revision < poll.after) {
-      this.pushes.answered(call.connection, poll, page);
-      return page;
-    }
+    if (!poll.wait || page.items.length > 0 || page.revision < poll.after) return page;
     const waiting = { poll: { ...poll, after: page.revision }, call };
     const table = poll.prefix ? this.byPrefix : this.byKey;
     const polls = table.get(poll.key) ?? new Set();
@@ -180,9 +172,7 @@ export class MapReads {
     const { poll, call } = waiting;
     if (!this.dueOf.get(call.connection)!.delete(waiting)) return;
     try {
-      const page = this.changesAfter(poll, poll.after);
-      this.pushes.answered(call.connection, poll, page);
-      call.reply(page);
+      call.reply(this.changesAfter(poll, poll.after));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       call.fail(error);

@@ -7,6 +7,7 @@ const ROUTER = 'host/router.ts';
 const ORDER = 'host/causal/causal-order.ts';
 const LOG = 'host/causal/causal-log.ts';
 const WAITS = 'host/causal/waits.ts';
+const WATCHES = 'coordination/client/watch-order.ts';
 const LINKS = 'replication/durable/direct/stamped-links.ts';
 
 /** Bugs in the order across services (core/host/causal/README.md). */
@@ -62,12 +63,41 @@ export const causalMutations: readonly Mutation[] = [
     "'causalOrder'",
     "'directPath'",
   ),
+  episode('leaves-watches-behind', "a watch's changes precede a publication", WATCHES, 'isAdmitted = false;', ''),
   episode(
-    'leaves-watches-behind',
-    "a watch's changes precede a publication",
-    'coordination/engine/map/reads.ts',
-    'this.pushes.push(connection);',
-    '',
+    'yields-before-messages',
+    "a watch's change follows earlier publications",
+    WATCHES,
+    'this.messages.length > 0 &&',
+    'false &&',
+  ),
+  episode(
+    'hides-an-overtaken-map',
+    'a publication waits in the client where it could not on the node',
+    'coordination/engine/progress-reports.ts',
+    'host.causal?.isOvertaken',
+    'false',
+  ),
+  episode(
+    'leaves-defined-watches-behind',
+    "a defined service's watch precedes a publication",
+    'coordination/engine/progress-reports.ts',
+    'this.host.causal?.order.expectedIndex(service) ?? 0',
+    '0',
+  ),
+  episode(
+    'reads-without-quorum',
+    'an overtaken copy stays unreadable without quorum',
+    LOG,
+    'return this.missing.room;',
+    'return this.missing.room?.isOutOfReach ? undefined : this.missing.room;',
+  ),
+  episode(
+    'shares-frames',
+    "a satellite's group message follows earlier output",
+    ROUTER,
+    'this.needsOwnFrames?.() === true',
+    'false',
   ),
   episode(
     'races-promises',
@@ -90,12 +120,18 @@ export const causalMutations: readonly Mutation[] = [
     'link.order?.isAtEnd === false',
     'false',
   ),
-  episode('waits-without-end', 'the wait for a missing commit ends', WAITS, '>= MAX_MISSING_MS', '>= Infinity'),
-  episode('awaits-a-lost-entry', 'the wait for an entry ends', WAITS, '>= this.maxTransitMs()', '>= Infinity'),
+  episode('waits-without-end', 'the wait for a missing commit ends', WAITS, '>= missingMs', '>= Infinity'),
+  episode('awaits-a-lost-entry', 'the wait for an entry ends', WAITS, '>= transitMs', '>= Infinity'),
   episode('passes-late-entries', 'a message waits for the network', LOG, 'this.owner.isInTransit(position)', 'false'),
   episode('waits-for-slow-services', 'the wait for a busy service is short', WAITS, '>= MAX_BUSY_MS', '>= Infinity'),
   episode('waits-each-time', 'a log that lags delays no further message', LOG, 'this.isLagging = true;', ''),
-  episode('reads-an-overtaken-copy', 'reads wait where a message could not', LOG, 'this.owe(position);', ''),
+  episode(
+    'reads-an-overtaken-copy',
+    'reads wait where a message could not',
+    LOG,
+    'this.missing.overtake(position);',
+    '',
+  ),
   episode('holds-beyond-the-ring', 'a message stays in its configuration', ORDER, 'this.held.deliverAll();', ''),
   episode('learns-no-commit', 'a stamp commits its entries', ORDER, '    this.commit(positions);', ''),
   episode(

@@ -1,0 +1,207 @@
+import { Fifo } from '../../base/fifo.js';
+import type { MessageGate, OutputKind } from '../../client/session/ordered-output.js';
+import type { SessionClient } from '../../client/session/session-client.js';
+import type { OutputEntry } from '../../protocol/sessions.proto.js';
+import { MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
+import type { Progress } from '../protocol/topics.proto.js';
+
+/** Precedes all positions. A node of release 0.6.0 reports none. */
+export const NO_POSITION = -1;
+/** The memory of a waiting message besides its body. */
+const MESSAGE_BYTES = 128;
+const QUESTION = { timeoutMs: Infinity, perConnection: true, background: true, isUnordered: true };
+
+/** How far one watch has got. Its positions are revisions of the map, or indexes in the log of a defined service. */
+export interface Cursor {
+  /** Undefined for the map. */
+  readonly service: string | undefined;
+  readonly link: SessionClient;
+  /** The program has all that the watch will yield up to this position. */
+  through: number;
+  /** The program is waiting for the watch's next value. */
+  isAwaited: boolean;
+  /** While a poll is unanswered: the number of `Topics.progress` queries that were sent before it. */
+  polledAfter: number | undefined;
+  /** Makes an idle watch of a defined service read again. */
+  refresh: (() => void) | undefined;
+}
+
+function positionIn(progress: Progress | undefined, service: string | undefined): number {
+  if (progress === undefined) return NO_POSITION;
+  if (service === undefined) return progress.isBehind ? Infinity : progress.revision;
+  return progress.logs.find((log) => log.service === service)?.index ?? NO_POSITION;
+}
+
+/**
+ * Gives a program the values of its watches and the messages of its topics in one order. The node says at which position each message
+ * belongs. A message waits until the watches have fetched the earlier values, and a value waits for the earlier messages.
+ */
+export class WatchOrder implements MessageGate {
+  /** The node has confirmed a subscription. Until then no value has a message to wait for. */
+  hasSubscribed = false;
+  /** Called when the waiting messages exceed the limit for unread ones. */
+  overflow: (() => void) | undefined;
+  private readonly cursors = new Set<Cursor>();
+  private latest: Progress | undefined;
+  /** The position of each waiting message. */
+  private readonly messages = new Fifo<Progress | undefined>();
+  private bytes = 0;
+  /** The positions whose revision the node has yet to report. */
+  private readonly incomplete = new Fifo<Progress>();
+  /** All watches have reached this position, so its further messages need no check. */
+  private admitted: Progress | undefined;
+  private readonly values = new Map<Cursor, () => void>();
+  private readonly services = new Set<string>();
+  private questions = 0;
+  private readonly unanswered = new Set<() => void>();
+
+  private constructor(private readonly link: SessionClient) {
+    link.onNotice(TopicNotices.progress, (progress) => {
+      this.latest = progress;
+      if (progress.isBehind) this.incomplete.push(progress);
+    });
+    link.onNotice(TopicNotices.caughtUp, ({ revision }) => {
+      Object.assign(this.incomplete.shift()!, { revision, isBehind: false });
+    });
+    link.on('disconnected', () => {
+      this.latest = undefined;
+      this.incomplete.clear();
+    });
+    link.on('unavailable', () => this.unanswered.forEach((giveUp) => giveUp()));
+    link.on('connected', () => void (this.services.size > 0 && this.ask()));
+    link.on('closed', () => link.output.review());
+  }
+
+  static of(link: SessionClient): WatchOrder {
+    return (link.output.gate ??= new WatchOrder(link)) as WatchOrder;
+  }
+
+  get holdsEvents(): boolean {
+    return this.values.size > 0;
+  }
+
+  /** A watch of a defined service names the service and its client. */
+  open(service?: string, link = this.link): Cursor {
+    const cursor = { service, link, through: NO_POSITION, isAwaited: true, polledAfter: undefined, refresh: undefined };
+    this.cursors.add(cursor);
+    this.admitted = undefined;
+    if (service === undefined || this.services.has(service)) return cursor;
+    this.services.add(service);
+    link.on('unavailable', () => this.link.output.review());
+    void this.ask();
+    return cursor;
+  }
+
+  close(cursor: Cursor): void {
+    this.cursors.delete(cursor);
+    this.link.output.review();
+  }
+
+  /** The watch has a value. It awaits the result, if there is one, then yields the value, and then calls `awaited`. */
+  turnOf(cursor: Cursor, position: number): Promise<void> | undefined {
+    const { output } = this.link;
+    cursor.through = position - 1;
+    let turn;
+    if (output.unsettled === 'message' || this.followsMessage(cursor))
+      turn = new Promise<void>((resolve) => this.values.set(cursor, resolve));
+    else {
+      cursor.isAwaited = false;
+      output.unsettled = 'result';
+    }
+    output.review();
+    return turn;
+  }
+
+  awaited(cursor: Cursor): void {
+    cursor.isAwaited = true;
+    this.admitted = undefined;
+  }
+
+  /** The watch has yielded all up to `position`, and sends its next poll now. */
+  polling(cursor: Cursor, position: number): void {
+    cursor.through = position;
+    if (cursor.service === undefined) cursor.polledAfter = this.questions;
+    this.link.output.review();
+  }
+
+  /** A read that begins now sees at least this position. */
+  lowerBound({ service }: Cursor): number {
+    // The index falls while a restarted service replays its log.
+    return Math.max(positionIn(this.latest, service), positionIn(this.messages.at(0), service));
+  }
+
+  /** A read that has returned saw at most this position. It used another connection, so earlier messages may still be on their way. */
+  async upperBound(cursor: Cursor): Promise<number> {
+    if (this.hasSubscribed && this.link.isAvailable) await this.ask();
+    return this.lowerBound(cursor);
+  }
+
+  kindOfNotice(id: number): OutputKind {
+    if (id === TopicNotices.message.id) return 'message';
+    return id === TopicNotices.progress.id || id === TopicNotices.caughtUp.id ? 'unordered' : 'result';
+  }
+
+  arrived({ body }: OutputEntry): void {
+    this.messages.push(this.latest);
+    this.bytes += MESSAGE_BYTES + body.length;
+  }
+
+  admits(): boolean {
+    const progress = this.messages.at(0);
+    // Topics need no quorum, so they do not wait for a watch that does.
+    if (progress === undefined || progress === this.admitted || !this.link.isAvailable || this.link.isClosed)
+      return true;
+    let isAdmitted = true;
+    for (const cursor of this.cursors) {
+      if (!cursor.isAwaited || !cursor.link.isAvailable || cursor.through >= positionIn(progress, cursor.service))
+        continue;
+      isAdmitted = false;
+      cursor.refresh?.();
+      if (cursor.polledAfter !== undefined && this.unanswered.size === 0) void this.ask();
+    }
+    if (isAdmitted) this.admitted = progress;
+    else if (this.bytes > MAX_UNREAD_BYTES) this.overflow?.();
+    return isAdmitted;
+  }
+
+  passed({ body }: OutputEntry): void {
+    this.messages.shift();
+    this.bytes -= MESSAGE_BYTES + body.length;
+  }
+
+  releaseEvents(): boolean {
+    const { size } = this.values;
+    for (const [cursor, release] of this.values) {
+      if (this.followsMessage(cursor)) continue;
+      this.values.delete(cursor);
+      cursor.isAwaited = false;
+      release();
+    }
+    return this.values.size < size;
+  }
+
+  private followsMessage({ service, through }: Cursor): boolean {
+    return this.messages.length > 0 && positionIn(this.messages.at(0), service) <= through;
+  }
+
+  /** The node first answers all earlier polls that have changes, so the others have missed nothing. */
+  private ask(): Promise<void> {
+    const { link } = this;
+    const number = ++this.questions;
+    const arrived = (progress: Progress): void => {
+      this.latest = progress;
+      for (const cursor of this.cursors)
+        if ((cursor.polledAfter ?? number) < number) cursor.through = progress.revision;
+    };
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.unanswered.delete(done);
+        link.output.review();
+        resolve();
+      };
+      this.unanswered.add(done);
+      // The call fails only with its connection, or on a node that reports no positions. No message waits in either case.
+      link.call(Topics.progress, { services: [...this.services] }, { ...QUESTION, arrived }).then(done, done);
+    });
+  }
+}

@@ -1,0 +1,101 @@
+import { Fifo } from '../../base/fifo.js';
+import { isBeyond } from './stamp.js';
+import type { LogPosition } from './stamp.js';
+import type { Waits } from './waits.js';
+
+/** The entries that a local read has to wait for. Reads that need the same entries get the same object. */
+export interface ReadRoom {
+  /** The service is unavailable, so the entries cannot arrive. A caller without a timeout has to be refused. */
+  readonly isOutOfReach: boolean;
+  /** Calls `retry` once, in a turn of its own, when the entries are applied or out of reach. */
+  whenRoom(retry: () => void): void;
+  /** Calls `listener` after the last of the entries and before the next. It must not call the service. */
+  whenApplied(listener: () => void): void;
+}
+
+interface Room extends ReadRoom {
+  position: LogPosition;
+  readonly retries: (() => void)[];
+  readonly listeners: (() => void)[];
+}
+
+/** The entries of one log whose effects this node's clients may have seen, although the node has not applied them. */
+export class MissingEntries {
+  /** The last entry that a message or another log has overtaken. */
+  overtaken: LogPosition | undefined;
+  /** The end of the log that an epoch has adopted. Those entries have no stamps, so any of them may have been overtaken. */
+  private adopted: LogPosition | undefined;
+  private readonly rooms = new Fifo<Room>();
+
+  constructor(
+    private readonly waits: Waits,
+    private readonly isUnavailable: () => boolean,
+  ) {}
+
+  get room(): ReadRoom | undefined {
+    const { overtaken, adopted, rooms, isUnavailable } = this;
+    const position = adopted !== undefined && isBeyond(adopted, overtaken) ? adopted : overtaken;
+    if (position === undefined) return undefined;
+    const last = rooms.length > 0 ? rooms.at(rooms.length - 1) : undefined;
+    if (!isBeyond(position, last?.position)) return last;
+    const room: Room = {
+      position,
+      retries: [],
+      listeners: [],
+      get isOutOfReach() {
+        return isUnavailable();
+      },
+      whenRoom: (retry) => void room.retries.push(retry),
+      whenApplied: (listener) => void room.listeners.push(listener),
+    };
+    rooms.push(room);
+    return room;
+  }
+
+  overtake(position: LogPosition): void {
+    if (isBeyond(position, this.overtaken)) this.overtaken = position;
+  }
+
+  adopt(position: LogPosition): void {
+    if (isBeyond(position, this.adopted)) this.adopted = position;
+  }
+
+  applied(position: LogPosition): void {
+    const { overtaken, adopted, rooms } = this;
+    if (overtaken !== undefined && !isBeyond(overtaken, position)) this.overtaken = undefined;
+    if (adopted !== undefined && !isBeyond(adopted, position)) this.adopted = undefined;
+    while (rooms.length > 0 && !isBeyond(rooms.at(0)!.position, position)) this.open(rooms.shift()!);
+  }
+
+  /** The adopted entries may never be committed, and a stale read must work without quorum. So only the overtaken ones still count. */
+  becameUnavailable(): void {
+    const { overtaken } = this;
+    if (overtaken === undefined) return this.clear();
+    this.adopted = undefined;
+    for (const room of this.rooms.toArray()) {
+      if (isBeyond(room.position, overtaken)) room.position = overtaken;
+      this.retry(room);
+    }
+  }
+
+  clear(callsListeners = true): void {
+    this.overtaken = this.adopted = undefined;
+    for (let room; (room = this.rooms.shift()) !== undefined;) {
+      if (callsListeners) this.open(room);
+      else this.retry(room);
+    }
+  }
+
+  private open(room: Room): void {
+    for (const listener of room.listeners) listener();
+    this.retry(room);
+  }
+
+  private retry({ retries }: Room): void {
+    if (retries.length === 0) return;
+    this.waits.add(() => {
+      for (const retry of retries.splice(0)) retry();
+      return true;
+    });
+  }
+}
