@@ -5,7 +5,7 @@ import { quorumIndex } from '../voters.js';
 import { NO_LEADER } from './leader-choice.js';
 import type { LeaderChoice } from './leader-choice.js';
 import type { Links } from './links.js';
-import { Kind, encode } from './messages.js';
+import { encode } from './messages.js';
 
 /** After this many commits that the leader's own clients have each followed with an entry within `STREAK_GAP_MS`, it expects another. */
 const STREAK = 8;
@@ -54,7 +54,7 @@ export class Commits {
   /** Reports this node's disk. The leader's commit makes up for a lost report to a waiter. */
   report(index: number): void {
     const { nodeId, links, waiters, leader } = this;
-    const message = encode(Kind.STORED, index);
+    const message = encode.stored(index);
     const nodes: number[] = [];
     while ((waiters.at(0)?.index ?? Infinity) <= index) {
       const { node } = waiters.shift()!;
@@ -86,7 +86,7 @@ export class Commits {
   }
 
   private announce(): void {
-    const message = encode(Kind.COMMITTED, this.index);
+    const message = encode.committed(this.index);
     this.announced = this.index;
     this.committedAt = this.clock.now();
     if (this.streak >= STREAK && this.choice.areAllClose)

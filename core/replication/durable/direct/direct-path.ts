@@ -11,7 +11,7 @@ import { Links } from './links.js';
 import { LogOrder } from './log-order.js';
 import type { Held } from './log-order.js';
 import { Kind, encode } from './messages.js';
-import type { Message } from './messages.js';
+import type { CausalMessage, Message } from './messages.js';
 import { ReadIndex } from './read-index.js';
 import { StampedLinks } from './stamped-links.js';
 
@@ -31,8 +31,11 @@ export class DirectPath<S> {
   private readonly stamped: StampedLinks;
   private readonly order = new LogOrder((entry, waiter, stamp) => this.append(entry, waiter, stamp));
   /** Messages of terms that have not begun here. */
-  private readonly early: { readonly message: Message; readonly sender: number; readonly stamp: Stamp | undefined }[] =
-    [];
+  private readonly early: {
+    readonly message: CausalMessage;
+    readonly sender: number;
+    readonly stamp: Stamp | undefined;
+  }[] = [];
   /** This node has multicast the end of the term. */
   private isEnding = false;
   private hasStoppedMember = false;
@@ -102,7 +105,7 @@ export class DirectPath<S> {
 
   /** The receiver first learns of this node's commits, on which the operation may depend. */
   sendOperation(node: number, operation: Uint8Array): void {
-    this.stamped.send(node, encode(Kind.OPERATION, this.epoch.knownCommit, 0, operation));
+    this.stamped.send(node, encode.operation(this.epoch.knownCommit, operation));
   }
 
   /** The engine has no further turn, so its last entries take the ring. */
@@ -129,8 +132,7 @@ export class DirectPath<S> {
   }
 
   private receive(message: Message, sender: number): void {
-    const { kind, first, second } = message;
-    switch (kind) {
+    switch (message.kind) {
       case Kind.PING:
         return this.choice.onPing(sender);
       case Kind.PONG:
@@ -143,32 +145,31 @@ export class DirectPath<S> {
       case Kind.STAMP:
         return this.stamped.receive(message, sender);
       case Kind.STORED:
-        return this.commits.onStored(sender, first);
+        return this.commits.onStored(sender, message.index);
       case Kind.COMMITTED:
-        return this.commits.onAnnouncement(first);
+        return this.commits.onAnnouncement(message.index);
       case Kind.QUESTION:
-        return this.readIndex.onQuestion(sender, first, second === 1);
+        return this.readIndex.onQuestion(sender, message.question, message.isReliable);
       case Kind.ANSWER:
-        this.commits.onStored(sender, second);
-        return this.readIndex.onAnswer(sender, first, second);
+        this.commits.onStored(sender, message.storedIndex);
+        return this.readIndex.onAnswer(sender, message.question, message.storedIndex);
     }
   }
 
-  private receiveInOrder(message: Message, sender: number, stamp: Stamp | undefined): void {
-    const { kind, first, second, body } = message;
-    if (kind === Kind.OPERATION) {
-      this.commits.learn(first);
-      this.context.service.onVolatile(body, sender);
-    } else if (first > this.term) this.early.push({ message, sender, stamp });
-    else if (kind !== Kind.FORWARD) this.order.follow(message, stamp);
-    else if (first === this.term) this.onForward(body, second);
+  private receiveInOrder(message: CausalMessage, sender: number, stamp: Stamp | undefined): void {
+    if (message.kind === Kind.OPERATION) {
+      this.commits.learn(message.committedIndex);
+      this.context.service.onVolatile(message.operation, sender);
+    } else if (message.term > this.term) this.early.push({ message, sender, stamp });
+    else if (message.kind !== Kind.FORWARD) this.order.follow(message, stamp);
+    else if (message.term === this.term) this.onForward(message.entry, message.waiter);
   }
 
   private onForward(entry: Uint8Array, waiter: number): void {
     if (this.links.isImpaired) this.review();
     const { stamp } = this.causal;
     if (this.leads && this.order.append(entry, waiter, stamp))
-      this.stamped.sendToOthers(encode(Kind.APPEND, this.term, waiter, entry), stamp);
+      this.stamped.sendToOthers(encode.append(this.term, waiter, entry), stamp);
     // A handover follows the entry, which would otherwise have to be sent again.
     this.review();
   }
@@ -176,7 +177,7 @@ export class DirectPath<S> {
   private takeHeld(): void {
     while (this.order.holdsMessages && (this.leads || !this.hasLeader)) {
       const stamp = this.leads ? this.causal.stamp : undefined;
-      if (stamp !== undefined) this.stamped.sendToOthers(encode(Kind.TAKE, this.term), stamp);
+      if (stamp !== undefined) this.stamped.sendToOthers(encode.take(this.term), stamp);
       this.order.take(stamp);
     }
   }

@@ -3,7 +3,7 @@ import { Fifo } from '../../../base/fifo.js';
 import type { ServiceRing } from '../../../host/service-engine.js';
 import { EPOCH_BYTES, EntryField, Fn, setDouble } from '../wire.js';
 import { NO_LEADER } from './leader-choice.js';
-import { Kind, encode } from './messages.js';
+import { encode } from './messages.js';
 import type { StampedLinks } from './stamped-links.js';
 
 /** The links do not slow a sender down, so a node with more than this outstanding uses the ring. */
@@ -66,7 +66,7 @@ export class Forwarder {
   private sendMissing(): boolean {
     if (this.usesRing) return this.multicastMissing();
     for (let next; (next = this.missing.at(this.forwarded)) !== undefined; this.forwarded++)
-      this.links.send(this.leader, encode(Kind.FORWARD, this.term, next.waiter, next.entry));
+      this.links.send(this.leader, encode.forward(this.term, next.waiter, next.entry));
     return true;
   }
 

@@ -4,7 +4,7 @@ import type { EpochView } from '../epoch-view.js';
 import { isQuorum, votesOf } from '../voters.js';
 import type { Nodes } from '../voters.js';
 import type { Links, Peer } from './links.js';
-import { Kind, encode } from './messages.js';
+import { encode } from './messages.js';
 
 /** The leader of a term in which the ring orders the entries. */
 export const NO_LEADER = 0;
@@ -55,14 +55,14 @@ export class LeaderChoice {
   onPing(sender: number): void {
     // The others cannot choose without this node's quorum time.
     if (this.probes === 0) this.used();
-    this.links.sendUnreliably(sender, encode(Kind.PONG));
+    this.links.sendUnreliably(sender, encode.pong());
   }
 
   onPong(): void {
     const { links } = this;
     const wasUnknown = links.quorumMs === Infinity;
     this.measure();
-    if (wasUnknown && links.quorumMs < Infinity) this.tellAll(Kind.PONG);
+    if (wasUnknown && links.quorumMs < Infinity) this.tellAll(encode.pong());
   }
 
   onEntry(proposer: number, bytes: number): void {
@@ -143,13 +143,13 @@ export class LeaderChoice {
 
   private probe(): void {
     this.measure();
-    this.tellAll(Kind.PING);
+    this.tellAll(encode.ping());
     if (++this.probes < FIRST_PROBES) this.timer.start(FIRST_INTERVAL_MS);
     // The answers to a later probe end the ring's term. Otherwise the next write would take the ring, however late it comes.
     else if (this.prefersRing(NO_LEADER)) this.used();
   }
 
-  private tellAll(kind: number): void {
-    for (const node of this.links.peers.keys()) this.links.sendUnreliably(node, encode(kind));
+  private tellAll(message: Uint8Array): void {
+    for (const node of this.links.peers.keys()) this.links.sendUnreliably(node, message);
   }
 }

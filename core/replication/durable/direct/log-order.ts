@@ -3,7 +3,7 @@ import { Fifo } from '../../../base/fifo.js';
 import type { Stamp } from '../../../host/causal/stamp.js';
 import { EntryField } from '../wire.js';
 import { Kind } from './messages.js';
-import type { Message } from './messages.js';
+import type { Decision } from './messages.js';
 
 /** An ordered message that waits for the leader. Unless it `needsIndex`, it only follows the earlier ones. */
 export interface Held {
@@ -15,7 +15,7 @@ export interface Held {
 export class LogOrder {
   private readonly held = new Fifo<Held>();
   /** A `TAKE` can overtake its message, and the leader's later decisions then wait too. */
-  private readonly decisions = new Fifo<{ readonly decision: Message; readonly stamp: Stamp | undefined }>();
+  private readonly decisions = new Fifo<{ readonly decision: Decision; readonly stamp: Stamp | undefined }>();
   /** By proposer. */
   private readonly lastNumbers = new Map<number, number>();
 
@@ -48,7 +48,7 @@ export class LogOrder {
     while (this.held.at(0)?.needsIndex === false);
   }
 
-  follow(decision: Message, stamp: Stamp | undefined): void {
+  follow(decision: Decision, stamp: Stamp | undefined): void {
     this.decisions.push({ decision, stamp });
     this.proceed();
   }
@@ -59,7 +59,7 @@ export class LogOrder {
       if (decision.kind === Kind.TAKE && !this.holdsMessages) return;
       this.decisions.shift();
       if (decision.kind === Kind.TAKE) this.take(stamp);
-      else this.append(decision.body, decision.second, stamp);
+      else this.append(decision.entry, decision.waiter, stamp);
     }
   }
 }

@@ -6,7 +6,7 @@ import { isMajority, quorumIndex } from '../voters.js';
 import type { Nodes } from '../voters.js';
 import type { LeaderChoice } from './leader-choice.js';
 import type { Links, Peer } from './links.js';
-import { Kind, encode } from './messages.js';
+import { encode } from './messages.js';
 
 /** A read does not wait for the answers to an earlier question, but those within this time share one. */
 const MIN_INTERVAL_MS = 1;
@@ -72,7 +72,7 @@ export class ReadIndex {
     const question = { number, stored: new Map(present.map((node) => [node, Infinity])), index: Infinity };
     open.push(question);
     this.note(question, context.nodeId, epoch.announcedIndex);
-    const message = encode(Kind.QUESTION, number);
+    const message = encode.question(number);
     for (const node of this.addressees(now)) this.links.sendUnreliably(node, message);
     // This node may have enough votes by itself.
     if (question.index < Infinity) this.pause.start(0);
@@ -80,7 +80,7 @@ export class ReadIndex {
   }
 
   onQuestion(sender: number, number: number, isRepeated: boolean): void {
-    const answer = encode(Kind.ANSWER, number, this.epoch.announcedIndex);
+    const answer = encode.answer(number, this.epoch.announcedIndex);
     if (isRepeated) this.links.send(sender, answer);
     else this.links.sendUnreliably(sender, answer);
   }
@@ -139,6 +139,6 @@ export class ReadIndex {
     this.repeated = number;
     this.chosenAt = -Infinity;
     for (const { node, roundTrips } of this.nearest) if (stored.get(node) === Infinity) roundTrips.timedOut();
-    for (const [node, index] of stored) if (index === Infinity) this.links.send(node, encode(Kind.QUESTION, number, 1));
+    for (const [node, index] of stored) if (index === Infinity) this.links.send(node, encode.reliableQuestion(number));
   }
 }

@@ -4,7 +4,7 @@ import { decodePositions, encodePositions, merged } from '../../../host/causal/s
 import type { Stamp } from '../../../host/causal/stamp.js';
 import type { Links } from './links.js';
 import { Kind, encode } from './messages.js';
-import type { Message } from './messages.js';
+import type { CausalMessage, StampMessage } from './messages.js';
 
 interface Outgoing {
   readonly node: number;
@@ -14,7 +14,7 @@ interface Outgoing {
 }
 
 interface Incoming {
-  readonly waiting: Fifo<Message>;
+  readonly waiting: Fifo<CausalMessage | StampMessage>;
   stamp: Stamp | undefined;
 }
 
@@ -29,7 +29,7 @@ export class StampedLinks {
   constructor(
     private readonly causal: CausalLog,
     private readonly links: Links,
-    private readonly deliver: (message: Message, sender: number, stamp: Stamp | undefined) => void,
+    private readonly deliver: (message: CausalMessage, sender: number, stamp: Stamp | undefined) => void,
   ) {
     this.retry = causal.retrying(() => this.proceed());
   }
@@ -46,7 +46,7 @@ export class StampedLinks {
     this.links.sendToOthers(message);
   }
 
-  receive(message: Message, sender: number): void {
+  receive(message: CausalMessage | StampMessage, sender: number): void {
     let stream = this.incoming.get(sender);
     if (stream === undefined) this.incoming.set(sender, (stream = { waiting: new Fifo(), stamp: undefined }));
     stream.waiting.push(message);
@@ -80,13 +80,13 @@ export class StampedLinks {
     if (stamp === last) return;
     this.sent.set(node, stamp);
     const changed = [...stamp.logs].filter(([key, position]) => position !== last?.logs.get(key));
-    this.links.queue(node, encode(Kind.STAMP, stamp.frame, 0, encodePositions(changed)));
+    this.links.queue(node, encode.stamp(stamp.frame, encodePositions(changed)));
   }
 
   /** An entry is stored only after the messages that it follows, so it cannot survive a failure that they do not. */
   private deliverWaiting(stream: Incoming, sender: number): boolean {
     for (let next; (next = stream.waiting.at(0)) !== undefined;) {
-      if (next.kind === Kind.STAMP && !this.causal.order.hasFrame(next.first)) return false;
+      if (next.kind === Kind.STAMP && !this.causal.order.hasFrame(next.frame)) return false;
       stream.waiting.shift();
       if (next.kind === Kind.STAMP) this.onStamp(stream, next);
       else this.deliver(next, sender, stream.stamp);
@@ -94,8 +94,8 @@ export class StampedLinks {
     return true;
   }
 
-  private onStamp(stream: Incoming, { first: frame, body }: Message): void {
-    const changed = decodePositions(body);
+  private onStamp(stream: Incoming, { frame, positions }: StampMessage): void {
+    const changed = decodePositions(positions);
     for (const [key, position] of changed) this.causal.order.see(key, position);
     stream.stamp = { frame, logs: stream.stamp === undefined ? changed : merged(stream.stamp.logs, changed) };
   }

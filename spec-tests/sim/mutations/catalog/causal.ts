@@ -32,7 +32,7 @@ export const causalMutations: readonly Mutation[] = [
     'stores-before-messages',
     'an entry waits for the frame of its stamp',
     LINKS,
-    '!this.causal.order.hasFrame(next.first)',
+    '!this.causal.order.hasFrame(next.frame)',
     'false',
   ),
   rule(
