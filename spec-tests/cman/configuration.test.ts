@@ -148,6 +148,13 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
   });
 
+  it('not while a node has a still newer file, although its nodes and votes are the same', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3]);
+    for (const id of [1, 2]) write(cluster, id, NEWER);
+    write(cluster, 3, { ...NEWER, 'totem.config_version': 3 });
+    await refused(cluster, /node 3: it has the newer version 3/);
+  });
+
   it('not while two files of one version say different things', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     for (const id of [1, 2]) write(cluster, id, NEWER);
