@@ -19,7 +19,7 @@ const MEMORY_SHARE = 16;
  */
 export function tuningLimitsOf(
   { totem, nodes, entries }: ClusterConfig,
-  { receiveBuffer = 0 }: Transport,
+  { receiveBuffer = 0 }: Pick<Transport, 'receiveBuffer'>,
 ): TuningLimits {
   const isSet = (name: string): boolean => entries.some(({ path }) => path === `totem.${name}`);
   const { windowSize, maxMessages, netMtu } = totem;

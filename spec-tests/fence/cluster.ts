@@ -7,7 +7,7 @@ import type { RingParameters } from '../../core/totem/srp/parameters.js';
 import amfPlugin from '../../plugins/amf/index.js';
 import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
-import { SimulatedWatchdog } from './simulated-watchdog.js';
+import { SimulatedWatchdog } from '../../core/sim/machine/watchdog.js';
 import fencePlugin, { openFence } from '../../plugins/fence/index.js';
 import type { FenceClient } from '../../plugins/fence/index.js';
 

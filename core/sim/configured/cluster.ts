@@ -75,8 +75,8 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
       for (const node of listed) {
         const { nodeId } = node;
         const simNode = this.simulated(nodeId);
-        const control = { reset: () => this.reset(nodeId), powerOff: () => this.powerOff(nodeId) };
-        const machine = new SimMachine(this.program(nodeId).clock, simNode.disk, loader.path, control);
+        const machine = new SimMachine(this.program(nodeId).clock, simNode.disk, loader.path);
+        machine.control = { reset: () => this.reset(nodeId), powerOff: () => this.powerOff(nodeId) };
         machine.configuration = text;
         this.hosts.set(nodeId, {
           simNode,

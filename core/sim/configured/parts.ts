@@ -36,6 +36,8 @@ import type { SimDaemon } from './daemon.js';
 
 /** The time for a question to a node outside the ring. */
 const QUERY_MS = 20;
+/** About the capacity of the virtual transport's queue. */
+const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 
 /** A replay omits these parts, but they do no I/O of their own. */
 const UNCHANGED: readonly PartDefinition[] = [pluginsPart, reloadPart, nodePart];
@@ -76,7 +78,7 @@ class SimulatedKeys extends KeyIds {
 }
 
 function network(daemon: SimDaemon) {
-  const { config, process } = daemon;
+  const { config } = daemon;
   const options = nodeOptionsOf(config);
   return {
     keys: new SimulatedKeys(keyIdOf(config.totem)),
@@ -89,7 +91,7 @@ function network(daemon: SimDaemon) {
         ...options,
         // The virtual network does not fragment frames, as knet does.
         netmtu: Math.min(options.netmtu!, DEFAULT_NETMTU),
-        tuning: tuningLimitsOf(config, process.transport),
+        tuning: tuningLimitsOf(config, { receiveBuffer: RECEIVE_BUFFER_BYTES }),
         simulatedSteps: daemon.host.stepsPerTurn,
       },
     },

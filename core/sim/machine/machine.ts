@@ -31,6 +31,8 @@ export class SimMachine implements SimulatedMachine {
   readonly sockets = new SimulatedSockets();
   /** By absolute path. */
   readonly files = new Map<string, string>([[BOOT_ID, '0']]);
+  /** The owner sets it before the first start. */
+  control!: PowerControl;
   hasPower = false;
   /** No program runs, but the watchdog does. */
   isHung = false;
@@ -45,7 +47,6 @@ export class SimMachine implements SimulatedMachine {
     readonly clock: Clock,
     readonly disk: SimDisk,
     readonly configurationPath: string,
-    public control: PowerControl,
   ) {
     this.watchdog = new SimulatedWatchdog(clock, () => this.control.reset());
   }

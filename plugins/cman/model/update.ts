@@ -193,6 +193,7 @@ function problemOf(next: Candidate, { version, text }: Proposal): string | undef
   if (next.version < version) return `it has version ${next.version}: copy the new file there, and try again`;
   if (next.refusal !== undefined) return next.refusal;
   if (next.text === text) return undefined;
-  if (next.version > version) return `it has the newer version ${next.version}: give all nodes that file, and try again`;
+  if (next.version > version)
+    return `it has the newer version ${next.version}: give all nodes that file, and try again`;
   return `its version ${next.version} differs in the nodes or their votes: give all nodes the same file, and try again`;
 }

@@ -13,7 +13,8 @@ export const RESOURCE = 'a';
 export function ringParametersOf({ hasLeases, variant, size }: Setting): RingParameters {
   // The rotations of an idle token would take most of the CPU time.
   const idle = { seqnoUnchangedConst: 2 };
-  if (variant !== 'init') return { ...QUICK_RING, ...idle, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
+  if (variant !== 'init' && variant !== 'whole')
+    return { ...QUICK_RING, ...idle, mergeMs: 500, ...(hasLeases && { hostTimeoutMs: 800 }) };
   const tokenMs = 3000 + 650 * (size - 2);
   const timeouts = { tokenMs, consensusMs: 1.2 * tokenMs, ...(hasLeases && { hostTimeoutMs: 500 }) };
   return { ...DEFAULT_RING_PARAMETERS, ...idle, ...timeouts };

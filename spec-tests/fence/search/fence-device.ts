@@ -26,12 +26,10 @@ export class FenceDevice {
     return !from.isCut && !target?.hasBrokenDevice && (this.isFabric || !target?.isCut);
   }
 
-  /** The capability of a host's fence service. */
+  /** The capability of the fence service on a host without a process helper. */
   processes(host: Host, user: CapabilityUser): Processes {
     const processes = new SimulatedProcesses();
     const inner = processes.capability(user);
-    const { runs } = host;
-    const after = (delayMs: number, act: () => void): void => host.after(delayMs, () => host.runs === runs && act());
     let exempt: readonly string[] = [];
     return {
       ...inner,
@@ -39,39 +37,49 @@ export class FenceDevice {
       start: (command, listener) => {
         inner.start(command, listener);
         const agent = processes.started.at(-1)!;
-        const lines = command.input!.split('\n').map((line) => line.split('=') as [string, string]);
-        const { action, port, ip } = Object.fromEntries(lines);
-        const target = this.world.hosts.find(({ id }) => `${id}` === port);
         const hadLease = host.isQuorate && host.ring.length > 1 && this.world.setting.hasLeases;
-        const witnesses = host.ring.flatMap((one) =>
-          one.isRunning && one.reaches(host) && one.ring.includes(host) ? one.daemon! : [],
-        );
-        const send = (delayMs: number, [first, ...rest]: readonly string[]): void => {
-          const expiresAt = this.world.now + delayMs + SESSION_MS;
-          after(delayMs, () => {
-            if (!agent.running || isKilled) return;
-            // The process helper kills the programs of a node whose lease has expired.
-            if (hadLease && !host.isQuorate && !exempt.includes(command.name!)) return agent.signal('SIGKILL');
-            const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target, witnesses);
-            if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
-            if (exitCode === 0 && rest.length > 0) send(POWER_WAIT_MS, rest);
-            else agent.exit(exitCode);
-          });
-        };
-        if (target && ip === 'switch' && (action === 'off' || action === 'reboot'))
-          this.world.observer.attempting(target, host);
         let isKilled = false;
-        if (action === 'metadata') after(1, () => this.describe(agent));
-        else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
+        this.serve(host, agent, () => {
+          // The process helper kills the programs of a node whose lease has expired.
+          if (!isKilled && hadLease && !host.isQuorate && !exempt.includes(command.name!)) agent.signal('SIGKILL');
+          return agent.running && !isKilled;
+        });
         return {
           signal: (name) => {
             isKilled = true;
             // A real process reports its end after the call has returned.
-            after(0, () => agent.signal(name));
+            host.machine.after(0, () => agent.signal(name));
           },
         };
       },
     };
+  }
+
+  /** Runs the agent. */
+  serve(host: Host, agent: SimulatedProcess, isAlive = () => agent.running): void {
+    const { runs } = host;
+    const after = (delayMs: number, act: () => void): void =>
+      host.machine.after(delayMs, () => host.runs === runs && act());
+    const lines = agent.command.input!.split('\n').map((line) => line.split('=') as [string, string]);
+    const { action, port, ip } = Object.fromEntries(lines);
+    const target = this.world.hosts.find(({ id }) => `${id}` === port);
+    const witnesses = host.ring.flatMap((one) =>
+      one.isRunning && one.reaches(host) && one.ring.includes(host) ? one.daemon! : [],
+    );
+    const send = (delayMs: number, [first, ...rest]: readonly string[]): void => {
+      const expiresAt = this.world.now + delayMs + SESSION_MS;
+      after(delayMs, () => {
+        if (!isAlive()) return;
+        const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target, witnesses);
+        if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
+        if (exitCode === 0 && rest.length > 0) send(POWER_WAIT_MS, rest);
+        else agent.exit(exitCode);
+      });
+    };
+    if (target && ip === 'switch' && (action === 'off' || action === 'reboot'))
+      this.world.observer.attempting(target, host);
+    if (action === 'metadata') after(1, () => this.describe(agent));
+    else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
   }
 
   private get isFabric(): boolean {

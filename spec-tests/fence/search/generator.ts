@@ -93,7 +93,7 @@ export class StepGenerator {
   /** A rolling upgrade, with one fault at a time: the releases keep their promises no further. */
   *upgrade(): Iterable<Step> {
     const { random, world } = this;
-    for (const host of random.shuffled(world.hosts.filter(({ software }) => software.isReleased))) {
+    for (const host of random.shuffled(world.hosts.filter(({ hasRelease }) => hasRelease))) {
       if (random.chance(0.6)) {
         yield step(random.pick([...FAILURES, 'stop']), random.pick([this.owner, random.pick(world.hosts)]), 'settle');
         // A released node would unfence itself beside its old copy.
@@ -241,6 +241,6 @@ export class StepGenerator {
 }
 
 /** The default wait is enough for a new ring, a device's vote and a fencing. */
-function step(action: Action, { id }: Host, wait: Step['wait'] = 10_000): Step {
+export function step(action: Action, { id }: Host, wait: Step['wait'] = 10_000): Step {
   return { action, node: id, wait };
 }

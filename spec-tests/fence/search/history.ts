@@ -13,20 +13,25 @@ export const RULES = [
 /** `reboot` and `off` are the actions of a power switch. `dual` switches two supplies off, and then on. */
 export const METHODS = ['reboot', 'dual', 'off', 'fabric', 'watchdog'] as const;
 export const MANAGERS = ['amf', 'rgmanager'] as const;
+/** These need the variant `whole`. spec-tests/whole/operator.ts describes them. */
+export const PRODUCT_ACTIONS = ['reload', 'push', 'deploy', 'add', 'remove', 'loss'] as const;
 /** steps.ts describes them. */
 export const ACTIONS = [
   ...['start', 'stop', 'drain', 'resume', 'upgrade', 'wipe', 'ack', 'unfence', 'heal', 'thaw'],
   ...['kill', 'power', 'hang', 'cut', 'split', 'blind', 'break', 'jam', 'outage', 'fence'],
+  ...PRODUCT_ACTIONS,
 ] as const;
 
 /**
  * - `init`: the timeouts and leases that `chorale init` gives a cluster, in place of shorter ones.
  * - `clean_start`: no startup fencing. It can cost a second copy, so only written histories have it.
  * - `voter`: node 1 runs no manager.
+ * - `whole`: whole daemons with clients, and the timeouts of `init`. See spec-tests/whole.
  */
-export const VARIANTS = ['init', 'clean_start', 'voter'] as const;
+export const VARIANTS = ['init', 'clean_start', 'voter', 'whole'] as const;
 
 export type Action = (typeof ACTIONS)[number];
+export type ProductAction = (typeof PRODUCT_ACTIONS)[number];
 
 export interface Setting {
   readonly rule: (typeof RULES)[number];
@@ -56,6 +61,10 @@ export interface History {
 
 export const SYNTAX =
   'RULE NODES METHOD MANAGER STOP_MS SEED [leases] [VARIANT] [COMMIT=NODE+NODE]: ACTION NODE WAIT_MS|settle, ...';
+
+export function isProductAction(action: Action): action is ProductAction {
+  return PRODUCT_ACTIONS.includes(action as ProductAction);
+}
 
 export function nodesOf({ size }: Pick<Setting, 'size'>): number[] {
   return Array.from({ length: size }, (_, at) => at + 1);

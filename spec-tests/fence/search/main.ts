@@ -1,4 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
+import { exploreWhole, wholeSettingOf } from '../../whole/generator.js';
 import { MIXED_RELEASES, settingOf } from './generator.js';
 import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory } from './history.js';
 import type { History } from './history.js';
@@ -12,6 +13,7 @@ interface Options {
   readonly only?: RegExp;
   readonly release?: string;
   readonly mixed: boolean;
+  readonly whole?: boolean;
   readonly shrink?: boolean;
   readonly log?: boolean;
 }
@@ -24,8 +26,9 @@ await new Command('search')
   .option('--only <pattern>', 'skip the seeds whose setting does not match', (text) => new RegExp(text))
   .option('--release <commit>', 'run the plugins of this release on all nodes')
   .option('--no-mixed', 'leave out mixed releases, which have to be built first')
+  .option('--whole', 'run whole daemons with clients and commands, instead of fencing alone')
   .option('--shrink', 'shorten each history that has a violation')
-  .option('--log', 'print the logs of the given histories')
+  .option('--log', 'print the logs of the given histories, or with --whole of all')
   .action(run)
   .parseAsync();
 
@@ -46,19 +49,23 @@ async function run(histories: readonly History[], options: Options): Promise<voi
 }
 
 async function* given(histories: readonly History[], { release, log }: Options): AsyncIterable<Outcome> {
-  const print = (line: string): void => {
-    if (log && !/ (debug|trace) /.test(line)) console.log(line);
-  };
   for (const { setting, steps } of histories)
-    yield await replay({ setting: release === undefined ? setting : onRelease(setting, release), steps }, print);
+    yield await replay({ setting: release === undefined ? setting : onRelease(setting, release), steps }, printer(log));
 }
 
-async function* random({ from, count, only, release, mixed }: Options): AsyncIterable<Outcome> {
+async function* random({ from, count, only, release, mixed, whole, log }: Options): AsyncIterable<Outcome> {
   for (let seed = from; seed < from + count; seed++) {
-    const setting = settingOf(seed, mixed ? MIXED_RELEASES : []);
+    const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? MIXED_RELEASES : []);
     if (only?.test(formatSetting(setting)) === false) continue;
-    yield await (release === undefined ? explore(setting) : exploreRelease(setting, release));
+    if (whole) yield await exploreWhole(setting, printer(log));
+    else yield await (release === undefined ? explore(setting) : exploreRelease(setting, release));
   }
+}
+
+function printer(isWanted = false): (line: string) => void {
+  return (line) => {
+    if (isWanted && !/ (debug|trace) /.test(line)) console.log(line);
+  };
 }
 
 function addHistory(text: string, earlier: readonly History[] = []): History[] {

@@ -4,12 +4,11 @@ import { onRelease, parseHistory } from './history.js';
 import type { History, Setting, Step } from './history.js';
 import type { Host } from './host.js';
 import { recover, settle } from './liveness.js';
+import { narrowWorld } from './narrow-world.js';
 import { Property } from './properties.js';
 import type { Violation } from './properties.js';
-import { softwareOf } from './software.js';
 import { perform, repairOf } from './steps.js';
-import { World } from './world.js';
-import type { Log } from './world.js';
+import type { Log, World } from './world.js';
 
 export interface Outcome {
   /** The steps up to the violation. */
@@ -43,13 +42,15 @@ export function exploreRelease(setting: Setting, commit: string): Promise<Outcom
   return play(onRelease(setting, commit), (world) => new StepGenerator(world).faults());
 }
 
-async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>, log?: Log): Promise<Outcome> {
-  const software = { current: await softwareOf(), released: await softwareOf(setting.released?.commit) };
-  const world = new World(setting, software, log);
+export async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>, log?: Log): Promise<Outcome> {
+  // Imported here, because the narrow search needs none of the daemon's parts.
+  const create = setting.variant === 'whole' ? (await import('../../whole/world.js')).wholeWorld : narrowWorld;
+  const world: World = await create(setting, log);
   const checker = (world.observer = new Checker(world));
   const steps: Step[] = [];
   let owner: number | undefined;
   try {
+    await world.setUp?.();
     await recover(world, checker);
     for (const step of stepsOf(world)) {
       if (checker.violation !== undefined) break;
@@ -63,6 +64,7 @@ async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>,
     }
     owner = world.copies[0]?.id;
     await finish(world, checker);
+    if (checker.violation === undefined) await world.verify?.();
   } catch (error) {
     world.note((error as Error).stack!);
     checker.violate(Property.NO_ERROR, (error as Error).message.split('\n')[0]);

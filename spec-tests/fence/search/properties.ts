@@ -15,6 +15,6 @@ export const Property = {
 } as const;
 
 export interface Violation {
-  readonly property: (typeof Property)[keyof typeof Property];
+  readonly property: string;
   readonly text: string;
 }

@@ -5,11 +5,14 @@ const MAX_BATCH = 100_000;
 
 /** A cluster whose promises settle once in a virtual millisecond, and without a turn of the event loop. */
 export class QuickCluster extends SimulatedCluster {
+  protected readonly batchMs: number = 1;
+
   override async run(milliseconds: number): Promise<void> {
     const { scheduler } = this.nodes.get(1)!.dependencies;
     const end = scheduler.now + milliseconds;
     for (await settlePromises(); scheduler.next <= end; await settlePromises()) {
-      const batchEnd = Math.min(end, scheduler.next + 1);
+      if (this.realWork.length > 0) await this.awaitRealWork();
+      const batchEnd = Math.min(end, scheduler.next + this.batchMs);
       for (let count = 0; scheduler.next <= batchEnd; count++) {
         if (count > MAX_BATCH) throw new Error('the nodes are in an endless loop');
         scheduler.step();

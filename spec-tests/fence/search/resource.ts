@@ -1,4 +1,5 @@
 import type { Clock } from 'chorale/sdk';
+import type { SimulatedProcess } from 'chorale/testing';
 import type { ResourceAgents } from '../../../plugins/rgmanager/node/types.js';
 import { AgentMachine } from '../../ais/amf/agent-machine.js';
 import { RESOURCE, amfFileOf } from './configuration.js';
@@ -8,6 +9,7 @@ import type { World } from './world.js';
 const ACTION_MS = 20;
 const FAILED = 1;
 const NOT_RUNNING = 7;
+const LSB_NOT_RUNNING = 3;
 
 /** A host's copy of the work, with its agent for each manager. Like a mount, it outlives the daemon. */
 export class Resource extends AgentMachine {
@@ -21,7 +23,10 @@ export class Resource extends AgentMachine {
   changes = 0;
   private isHalfStopped = false;
 
-  constructor(world: World, host: Host) {
+  constructor(
+    world: World,
+    private readonly host: Host,
+  ) {
     super(host.id, () => world.cluster, amfFileOf(world.setting));
     this.delayMs = (action) => (action === 'stop' && this.isActive ? world.setting.stopMs : ACTION_MS);
     this.fault = (action) => (action === 'stop' && this.isJammed ? FAILED : undefined);
@@ -32,7 +37,7 @@ export class Resource extends AgentMachine {
         this.changes++;
         this.isStopping = action === 'stop';
       }
-      host.after(this.delayMs(action), () => this.advance());
+      host.machine.after(this.delayMs(action), () => this.advance());
     };
   }
 
@@ -53,11 +58,7 @@ export class Resource extends AgentMachine {
   agents(clock: Clock): ResourceAgents {
     return {
       run: ({ action }, done) => {
-        this.began(action, RESOURCE);
-        if (action === 'start') {
-          this.active.add(RESOURCE);
-          this.activated(RESOURCE);
-        }
+        this.begin(action);
         let isKilled = false;
         const timer = clock.timer(() => done({ code: isKilled ? undefined : this.complete(action), text: '' }));
         timer.start(this.delayMs(action));
@@ -67,6 +68,25 @@ export class Resource extends AgentMachine {
         };
       },
     };
+  }
+
+  /** The installed program of a whole daemon: an OCF agent, which has `monitor`, or an init script, which has `status`. */
+  serve(agent: SimulatedProcess): void {
+    const [action] = agent.command.arguments!;
+    this.begin(action);
+    this.host.machine.after(this.delayMs(action), () => {
+      if (!agent.running) return;
+      const code = action === 'monitor' && !this.isActive ? NOT_RUNNING : this.complete(action);
+      agent.exit(action === 'status' && code === NOT_RUNNING ? LSB_NOT_RUNNING : code);
+    });
+  }
+
+  private begin(action: string): void {
+    this.began(action, RESOURCE);
+    if (action === 'start') {
+      this.active.add(RESOURCE);
+      this.activated(RESOURCE);
+    }
   }
 
   private complete(action: string): number {

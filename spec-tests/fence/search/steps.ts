@@ -1,12 +1,12 @@
 import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
 import { openFence } from '../../../plugins/fence/index.js';
 import type { FenceClient } from '../../../plugins/fence/index.js';
-import type { Action } from './history.js';
+import { type Action, type ProductAction, isProductAction } from './history.js';
 import type { Host } from './host.js';
 import type { World } from './world.js';
 
 /** Each does nothing where it does not apply, so any part of a history is a history. The operator never lies. */
-const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
+const STEPS: Record<Exclude<Action, ProductAction>, (host: Host, world: World) => unknown> = {
   start: (host) => host.start(),
   stop: (host) => host.stop(),
   drain: (host) => {
@@ -19,7 +19,7 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
     maintenanceOf(host.daemon!.node.host)!.resume(host.id, (refusal) => (host.isDrained = refusal !== undefined));
   },
   /** The next daemon has the plugins of this checkout. */
-  upgrade: (host, world) => (host.software = world.software.current),
+  upgrade: (host) => host.upgrade(),
   /** A host without a daemon is switched off, and gets an empty disk. */
   wipe: (host) => {
     // Only the start record can prove that a reboot has ended a failed stop, so the manual says to keep it.
@@ -81,6 +81,7 @@ const STEPS: Record<Action, (host: Host, world: World) => unknown> = {
 
 export function perform(world: World, action: Action, host: Host): void {
   world.note(`${action} ${host.id}`);
+  if (isProductAction(action)) return world.performOnProduct(action, host);
   world.observer.performing(action);
   STEPS[action](host, world);
   world.changed();

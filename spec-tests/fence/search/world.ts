@@ -1,19 +1,17 @@
 import type { Clock } from 'chorale/sdk';
 import { QuorumDevice } from '../../authority/quorum-device.js';
 import { QuorumDisk } from '../../authority/quorum-disk.js';
-import { ringParametersOf } from './configuration.js';
 import { FenceDevice } from './fence-device.js';
 import { nodesOf } from './history.js';
-import type { Action, Setting } from './history.js';
-import { Host } from './host.js';
-import { IdlePolls } from './idle-polls.js';
-import { QuickCluster } from './quick-cluster.js';
-import type { Software } from './software.js';
+import type { Action, ProductAction, Setting } from './history.js';
+import type { Host } from './host.js';
+import type { QuickCluster } from './quick-cluster.js';
 
 const DISK_STALE_CYCLES = 2;
 
 /** The events that can be seen from outside the daemons. */
 export interface Observer {
+  violate(property: string, text: string): void;
   /** A fault has begun or ended, or a daemon. */
   changed(): void;
   /** The resource has become active. */
@@ -32,36 +30,23 @@ export interface Observer {
 export type Log = (line: string) => void;
 
 /** The hosts of one history, with their network and their devices. */
-export class World {
-  readonly cluster: QuickCluster;
+export class World<H extends Host = Host> {
   readonly clock: Clock;
-  readonly hosts: readonly Host[];
-  readonly fenceDevice = new FenceDevice(this);
-  readonly polls = new IdlePolls(() => this.now);
+  readonly hosts: readonly H[];
+  readonly fenceDevice: FenceDevice = new FenceDevice(this);
   readonly arbiter: QuorumDevice | QuorumDisk | undefined;
   /** Set it before the first start. */
   observer!: Observer;
 
   constructor(
     readonly setting: Setting,
-    readonly software: { readonly current: Software; readonly released: Software },
-    private readonly log?: Log,
+    readonly cluster: QuickCluster,
+    private readonly log: Log | undefined,
+    hostOf: (world: World, id: number) => H,
   ) {
-    const { rule, size, seed, released } = setting;
-    const nodes = nodesOf(setting);
-    this.cluster = new QuickCluster({
-      nodes,
-      seed,
-      coreServices: false,
-      parameters: ringParametersOf(setting),
-      plugins: (id) => this.host(id).plugins(),
-      capabilities: (id) => this.host(id).capabilities(),
-      log: (line) => this.record(line),
-    });
-    this.clock = this.cluster.program(1).clock;
-    this.hosts = nodes.map(
-      (id) => new Host(this, id, released?.nodes.includes(id) ? software.released : software.current),
-    );
+    const { rule, size } = setting;
+    this.clock = cluster.program(1).clock;
+    this.hosts = nodesOf(setting).map((id) => hostOf(this, id));
     if (rule === 'disk') this.arbiter = new QuorumDisk(this.cluster, size - 1, DISK_STALE_CYCLES);
     if (rule === 'ffsplit' || rule === 'lms') this.arbiter = new QuorumDevice(this.cluster, size, rule, false);
   }
@@ -75,12 +60,12 @@ export class World {
     return this.hosts.filter(({ resource, isPortOpen }) => resource.isActive && isPortOpen);
   }
 
-  host(id: number): Host {
+  host(id: number): H {
     return this.hosts[id - 1];
   }
 
   note(text: string): void {
-    this.record(`${this.now.toFixed(1)} ======== ${text}`);
+    this.log?.(`${this.now.toFixed(1)} ======== ${text}`);
   }
 
   /** Applies the hosts' faults to the network. */
@@ -110,8 +95,13 @@ export class World {
     return this.hosts.map((host) => wordsOf(host).filter(Boolean).join(' ')).join(', ');
   }
 
-  private record(line: string): void {
-    this.polls.wake();
-    this.log?.(line);
+  performOnProduct(action: ProductAction, { id }: Host): void {
+    throw new Error(`"${action} ${id}" needs whole daemons: add "whole" to the setting`);
   }
+
+  /** Runs before the first step. */
+  setUp?(): Promise<void>;
+
+  /** Runs when all hosts are repaired. */
+  verify?(): Promise<void>;
 }

@@ -54,7 +54,7 @@ export const DRAINS_WITH_A_FAULT: Scenario = {
       await operator.outage(async () => {
         await fault(operator, host);
         if (!host.hasFailed) return;
-        if (memory.holders.every(({ isDrained }) => isDrained)) memory.excuseLoss();
+        if (memory.holders.every(({ id }) => cluster.host(id).daemon!.isDrained)) memory.excuseLoss();
         await cluster.sleep(random.uniform(0, 20_000));
         await operator.start(host.id);
       });

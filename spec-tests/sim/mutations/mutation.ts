@@ -115,6 +115,7 @@ export interface Mutation {
     | 'late-gateway'
     | 'ring-vote'
     | 'wide-list'
+    | 'whole'
     | 'events';
   /** With `procedures`: the key of its cell in spec-tests/procedures/simulated/known-faults.ts. */
   readonly fault?: string;

@@ -40,6 +40,7 @@ const SCENARIOS: Record<
   fence: async (seed) => (await import('./fence-run.js')).runFence(seed),
   'lone-start': async (seed) => (await import('../../fence/lone-start-run.js')).runLoneStart(seed),
   'fence-history': async (_seed, { history }) => (await import('../../fence/search/play.js')).runHistory(history!),
+  whole: async (seed) => (await import('../../whole/generator.js')).runWhole(seed),
   race: async (seed) => (await import('./fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('./watchdog-run.js')).runWatchdog(seed),
   'watchdog-quorum': async (seed) => (await import('../../fence/watchdog-quorum-run.js')).runWatchdogQuorum(seed),

@@ -3,6 +3,7 @@ import type { Capabilities } from '../../../../core/host/capabilities.js';
 import { HaState } from '../../../../plugins/amf/index.js';
 import { AmfMachine } from '../../../ais/amf/machine.js';
 import type { ComponentProgram } from '../../../ais/amf/machine.js';
+import type { ProcedureCluster } from '../cluster.js';
 import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
@@ -11,7 +12,7 @@ const CALLBACK_MS = 100;
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 /** An AMF application with one active and one standby component, which may run on any host. */
-export class ApplicationWorkload extends Workload {
+export class ApplicationWorkload extends Workload<ProcedureCluster> {
   private readonly components = new Map<ComponentProgram, Daemon>();
   private activeAt = 0;
   /** An upgrade cannot change how the old daemon stops. */

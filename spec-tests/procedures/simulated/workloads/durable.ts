@@ -1,7 +1,6 @@
 import type { Cluster, Hold } from '../../../../core/coordination/client/index.js';
-import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
-import { MAX_DELAY_MS, Workload } from './workload.js';
+import { MAX_DELAY_MS, Workload, type WorkloadNode } from './workload.js';
 
 /** A node writes at the first interval while anything changes, and at the second in between, to save CPU time. */
 const WRITE_INTERVAL_MS = 250;
@@ -18,7 +17,7 @@ interface Writer {
 
 /** Each host writes to the map, adds jobs to a work queue, and competes for one lock. */
 export class DurableWorkload extends Workload {
-  private readonly writers = new Map<Daemon, Writer>();
+  private readonly writers = new Map<WorkloadNode, Writer>();
   private readonly keys: string[] = [];
   private jobs = 0;
   private writes = 0;
@@ -26,18 +25,18 @@ export class DurableWorkload extends Workload {
   private situation = '';
   private changedAt = 0;
   private anyServedAt = 0;
-  private hold: (Hold & { readonly daemon: Daemon }) | undefined;
+  private hold: (Hold & { readonly daemon: WorkloadNode }) | undefined;
 
-  get holder(): Daemon | undefined {
+  get holder(): WorkloadNode | undefined {
     return this.hold?.signal.aborted === false ? this.hold.daemon : undefined;
   }
 
   /** Whether this node has acknowledged a write that began at that time or later. */
-  hasServed(daemon: Daemon, since = 0): boolean {
+  hasServed(daemon: WorkloadNode, since = 0): boolean {
     return (this.writers.get(daemon)?.servedAt ?? -1) >= since;
   }
 
-  begin(daemon: Daemon, client: Cluster): void {
+  begin(daemon: WorkloadNode, client: Cluster): void {
     const writer: Writer = { waitsSince: undefined, servedAt: -1 };
     this.writers.set(daemon, writer);
     void this.repeat(daemon, WRITE_INTERVAL_MS, async () => {
@@ -69,7 +68,7 @@ export class DurableWorkload extends Workload {
     }
   }
 
-  async verify({ id }: Daemon, client: Cluster, expected = [...this.keys]): Promise<void> {
+  async verify({ id }: WorkloadNode, client: Cluster, expected = [...this.keys]): Promise<void> {
     const { jobs } = this;
     const [entries, { ready }] = await Promise.all([
       client.map.list(expected.length === 1 ? expected[0]! : 'w/'),
@@ -92,7 +91,7 @@ export class DurableWorkload extends Workload {
     this.situation = situation;
   }
 
-  private async write({ id }: Daemon, client: Cluster, writer: Writer): Promise<void> {
+  private async write({ id }: WorkloadNode, client: Cluster, writer: Writer): Promise<void> {
     const [key, before, began] = [`w/${++this.writes}/`, this.revision, this.cluster.now];
     writer.waitsSince ??= this.outages.uptime;
     const { revision } = await client.map.set(key, 0);
@@ -104,7 +103,7 @@ export class DurableWorkload extends Workload {
     writer.servedAt = began;
   }
 
-  private async lead(daemon: Daemon, hold: Hold): Promise<void> {
+  private async lead(daemon: WorkloadNode, hold: Hold): Promise<void> {
     const { hold: last, cluster } = this;
     if (last !== undefined && (!last.signal.aborted || hold.token <= last.token))
       cluster.violate(

@@ -27,6 +27,7 @@ export class Workloads {
   ) {
     this.durable = new DurableWorkload(cluster, outages);
     this.memory = new MemoryWorkload(cluster, outages);
+    this.memory.hasBallast = cluster.setting.slow === 'checkpoint';
     this.timers = new TimerWorkload(cluster, outages);
     this.application = new ApplicationWorkload(cluster, outages);
   }

@@ -2,10 +2,9 @@ import { B_01_01 } from 'chorale/sdk';
 import type { SimulatedProgram } from '../../../../core/sim/program.js';
 import * as ckpt from '../../../../plugins/ckpt/index.js';
 import * as msg from '../../../../plugins/msg/index.js';
-import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
 import { BALLAST_BYTES } from '../slow-transfers.js';
-import { Workload } from './workload.js';
+import { Workload, type WorkloadNode } from './workload.js';
 
 const INTERVAL_MS = 5000;
 const HOUR = 3_600_000_000_000n;
@@ -28,23 +27,25 @@ const DATA = new Uint8Array(1);
 interface Objects {
   readonly name: string;
   /** The daemons that have shown all of it. */
-  readonly holders: Set<Daemon>;
-  creator?: Daemon;
+  readonly holders: Set<WorkloadNode>;
+  creator?: WorkloadNode;
   sections: number;
   messages: number;
 }
 
 /** Each host adds sections to a checkpoint and messages to a queue, and counts them. Both are only in memory. */
 export class MemoryWorkload extends Workload {
+  /** Whether the checkpoint is large enough for a transfer outside of the synchronization. */
+  hasBallast = false;
   private objects: Objects = { name: 'first', holders: new Set(), sections: 0, messages: 0 };
-  private readonly servedAt = new Map<Daemon, number>();
+  private readonly servedAt = new Map<WorkloadNode, number>();
   private sectionIds = 0;
 
-  get holders(): Daemon[] {
+  get holders(): WorkloadNode[] {
     return [...this.objects.holders].filter(({ isRunning }) => isRunning);
   }
 
-  hasServed(daemon: Daemon, since: number): boolean {
+  hasServed(daemon: WorkloadNode, since: number): boolean {
     return (this.servedAt.get(daemon) ?? -1) >= since;
   }
 
@@ -53,10 +54,10 @@ export class MemoryWorkload extends Workload {
     this.objects = { name: `after ${this.cluster.now}`, holders: new Set(), sections: 0, messages: 0 };
   }
 
-  begin(daemon: Daemon, program: SimulatedProgram): void {
+  begin(daemon: WorkloadNode, program: SimulatedProgram): void {
     let checkpoints: ckpt.Ckpt | undefined;
     let queues: msg.Msg | undefined;
-    void this.repeat(daemon, INTERVAL_MS, async () => {
+    const step = async (): Promise<void> => {
       checkpoints ??= await new ckpt.CkptLibrary(program).initialize({}, B_01_01);
       queues ??= await new msg.MsgLibrary(program).initialize({}, B_01_01);
       const { objects } = this;
@@ -71,14 +72,21 @@ export class MemoryWorkload extends Workload {
       });
       objects.holders.add(daemon);
       this.servedAt.set(daemon, began);
-    });
+    };
+    void this.repeat(daemon, INTERVAL_MS, () =>
+      step().catch((error: Error & { spec?: string }) => {
+        // With `require_quorum`, the handles of a node that was left out have ended.
+        if (/LIBRARY|BAD_HANDLE/.test(`${error.spec}`)) checkpoints = queues = undefined;
+        throw error;
+      }),
+    );
   }
 
-  private async create(objects: Objects, daemon: Daemon, checkpoints: ckpt.Ckpt, queues: msg.Msg): Promise<void> {
+  private async create(objects: Objects, daemon: WorkloadNode, checkpoints: ckpt.Ckpt, queues: msg.Msg): Promise<void> {
     if (objects.creator?.isRunning !== true) objects.creator = daemon;
     if (objects.creator !== daemon) return;
     const checkpoint = await checkpoints.checkpointOpen(objects.name, CHECKPOINT, ACCESS | ckpt.OpenFlags.CREATE, HOUR);
-    const ballast = this.cluster.setting.slow === 'checkpoint' ? new Uint8Array(CHECKPOINT_BYTES) : DATA;
+    const ballast = this.hasBallast ? new Uint8Array(CHECKPOINT_BYTES) : DATA;
     await checkpoint.sectionCreate({ sectionId: `${++this.sectionIds}` }, ballast);
     objects.sections++;
     await (await queues.queueOpen(objects.name, QUEUE, msg.OpenFlags.CREATE, HOUR)).close();

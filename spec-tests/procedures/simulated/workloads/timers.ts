@@ -1,4 +1,5 @@
 import type { Cluster } from '../../../../core/coordination/client/index.js';
+import type { ProcedureCluster } from '../cluster.js';
 import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
 import { TODAY } from '../release.js';
@@ -32,7 +33,7 @@ interface Deadline {
 }
 
 /** Timers of a defined service and keys with a TTL, which all hosts watch around their deadlines. */
-export class TimerWorkload extends Workload {
+export class TimerWorkload extends Workload<ProcedureCluster> {
   private readonly deadlines = new Set<Deadline>();
 
   async set(client: Cluster): Promise<void> {

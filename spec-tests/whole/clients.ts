@@ -1,0 +1,114 @@
+import { type Cluster, connect } from 'chorale';
+import type { Host } from '../fence/search/host.js';
+import type { World } from '../fence/search/world.js';
+import { Outages } from '../procedures/simulated/outages.js';
+import { DurableWorkload } from '../procedures/simulated/workloads/durable.js';
+import { MemoryWorkload } from '../procedures/simulated/workloads/memory.js';
+import type { WorkloadCluster, WorkloadNode } from '../procedures/simulated/workloads/workload.js';
+import { CheckpointWriters } from './checkpoint-writers.js';
+import { OrderedClients } from './ordered-clients.js';
+
+const CHECK_MS = 250;
+
+/** The programs on all hosts, with the checks of their promises. */
+export class Clients implements WorkloadCluster {
+  readonly outages: Outages;
+  readonly writers: CheckpointWriters;
+  commandCount = 0;
+  private readonly durable: DurableWorkload;
+  private readonly memory: MemoryWorkload;
+  private readonly ordered: OrderedClients;
+  /** By running daemon: its client, once that has connected. */
+  private readonly clients = new Map<WorkloadNode, Cluster | undefined>();
+
+  constructor(private readonly world: World) {
+    const outages = (this.outages = new Outages(world.cluster));
+    this.durable = new DurableWorkload(this, outages);
+    this.memory = new MemoryWorkload(this, outages);
+    this.memory.hasBallast = world.setting.seed % 4 < 2;
+    this.ordered = new OrderedClients(this, outages);
+    this.writers = new CheckpointWriters(this, outages);
+    const timer = world.clock.timer(() => {
+      timer.start(CHECK_MS);
+      this.durable.check();
+    });
+    timer.start(CHECK_MS);
+  }
+
+  get now(): number {
+    return this.world.now;
+  }
+
+  get daemons(): WorkloadNode[] {
+    return [...this.clients.keys()];
+  }
+
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => this.world.clock.timer(resolve).start(milliseconds));
+  }
+
+  note(text: string): void {
+    this.world.note(text);
+  }
+
+  violate(property: string, text: string): void {
+    this.world.observer.violate(property, text);
+  }
+
+  /** Starts the programs of a host whose daemon has started. They end with it. */
+  async begin(host: Host, ended: Promise<void>): Promise<void> {
+    const { cluster, hosts } = this.world;
+    const daemon = viewOf(host);
+    const program = cluster.program(host.id);
+    this.clients.set(daemon, undefined);
+    void ended.then(() => {
+      this.clients.delete(daemon);
+      program.kill();
+      // State in memory may be lost if restarted nodes can have quorum on their own.
+      if (2 * this.memory.holders.length <= hosts.length) this.memory.excuseLoss();
+    });
+    const client = await connect(program, { timeoutMs: Infinity }).catch(() => undefined);
+    if (client === undefined || !daemon.isRunning) return;
+    this.clients.set(daemon, client);
+    this.durable.begin(daemon, client);
+    this.ordered.begin(daemon, client);
+    this.memory.begin(daemon, program);
+    this.writers.begin(daemon, cluster.program(host.id));
+  }
+
+  /** The programs that have not been served since that time. */
+  unserved(since: number): string[] {
+    const { durable, memory, ordered, writers } = this;
+    return [
+      ...this.daemons.flatMap((daemon) => [
+        !durable.hasServed(daemon, since) && `the map on n${daemon.id}`,
+        !memory.hasServed(daemon, since) && `the checkpoint and the queue on n${daemon.id}`,
+        (ordered.servedAt.get(daemon) ?? -1) < since && `the deployed service on n${daemon.id}`,
+      ]),
+      durable.holder === undefined && 'the leader',
+      writers.writtenAt < since && "the checkpoint's lock",
+    ].flatMap((text) => text || []);
+  }
+
+  async verify(): Promise<void> {
+    await Promise.all([...this.clients].map(([daemon, client]) => this.durable.verify(daemon, client!)));
+  }
+}
+
+function viewOf(host: Host): WorkloadNode {
+  const daemon = host.daemon!;
+  return {
+    id: host.id,
+    node: daemon.node,
+    isLeaving: false,
+    get isRunning() {
+      return host.daemon === daemon;
+    },
+    get isStopping() {
+      return daemon.isStopping;
+    },
+    get durabilities() {
+      return [daemon.node.host.service('coordination')?.durability ?? []].flat();
+    },
+  };
+}

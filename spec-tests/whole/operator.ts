@@ -1,0 +1,150 @@
+import { AisLibrary, B_01_01 } from 'chorale/sdk';
+import type { MachineCluster } from '../../core/sim/configured/cluster.js';
+import { OpenAmf } from '../../plugins/amf/cli/open.js';
+import { addService } from '../../plugins/amf/cli/service.js';
+import { Document } from '../../plugins/amf/configuration/document.js';
+import { ALL_NODES } from '../../plugins/amf/configuration/short-forms.js';
+import type { AmfCallbacks } from '../../plugins/amf/index.js';
+import { Operations, SERVICE } from '../../plugins/amf/operations.js';
+import { CmanClient } from '../../plugins/cman/client.js';
+import { RESOURCE } from '../fence/search/configuration.js';
+import { edited } from './files.js';
+import { registers } from './ordered-clients.js';
+
+/** The application that comes and goes beside the checker's. */
+export const SECOND = 'b';
+
+/** Each command resolves when the daemon of that node has answered it. */
+export interface Operator {
+  /** Makes the checker's application and the defined service run. */
+  setUp(): Promise<void>;
+  /** `chorale reload`, with the same settings. */
+  reload(node: number): Promise<unknown>;
+  /** Gives all nodes a changed file. */
+  push(node: number): Promise<void>;
+  /** Replaces the code of the defined service. */
+  deploy(node: number): Promise<void>;
+  /** Adds the second application. */
+  add(node: number): Promise<void>;
+  remove(node: number): Promise<void>;
+  /** A daemon has exited. Returns whether the manual has a cause for that, and follows its remedy on the running nodes. */
+  remedyExit?(running: readonly number[]): boolean;
+}
+
+/** The operator of a cluster that `chorale init` has created. */
+export class ManagedOperator implements Operator {
+  constructor(private readonly cluster: MachineCluster) {}
+
+  async setUp(): Promise<void> {
+    const { cluster } = this;
+    await cluster.settled(this.deploy(1));
+    await cluster.settled(
+      cluster.daemon(1).push(edited(cluster.machine(1).configuration, (file) => addService(file, false))),
+    );
+    await cluster.formed(...cluster.nodeIds);
+    await cluster.settled(this.configure(1, RESOURCE, true));
+  }
+
+  reload(node: number): Promise<unknown> {
+    return this.cluster.daemon(node).reload();
+  }
+
+  /** Loads or unloads a service. */
+  push(node: number): Promise<void> {
+    const [text, section] = [this.cluster.machine(node).configuration, 'service {\nname: chorale/evt\n}\n'];
+    return this.cluster
+      .daemon(node)
+      .push(text.includes(section) ? text.replace(section, '') : text + section, { allowDown: true });
+  }
+
+  deploy(node: number): Promise<void> {
+    return this.cluster.daemon(node).deploy(registers());
+  }
+
+  add(node: number): Promise<void> {
+    return this.configure(node, SECOND, true);
+  }
+
+  remove(node: number): Promise<void> {
+    return this.configure(node, SECOND, false);
+  }
+
+  /** The requests of `chorale amf add` and `remove`, without their review of the agents. */
+  private async configure(node: number, name: string, isWanted: boolean): Promise<void> {
+    const library = new AisLibrary<AmfCallbacks, OpenAmf>(
+      { service: SERVICE.name, versions: [B_01_01], create: (session) => new OpenAmf(session, undefined) },
+      this.cluster.program(node),
+    );
+    const amf = await library.initialize({}, B_01_01);
+    const { text, file, version, hasQuorum, outdated } = await amf.perform(Operations.editable, {});
+    if (!hasQuorum || outdated !== undefined) throw new Error(outdated ?? 'this node has no quorum');
+    const [document, path] = [Document.of(text, file), ['applications', name]];
+    const application = {
+      nodes: ALL_NODES,
+      retry: true,
+      fenceOnStopFailure: true,
+      components: { [name]: { agent: `ocf:test:${name}` } },
+    };
+    if (document.has(path) !== isWanted) {
+      await amf.perform(Operations.configure, {
+        file: 'the stored configuration',
+        text: document.with(path, isWanted ? application : undefined).text,
+        base: version,
+        // A fault during its trial may rightly remove an application, so the checker's has none.
+        ...(isWanted && name === SECOND && { trial: { application: name, spared: [] } }),
+      });
+    }
+    amf.close();
+  }
+}
+
+/** The operator of a cluster.conf, who copies each version to all hosts, and then runs `cman_tool version -r`. */
+export class CmanOperator implements Operator {
+  private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
+  private version = 1;
+
+  constructor(private readonly cluster: MachineCluster) {}
+
+  async setUp(): Promise<void> {}
+
+  /** Under cman, one node's reload applies the next version on all. */
+  reload(node: number): Promise<unknown> {
+    this.copy((text) => text);
+    return this.cluster.daemon(node).reload();
+  }
+
+  async push(node: number, edit = (text: string) => text): Promise<void> {
+    const cman = new CmanClient(await this.cluster.program(node).connect('cman'));
+    this.copy(edit);
+    await cman.reload();
+  }
+
+  /** A cluster.conf allows no deployment, so this is `chorale plugin restart`. */
+  async deploy(node: number): Promise<void> {
+    this.cluster.node(node).host.restart('registers');
+  }
+
+  add(node: number): Promise<void> {
+    return this.push(node, (text) =>
+      text.replace(CmanOperator.SERVICE, '').replace('</rm>', `${CmanOperator.SERVICE}$&`),
+    );
+  }
+
+  remove(node: number): Promise<void> {
+    return this.push(node, (text) => text.replace(CmanOperator.SERVICE, ''));
+  }
+
+  /** After a reload has failed, a node that starts has a newer version than the cluster, and may not join before that has reloaded. */
+  remedyExit(running: readonly number[]): boolean {
+    const daemons = running.map((node) => this.cluster.daemon(node));
+    const behind = daemons.filter(({ config }) => config.totem.configVersion < this.version);
+    for (const daemon of behind) daemon.reload().catch(() => undefined);
+    return behind.length > 0;
+  }
+
+  private copy(edit: (text: string) => string): void {
+    const { cluster } = this;
+    const text = edit(cluster.machine(1).configuration).replace(/(?<=config_version=")\d+/, `${++this.version}`);
+    for (const node of cluster.nodeIds) cluster.machine(node).configuration = text;
+  }
+}

@@ -1,0 +1,175 @@
+import type { SimulatedProcess } from 'chorale/testing';
+import { messageOf } from '../../core/base/errors.js';
+import { type MachineCluster, configure } from '../../core/sim/configured/cluster.js';
+import { RESOURCE } from '../fence/search/configuration.js';
+import type { ProductAction, Setting } from '../fence/search/history.js';
+import { Host } from '../fence/search/host.js';
+import { Property as Fencing } from '../fence/search/properties.js';
+import { QuickCluster } from '../fence/search/quick-cluster.js';
+import { type Log, World } from '../fence/search/world.js';
+import { unequalDistances } from '../sim/mutations/cluster-run.js';
+import { Clients } from './clients.js';
+import { fileOf } from './configuration.js';
+import { CmanOperator, ManagedOperator, type Operator, SECOND } from './operator.js';
+import { registers } from './ordered-clients.js';
+import { Property } from './properties.js';
+
+const POLL_MS = 250;
+const SERVICE_MS = 120_000;
+const LOSS_MS = 6000;
+const AGENT_MS = 200;
+
+/** Promises settle before any time passes, because a late client would hide a wrong order. */
+class ExactCluster extends QuickCluster {
+  protected override readonly batchMs = 0;
+}
+
+export async function wholeWorld(setting: Setting, log?: Log): Promise<WholeWorld> {
+  const { seed, manager } = setting;
+  const cluster = await configure(ExactCluster, fileOf(setting), {
+    seed,
+    directory: '/etc/cluster',
+    ...(seed % 3 !== 0 && unequalDistances(seed)),
+    ...(manager === 'rgmanager' && { plugins: () => [registers()] }),
+    ...(log && { log }),
+  });
+  return new WholeWorld(setting, cluster, log);
+}
+
+/** The fence search's world with whole daemons, their clients, and an operator. */
+export class WholeWorld extends World<WholeHost> {
+  declare readonly cluster: MachineCluster & QuickCluster;
+  readonly clients: Clients = new Clients(this);
+  private readonly operator: Operator;
+  /** The commands that have not been answered. */
+  private readonly commands = new Set<{ readonly name: string }>();
+
+  constructor(setting: Setting, cluster: MachineCluster & QuickCluster, log: Log | undefined) {
+    super(setting, cluster, log, (world, id) => new WholeHost(world as WholeWorld, id));
+    this.operator = setting.manager === 'amf' ? new ManagedOperator(cluster) : new CmanOperator(cluster);
+  }
+
+  override setUp(): Promise<void> {
+    return this.clients.outages.during(async () => {
+      for (const host of this.hosts) host.start();
+      await this.cluster.formed(...this.cluster.nodeIds);
+      await this.operator.setUp();
+      await this.awaitService();
+    });
+  }
+
+  /** From the first fault or stop on, only safety is promised to the clients, until all hosts are repaired. */
+  override changed(): void {
+    super.changed();
+    if (this.hosts.some((host) => !host.isRunning || host.isImpaired || host.daemon!.isStopping)) this.beginOutage();
+  }
+
+  override performOnProduct(action: ProductAction, host: Host): void {
+    if (action === 'loss') return this.losePackets();
+    if (!host.takesCommands) return;
+    const { clients, commands } = this;
+    const command = { name: `${action} ${host.id}` };
+    const [number, wasAlone] = [++clients.commandCount, commands.size === 0];
+    commands.add(command);
+    void this.operator[action](host.id)
+      .catch((error: unknown) => {
+        const text = `${command.name} fails: ${messageOf(error)}`;
+        this.note(text);
+        const isUndisturbed = wasAlone && number === clients.commandCount && !clients.outages.isOngoing;
+        // The command repeats a request that gets this answer.
+        if (isUndisturbed && Object(error).spec !== 'SA_AIS_ERR_TRY_AGAIN') clients.violate(Property.COMMANDS, text);
+      })
+      .finally(() => commands.delete(command));
+  }
+
+  daemonExited(host: Host): void {
+    this.observer.performing('kill');
+    host.kill();
+    if (this.operator.remedyExit?.(this.hosts.flatMap(({ id, daemon }) => (daemon ? id : []))) !== true)
+      this.clients.violate(Property.STAYS_UP, `the daemon of n${host.id} has ended`);
+  }
+
+  override async verify(): Promise<void> {
+    if (await this.awaitService()) await this.cluster.settled(this.clients.verify());
+  }
+
+  private async awaitService(): Promise<boolean> {
+    for (const since = this.now; ; await this.cluster.run(POLL_MS)) {
+      const files = new Set(this.hosts.map(({ machine }) => machine.configuration));
+      const missing = [
+        ...this.clients.unserved(since),
+        ...[...this.commands].map(({ name }) => `the answer to "${name}"`),
+        ...(files.size > 1 ? ['one file'] : []),
+        ...this.hosts.flatMap(({ id, daemon }) =>
+          (daemon?.node.host.services ?? []).flatMap(({ name, running }) => (running ? [] : `${name} on n${id}`)),
+        ),
+      ];
+      if (missing.length === 0) return true;
+      if (this.now - since < SERVICE_MS) continue;
+      this.clients.violate(Property.SERVES, `it lacks ${missing.join(', ')}`);
+      return false;
+    }
+  }
+
+  private losePackets(): void {
+    this.beginOutage();
+    this.cluster.lose(0.01);
+    this.clock.timer(() => this.cluster.lose(0)).start(LOSS_MS);
+  }
+
+  private beginOutage(): void {
+    const { outages } = this.clients;
+    if (!outages.isOngoing) void outages.during(() => new Promise(() => undefined));
+  }
+}
+
+/** A host whose daemon boots from its file, and runs installed agents through the process helper. */
+class WholeHost extends Host {
+  private hasSecond = false;
+  private isStarting = false;
+
+  constructor(
+    protected override readonly world: WholeWorld,
+    id: number,
+  ) {
+    super(world, id, world.cluster.machine(id));
+    this.machine.install('/usr/sbin/fence_switch', (agent) => world.fenceDevice.serve(this, agent));
+    this.machine.install(RESOURCE, (agent) => this.resource.serve(agent));
+    this.machine.install(SECOND, (agent) => this.serveSecond(agent));
+  }
+
+  override powerOff(): void {
+    super.powerOff();
+    this.hasSecond = false;
+  }
+
+  protected startDaemon(): void {
+    if (this.isStarting) return;
+    this.isStarting = true;
+    this.runDaemon().catch((error: unknown) => this.world.clients.violate(Fencing.NO_ERROR, messageOf(error)));
+  }
+
+  private async runDaemon(): Promise<void> {
+    const { cluster, clients } = this.world;
+    await cluster.start(this.id);
+    this.isStarting = false;
+    this.daemonStarted();
+    const [daemon, { ended }] = [this.daemon!, cluster.daemon(this.id)];
+    await Promise.all([clients.begin(this, ended), ended]);
+    if (this.daemon !== daemon || daemon.isStopping) return;
+    this.world.daemonExited(this);
+  }
+
+  private serveSecond(agent: SimulatedProcess): void {
+    const { hosts, clients } = this.world;
+    const [action] = agent.command.arguments!;
+    if (action === 'start' || action === 'stop') clients.note(`the agent of ${SECOND} on n${this.id} runs "${action}"`);
+    this.hasSecond ||= action === 'start';
+    const copies = hosts.filter((host) => host.hasSecond && host.isPortOpen).map(({ id }) => `n${id}`);
+    if (copies.length > 1) clients.violate(Fencing.ONE_COPY, `${SECOND} runs on ${copies.join(' and ')}`);
+    this.machine.after(AGENT_MS, () => {
+      if (action === 'stop' && agent.running) this.hasSecond = false;
+      agent.exit(this.hasSecond ? 0 : ({ monitor: 7, status: 3 }[action] ?? 0));
+    });
+  }
+}
