@@ -1,5 +1,5 @@
 // @simulation
-// @minutes 44
+// @minutes 55
 // @parts 6
 import { RUN_SEED } from '../support/effort.js';
 import { testCells } from './simulated/cell-tests.js';

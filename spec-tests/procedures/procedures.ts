@@ -1,4 +1,4 @@
-import { PREVIOUS_RELEASE, commitOf } from '../released/releases.js';
+import { commitOf, upgradeSources } from '../released/releases.js';
 import type { Operator } from './operator.js';
 
 export interface Procedure {
@@ -129,13 +129,15 @@ export const PROCEDURES: readonly Procedure[] = [
         await operator.recover(hosts.at(-1)!);
       }),
   },
-  {
-    name: 'upgrade from the previous release',
-    beginsWith: PREVIOUS_RELEASE.commit,
-    async run(operator) {
-      for (const host of operator.hosts) await drainAndRestart(operator, host, () => operator.install(host));
-    },
-  },
+  ...upgradeSources('0.4.0')
+    .filter(({ version }) => version !== '0.4.0')
+    .map(({ version, commit }): Procedure => ({
+      name: `upgrade from ${version}`,
+      beginsWith: commit,
+      async run(operator) {
+        for (const host of operator.hosts) await drainAndRestart(operator, host, () => operator.install(host));
+      },
+    })),
 ];
 
 /** False if the others need this host for quorum, in which case the command must refuse. */

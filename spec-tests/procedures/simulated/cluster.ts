@@ -20,6 +20,8 @@ export interface Setting {
   /** The state whose catch-up takes 30 s. Only one is slow, because a wait for it would hide a missing wait for the other. */
   readonly slow: 'map' | 'checkpoint';
   readonly hasFencing: boolean;
+  /** The file has the leases and the `ais` section that `chorale init` writes. */
+  readonly isAsInit: boolean;
   readonly seed: number;
 }
 
@@ -51,10 +53,10 @@ export class ProcedureCluster extends SimulatedCluster {
     release: Release,
   ) {
     super({ nodes: range(1, hostCount), seed: setting.seed, capabilities: () => ({}) });
-    const { rule, size, hasFencing, seed } = setting;
+    const { rule, size, seed } = setting;
     this.random = new Random(seed, 'procedure');
     this.hosts = range(1, hostCount).map((id) => new Host(id, release));
-    for (const host of this.hosts.slice(0, size)) host.file = configurationOf(rule, size, hasFencing);
+    for (const host of this.hosts.slice(0, size)) host.file = configurationOf(setting);
     if (rule.device === 'disk') this.device = new QuorumDisk(this, size - 1, 2);
     else if (rule.device) this.device = new QuorumDevice(this, size, rule.device, false);
   }

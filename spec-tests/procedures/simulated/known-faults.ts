@@ -9,7 +9,11 @@ export function cellOf(scenario: string, size: number, rule: string, options: Pa
   return {
     scenario: [...SCENARIOS, DRAINS_WITH_A_FAULT].find(({ name }) => name === scenario)!,
     rule: RULES.find(({ name }) => name === rule)!,
-    ...{ size, slow: 'map', hasFencing: false, seed: 1 },
+    size,
+    slow: 'map',
+    hasFencing: false,
+    isAsInit: false,
+    seed: 1,
     ...options,
   };
 }

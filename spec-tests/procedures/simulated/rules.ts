@@ -1,7 +1,10 @@
 import { sum } from '../../../core/base/sum.js';
+import { ConfigText } from '../../../core/config/config-text.js';
+import { initialConfig } from '../../../core/management/cli/initial-config.js';
 import { simulatedAddress } from '../../../core/sim/core-services.js';
 import { DEVICE_TIMEOUT_MS } from '../../authority/quorum-device.js';
 import { range } from '../../support/effort.js';
+import type { Setting } from './cluster.js';
 
 export interface Rule {
   readonly name: string;
@@ -28,6 +31,7 @@ function device(algorithm: string, ...lines: string[]): string[] {
   return [section('device', 'model: net', ...lines, ...timeouts, net)];
 }
 
+const INIT = new ConfigText(Buffer.from(initialConfig('procedures', 'n1', [simulatedAddress(1)])), 'the file of init');
 const ALL = range(1, 5);
 const SEVERAL = range(2, 4);
 const LAST_MAN = ['last_man_standing: 1', 'wait_for_all: 1'];
@@ -84,7 +88,7 @@ export const fenceMethodOf = (host: number): string =>
   section('node', `name: n${host}`, section('method', 'name: power', section('device', 'name: pdu', `port: ${host}`)));
 
 /** The corosync.conf of the first hosts. Its timeouts are the defaults, or the least that a quorum disk accepts. */
-export function configurationOf(rule: Rule, size: number, hasFencing: boolean): string {
+export function configurationOf({ rule, size, hasFencing, isAsInit }: Setting): string {
   const hosts = range(1, size);
   const listed = (host: number): string =>
     section(
@@ -105,7 +109,9 @@ export function configurationOf(rule: Rule, size: number, hasFencing: boolean): 
       'transport: udpu',
       'config_version: 1',
       `token: ${tokenMs}`,
+      ...(isAsInit ? [`host_timeout: ${INIT.get('totem.host_timeout')}`] : []),
     ),
+    ...(isAsInit ? [section('ais', `require_quorum: ${INIT.get('ais.require_quorum')}`)] : []),
     section('nodelist', ...hosts.map(listed)),
     section('quorum', ...(isManaged ? ['provider: corosync_votequorum'] : []), ...(rule.lines?.(size) ?? [])),
     ...(isManaged ? [section('system', 'manage_config: yes')] : []),

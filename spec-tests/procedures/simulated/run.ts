@@ -21,22 +21,23 @@ export interface Cell extends Setting {
   readonly scenario: Scenario;
 }
 
-/** A scenario under every rule and size. In any four seeds from a multiple of four, each cell has both slow states with and without fencing. */
+/** A scenario under every rule and size. Any eight seeds in a row give each cell all combinations of its three choices. */
 export function cellsOf(scenario: Scenario, seed: number): Cell[] {
   const { name, minimumHosts = 1, isManaged, suits = () => true } = scenario;
   return RULES.filter(({ provider }) => !isManaged || provider === undefined).flatMap((rule) =>
     rule.sizes
       .filter((size) => size >= minimumHosts && suits(rule, size))
       .map((size) => {
-        const variant = seed + new Random(size, `${name} ${rule.name}`).below(4);
+        const variant = seed + new Random(size, `${name} ${rule.name}`).below(8);
         const hasFencing = rule.name === 'two_node' || (rule.provider !== 'none' && variant % 4 < 2);
-        return { scenario, rule, size, seed, hasFencing, slow: variant % 2 === 0 ? 'map' : 'checkpoint' };
+        const isAsInit = rule.provider !== 'none' && variant % 8 < 4;
+        return { scenario, rule, size, seed, hasFencing, isAsInit, slow: variant % 2 === 0 ? 'map' : 'checkpoint' };
       }),
   );
 }
 
-export function titleOf({ scenario, rule, size, slow, hasFencing, seed }: Cell): string {
-  return `${scenario.name}: ${size} with ${rule.name}, slow ${slow}, ${hasFencing ? '' : 'no '}fencing, seed ${seed}`;
+export function titleOf({ scenario, rule, size, slow, hasFencing, isAsInit, seed }: Cell): string {
+  return `${scenario.name}: ${size} with ${rule.name}, slow ${slow}, ${hasFencing ? '' : 'no '}fencing, ${isAsInit ? 'as init, ' : ''}seed ${seed}`;
 }
 
 /** A run goes on after a violation, so that a delay does not hide the loss that follows it. */
