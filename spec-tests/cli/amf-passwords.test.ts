@@ -36,7 +36,7 @@ describe('AMF and the passwords in corosync.conf', function () {
     cluster.configure(1, [`key: ${KEY}`]);
     appendFileSync(cluster.configFile(1), SECTIONS);
     await cluster.formed();
-    await eventually('the application', async () => /active shop/.test(await output('amf', '--all')));
+    await eventually('the application', async () => /active shop/.test(await output('amf')));
   });
   after(() => cluster.close());
 

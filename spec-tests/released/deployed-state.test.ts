@@ -76,10 +76,10 @@ for (const { commit, hasKeptResults, hasEffects } of RELEASES.filter(({ hasDeplo
       await chorale('service', 'rollback', 'deployed');
       expect(await client.call('deployed', 'get')).to.equal('previous grün');
       await eventually('the first application', async () =>
-        (await cluster.command(1, 'amf', '--all')).stdout.includes('active first'),
+        (await cluster.command(1, 'amf')).stdout.includes('active first'),
       );
-      expect(await chorale('amf', '--all')).to.match(/^second locked$/m);
-      if (hasEffects) expect(await chorale('amf', '--all')).to.include('third is running nowhere: it is frozen');
+      expect(await chorale('amf')).to.match(/^second locked$/m);
+      if (hasEffects) expect(await chorale('amf')).to.include('third is running nowhere: it is frozen');
       expect((await cluster.command(1, 'fence', 'status')).stdout).to.match(/^n1 +member/m);
     }
 

@@ -6,7 +6,7 @@ import { AdminOperation } from '../index.js';
 import type { AmfTree } from '../index.js';
 import { Operations } from '../operations.js';
 import { notStored } from './edit.js';
-import { entityOf, pathOf, shortOf } from './names.js';
+import { entityOf, shortOf } from './names.js';
 import { openAmf, retried } from './open.js';
 import type { OpenAmf } from './open.js';
 import { assertStopped, stateOf, unitsOf } from './outcome.js';
@@ -80,7 +80,7 @@ async function administer(
         (state) => (delay = `AMF is still carrying it out (${state}): see "chorale amf"`),
       );
       const rows = isBrief ? summaryLines(applicationsOf(await amf.tree(), name), io.style) : [];
-      done(io, json, [...rows, `${isBrief ? pathOf(name) : name} ${result}`].join('\n'), { name });
+      done(io, json, [...rows, `${name} ${result}`].join('\n'), { name });
     });
   } catch (error) {
     // The general text of a timeout blames the ring, but here the daemon has answered.

@@ -73,11 +73,10 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
     amf
       .command('status', { isDefault: true })
       .summary('the state of each application (the default)')
-      .description("Shows each application's state, its node, since when, and why.")
-      .option('--all', 'also show the service units (SU) and service instances (SI) of every application'),
-  ).action(async (options: JsonOption & { readonly all?: true }) => {
+      .description("Shows each application's state, its node, since when, and why; then its service units (SU) and service instances (SI)."),
+  ).action(async (json: JsonOption) => {
     const tree = await withService(daemon(), openAmf, (amf) => amf.tree());
-    show(io, options, tree, () => treeLines(tree, io.style, options.all).join('\n'));
+    show(io, json, tree, () => treeLines(tree, io.style).join('\n'));
   });
   withJson(amf.command('watch'), 'one JSON object a change')
     .summary('live status, or each change as it happens')

@@ -2,32 +2,30 @@ import { printable, tableLines } from 'chorale/sdk/cli';
 import type { Style } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import { shortOf } from './names.js';
-import { isPlain, summaryLines } from './summary-lines.js';
+import { summaryLines } from './summary-lines.js';
 
 type Application = AmfTree['applications'][number];
 type Unit = Application['groups'][number]['units'][number];
 type Instance = Application['instances'][number];
 
-/** Formats the AMF tree for a terminal, highlighting abnormal states. `all` adds the SUs and SIs of plain applications. */
+/** Formats the AMF tree for a terminal, with a row for each application first. Scripts read the tables of SUs and SIs that follow. */
 export function treeLines(
   { applications = [], nodes = [], leftovers = [], started }: Partial<AmfTree>,
   style: Style,
-  all = false,
 ): string[] {
   if (applications.length === 0) {
     return ['AMF has no applications: add one with "chorale amf add", or give a file with "chorale amf load FILE"'];
   }
   const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
   const locked = nodes.filter(({ admin }) => admin !== 'UNLOCKED').map(({ name }) => shortOf(name));
-  const isBrief = (one: Application): boolean => !all && isPlain(one) && !hasLockedUnit(one);
   const waits = started
     ? []
-    : [style.yellow('applications start when all nodes have joined, or the startup timeout expires')];
+    : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
   return [
     ...(down.length === nodes.length && leftovers.length === 0
       ? [
           style.red(
-            'nothing runs: the nodes wait for quorum, fencing or an absent node, or are drained, see "chorale status"',
+            'nothing runs: the nodes wait for quorum or fencing, or are drained, see "chorale status"',
           ),
         ]
       : []),
@@ -43,21 +41,8 @@ export function treeLines(
     ),
     ...waits,
     ...summaryLines(applications, style),
-    ...hintLines(applications.filter(isBrief), style),
-    ...applications.flatMap((one) => (isBrief(one) ? [] : ['', ...applicationLines(one, style)])),
+    ...applications.flatMap((one) => ['', ...applicationLines(one, style)]),
   ];
-}
-
-/** It counts the assignment states, because scripts wait for the words "fully assigned". */
-function hintLines(brief: readonly Application[], style: Style): string[] {
-  const states = brief.flatMap(({ instances }) => instances.map(({ assignment }) => wordsOf(assignment)));
-  const counts = [...new Set(states)].map((state) => `${states.filter((one) => one === state).length} ${state}`);
-  return counts.length === 0 ? [] : [style.dim(`${counts.join(', ')}; chorale amf --all shows more`)];
-}
-
-/** An operator has locked a single SU, which the application's row cannot show. */
-function hasLockedUnit({ groups }: Application): boolean {
-  return groups.some(({ units }) => units.some(({ admin }) => admin !== 'UNLOCKED'));
 }
 
 function applicationLines({ name, admin, groups, instances, summary }: Application, style: Style): string[] {
