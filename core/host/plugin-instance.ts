@@ -243,6 +243,7 @@ function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, 
   return {
     rules,
     runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
+    markExit: capabilities?.['markExit']?.(user) as ClusterView['markExit'],
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {

@@ -5,6 +5,7 @@
  */
 
 export type { RecordDisk, RecordRequest, RecordResult, StoredRecord } from '../base/record-disk.js';
+export { AbsenceRecord } from '../supervision/absence-record.js';
 export { CarrierWatch } from '../supervision/carrier.js';
 export type { CarrierReport, Reachable } from '../supervision/carrier.js';
 export { countFailure, faultOn, forgetFault, noteInability, noteSuccess, penaltyOf } from '../supervision/faults.js';

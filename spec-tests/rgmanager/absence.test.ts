@@ -52,6 +52,34 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     await world.reaches('web', 'started', 2);
   });
 
+  it('waits after its daemon was killed, although fencing has then rebooted it', async () => {
+    const world = await started([service('web')], PAIR);
+    world.killDaemon(2);
+    await world.cluster.run(10_000);
+    await world.request('disable', 'web');
+    for (const nodeId of world.ids) world.powerOff(nodeId);
+    await startsNothing(world);
+  });
+
+  it('does not wait if it was killed as the last node', async () => {
+    const world = await started([service('web')], PAIR);
+    await world.shutDown(1);
+    await world.settle();
+    world.killDaemon(2);
+    world.powerOff(2);
+    world.start(2);
+    await world.reaches('web', 'started', 2);
+  });
+
+  for (const [ending, record] of [['shutDown', 'present'], ['powerOff', 'absent']] as const)
+    it(`counts as ${record} if the ${ending} of all others has cost it its quorum`, async () => {
+      const world = await started([service('web')], { ...PAIR, nodes: 3, quorum: {} });
+      for (const nodeId of [3, 2]) await world[ending](nodeId);
+      await world.cluster.run(10_000);
+      await world.shutDown(1);
+      expect(new TextDecoder().decode(world.cluster.disk(1).read('rgmanager.node1.absence')).trim()).to.equal(record);
+    });
+
   it('starts alone after a power cut of both, once it has rejoined', async () => {
     const world = await started([service('web')], PAIR);
     await world.shutDown(2);

@@ -13,6 +13,7 @@ import { fullNameOf } from '../../plugins/rgmanager/types.js';
 import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
+import { ExitMarks } from '../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../sim/mutations/cluster-run.js';
 import { verifiedAgents } from './verified-agents.js';
@@ -112,6 +113,7 @@ export class ManagerCluster {
   readonly presumed = new Set<number>();
   /** The nodes that have asked to reboot. */
   readonly reboots: number[] = [];
+  private readonly exitMarks: ExitMarks = new ExitMarks((nodeId) => this.cluster.disk(nodeId));
   private readonly documents = new Map<number, string>();
   private readonly followers = new Map<number, (() => void)[]>();
   /** By node: the resources whose delegated start has not completed, with the time at which it does. */
@@ -218,11 +220,13 @@ export class ManagerCluster {
   }
 
   killDaemon(nodeId: number): void {
-    if (this.up.delete(nodeId)) this.cluster.crash(nodeId);
+    if (!this.up.delete(nodeId)) return;
+    this.cluster.crash(nodeId);
+    this.exitMarks.set(nodeId);
   }
 
   powerOff(nodeId: number): void {
-    this.killDaemon(nodeId);
+    if (this.up.delete(nodeId)) this.cluster.crash(nodeId);
     this.resources.get(nodeId)!.clear();
     this.delegated.delete(nodeId);
     if (this.options.keepsBootId !== true) recordsOf(this.cluster.disk(nodeId)).reboot();
@@ -231,6 +235,7 @@ export class ManagerCluster {
   async shutDown(nodeId: number): Promise<void> {
     await this.cluster.settled(this.cluster.node(nodeId).host.prepareStop());
     await this.cluster.leave(nodeId);
+    this.exitMarks.set(nodeId);
     this.up.delete(nodeId);
   }
 
@@ -315,6 +320,7 @@ export class ManagerCluster {
     this.followers.set(nodeId, followers);
     return {
       files: () => ({ configuration: '/etc/cluster.conf', read: () => undefined, variable: () => undefined }),
+      markExit: this.exitMarks.capabilityOf(nodeId),
       machine: () => ({ userId: () => 0, processName: () => '' }),
       sockets: () => ({ listen: () => ({ write() {}, end() {}, close() {} }) }),
       power: () => ({ restartMachine: () => void this.reboots.push(nodeId) }),

@@ -6,6 +6,7 @@ import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
+import { exitMarks } from '../capabilities/exit-marks.js';
 import { localRecordDisks } from '../capabilities/record-disks.js';
 import { localDisks } from '../capabilities/service-disks.js';
 import { LocalMachine } from '../machine/local-machine.js';
@@ -78,7 +79,7 @@ export const capabilitiesPart = definePart(
     if (usesStateDir && daemon.configured.some(({ request }) => manageConfig || request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);
     return {
-      capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk, recordDisk },
+      capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk, recordDisk, ...(usesStateDir && { markExit: exitMarks(stateDir, helper) }) },
     };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),

@@ -1,9 +1,9 @@
+import { AbsenceRecord } from 'chorale/sdk/agents';
 import type { Availability, PluginContext, Timer } from 'chorale/sdk/engine';
-import { attempt } from 'chorale/sdk/library';
 
 const POLL_MS = 100;
-const PRESENT = 'present\n';
-const ABSENT = 'absent\n';
+/** No event reports a new quorum device, with which the record needs an exit mark. */
+const RULES_MS = 2000;
 
 interface Dependencies {
   availability(): Availability;
@@ -14,14 +14,11 @@ interface Dependencies {
 }
 
 /**
- * Remembers on disk that the cluster may have gone on without this node: it stopped while another member kept running, or it had lost
- * quorum when it ended. The record lasts until the store serves on this node again.
- *
- * A node that crashes as a quorate member has no record. It cannot tell its own crash from a power cut of all nodes, after which one
- * node has to start the applications alone.
+ * Tells whether the cluster may have gone on without this node: its daemon stopped or died while another member kept running, or it
+ * had lost quorum when it ended. The record lasts until the store serves on this node again.
  */
 export class Absence {
-  private readonly key: string;
+  private readonly record: AbsenceRecord;
   private readonly timer: Timer;
   /** Undefined if releases up to 0.6.0, which keep no record, were the last to use the store. */
   private recorded: boolean | undefined;
@@ -31,7 +28,7 @@ export class Absence {
     private readonly context: PluginContext,
     private readonly dependencies: Dependencies,
   ) {
-    this.key = `node${context.nodeId}.absence`;
+    this.record = new AbsenceRecord(context);
     this.timer = context.clock.timer(() => this.review());
   }
 
@@ -51,34 +48,28 @@ export class Absence {
     }
     // Nodes that stop together end each other's quorum, although none of them goes on.
     const isStopping = context.cluster?.runningMembers?.()?.includes(context.nodeId) === false;
-    if (this.phase === 'member' && !isStopping) this.record(!context.quorum.quorate);
+    if (this.phase !== 'member' || isStopping) return;
+    if (context.cluster?.markExit !== undefined) this.timer.start(RULES_MS);
+    if (context.quorum.quorate) this.record.markPresent(this.othersStay);
+    else this.record.markAbsent();
   }
 
   /** The store is about to stop on this node. */
   leave(): void {
-    const { cluster, nodeId } = this.context;
-    const othersStay = cluster?.runningMembers?.()?.some((node) => node !== nodeId) === true;
     // The members of a ring that waits for an absent node store no change either.
-    if (!othersStay || this.dependencies.availability().awaitsChanges) return;
+    if (!this.othersStay || this.dependencies.availability().awaitsChanges) return this.record.markLast();
     this.phase = 'left';
-    this.record(true);
+    this.record.markAbsent();
+  }
+
+  private get othersStay(): boolean {
+    const { cluster, nodeId } = this.context;
+    return cluster?.runningMembers?.()?.some((node) => node !== nodeId) === true;
   }
 
   private read(): void {
     if (this.phase !== 'unread') return;
     this.phase = 'returning';
-    try {
-      const bytes = this.context.store.load(this.key);
-      this.recorded = bytes && new TextDecoder().decode(bytes) !== PRESENT;
-    } catch {
-      this.recorded = true;
-    }
-  }
-
-  private record(isAbsent: boolean): void {
-    if (isAbsent === this.recorded) return;
-    this.recorded = isAbsent;
-    // The daemon's store retries a failed write, and warns of it.
-    attempt(() => this.context.store.save(this.key, new TextEncoder().encode(isAbsent ? ABSENT : PRESENT)));
+    this.recorded = this.record.load();
   }
 }

@@ -1,20 +1,16 @@
+import { AbsenceRecord } from 'chorale/sdk/agents';
 import type { PluginContext } from 'chorale/sdk/engine';
-import { attempt } from 'chorale/sdk/library';
 import type { Cluster } from '../model/cluster.js';
 
-const PRESENT = 'present\n';
-const ABSENT = 'absent\n';
 
 /**
- * Remembers on disk that the cluster may have gone on without this node, and so may have disabled a service or changed its
- * definition: the node stopped while another member kept running, or it had lost quorum when it ended.
- *
- * A node that crashes as a quorate member has no record. It cannot tell its own crash from a power cut of all nodes, after which one
- * node has to start the services alone.
+ * Tells whether the cluster may have gone on without this node, and so may have disabled a service or changed its definition: its
+ * daemon stopped, died or lost quorum while another node was running.
  */
 export class Absence {
-  private readonly key: string;
-  private isRecorded = false;
+  private readonly record: AbsenceRecord;
+  /** The other nodes that may be running. One that has stopped or was fenced before this node cannot have gone on without it. */
+  private readonly peers = new Set<number>();
   /** `behind`: it has started with a record. `joining`: it need not wait, but has yet to store the flags of a quorate ring. */
   private phase: 'behind' | 'joining' | 'member' | 'stopping' = 'joining';
 
@@ -23,7 +19,7 @@ export class Absence {
     private readonly cluster: () => Cluster,
     private readonly members: () => readonly number[],
   ) {
-    this.key = `node${context.nodeId}.absence`;
+    this.record = new AbsenceRecord(context);
   }
 
   /** The nodes that may have changes which this ring lacks. */
@@ -45,13 +41,7 @@ export class Absence {
   }
 
   load(): void {
-    try {
-      const bytes = this.context.store.load(this.key);
-      this.isRecorded = bytes !== undefined && new TextDecoder().decode(bytes) !== PRESENT;
-    } catch {
-      this.isRecorded = true;
-    }
-    if (this.isRecorded) this.phase = 'behind';
+    if (this.record.load() === true) this.phase = 'behind';
   }
 
   update(): void {
@@ -60,7 +50,11 @@ export class Absence {
     if (this.phase === 'stopping') return;
     if (quorum.quorate && hasServed && nodes[nodeId]?.saved === flagsVersion) this.phase = 'member';
     // Nodes that stop together end each other's quorum, although none of them goes on.
-    if (this.phase === 'member' && view?.runningMembers?.()?.includes(nodeId) !== false) this.record(!quorum.quorate);
+    const running = view?.runningMembers?.() ?? this.members();
+    if (this.phase !== 'member' || !running.includes(nodeId)) return;
+    this.updatePeers(running);
+    if (quorum.quorate) this.record.markPresent(this.peers.size > 0);
+    else if (this.peers.size > 0) this.record.markAbsent();
   }
 
   acceptLoss(): void {
@@ -72,15 +66,20 @@ export class Absence {
     const { cluster: view, nodeId } = this.context;
     const { participants, state } = this.cluster();
     const running = view?.runningMembers?.() ?? participants;
-    if (!state.hasServed || !participants.some((other) => other !== nodeId && running.includes(other))) return;
+    if (!state.hasServed || !participants.some((other) => other !== nodeId && running.includes(other))) return this.record.markLast();
     this.phase = 'stopping';
-    this.record(true);
+    this.record.markAbsent();
   }
 
-  private record(isAbsent: boolean): void {
-    if (isAbsent === this.isRecorded) return;
-    this.isRecorded = isAbsent;
-    // The daemon's store retries a failed write, and warns of it.
-    attempt(() => this.context.store.save(this.key, new TextEncoder().encode(isAbsent ? ABSENT : PRESENT)));
+  private updatePeers(running: readonly number[]): void {
+    const { nodeId, quorum } = this.context;
+    const cluster = this.cluster();
+    for (const other of cluster.participants) if (other !== nodeId && running.includes(other)) this.peers.add(other);
+    for (const peer of this.peers) {
+      const hasEnded = cluster.isPresent(peer)
+        ? cluster.isLeaving(peer) && this.members().includes(peer) && !running.includes(peer)
+        : cluster.state.nodes[peer]?.isUnknown !== true && quorum.quorate;
+      if (hasEnded) this.peers.delete(peer);
+    }
   }
 }

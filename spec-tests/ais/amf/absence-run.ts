@@ -41,6 +41,7 @@ export const ABSENCES = [
   ['two_node', 'stops', 'accept-loss'],
   ['two_node', 'stops with its peer'],
   ['majority', 'stops', 'return'],
+  ['device', 'is killed', 'return'],
 ] as const;
 
 function fileOf(nodeIds: readonly number[], volume: string): string {
@@ -131,13 +132,14 @@ class AbsenceRun extends ClusterRun {
       await lab.run(START_MS, () => !lab.world.up.has(2));
       device!.unreachable.clear();
       this.cluster.partition();
-    } else {
+    } else if (ending === 'is killed') lab.kill(2);
+    else {
       if (ending === 'stops with its peer') void this.hostOf(1).prepareStop();
       await lab.shutDown(2);
     }
     this.powerOff(2);
     if (ending === 'restarts before a power cut of all') await this.start(2);
-    await lab.run(10_000);
+    await lab.run(ending === 'is killed' ? START_MS : 10_000);
   }
 
   private async change(): Promise<void> {

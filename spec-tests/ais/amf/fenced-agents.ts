@@ -2,6 +2,7 @@ import type { Plugin } from 'chorale/sdk';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { FenceCluster } from '../../fence/cluster.js';
 import type { FenceClusterOptions } from '../../fence/cluster.js';
+import { ExitMarks } from '../../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
 import { AgentMachine } from './agent-machine.js';
@@ -29,6 +30,7 @@ export class FencedAgents {
   /** The plugin that the next daemon of a node loads. */
   pluginOf: (nodeId: number) => Plugin = () => amfPlugin;
   otherPlugins: Plugin[] = [];
+  private readonly exitMarks: ExitMarks = new ExitMarks((id) => this.world.cluster.disk(id));
 
   constructor(file = fileOf('a'), seed = 1, options: FenceClusterOptions = {}) {
     this.world = new FenceCluster({
@@ -39,7 +41,7 @@ export class FencedAgents {
       plugins: (id) => [...(options.plugins?.(id) ?? []), withOwnMachine(this.pluginOf(id)), ...this.otherPlugins],
       capabilities: (id) => {
         const { files, processes } = this.machine(id).capabilities;
-        return { 'amf files': files, 'amf processes': processes };
+        return { 'amf files': files, 'amf processes': processes, markExit: this.exitMarks.capabilityOf(id) };
       },
     });
     this.world.switched = ({ target }) => this.powerOff(target);
@@ -67,6 +69,7 @@ export class FencedAgents {
   kill(id: number): void {
     this.machine(id).daemonDied();
     this.world.killDaemon(id);
+    this.exitMarks.set(id);
   }
 
   powerOff(id: number): void {
@@ -87,6 +90,7 @@ export class FencedAgents {
     if (!up.has(id)) return;
     await cluster.leave(id);
     up.delete(id);
+    this.exitMarks.set(id);
     this.machine(id).daemonDied();
   }
 

@@ -1,0 +1,72 @@
+import { attempt } from '../base/errors.js';
+import type { PluginContext } from '../host/plugin.js';
+
+/**
+ * - `absent`: the cluster may go on without this node.
+ * - `watched`: it would do so if the daemon died, which the exit mark then shows.
+ * - `present`: it would not, or every later quorum would include a node that knows what has changed.
+ */
+type Standing = 'absent' | 'watched' | 'present';
+
+/**
+ * @internal Remembers on disk whether the cluster may have changed a manager's definitions after this node ended.
+ *
+ * A machine that loses power as a quorate member does not count as absent. It cannot tell that from a power cut of all nodes, after
+ * which one node has to start the workloads alone. A daemon that dies on a running machine can tell, by its exit mark.
+ */
+export class AbsenceRecord {
+  private readonly key: string;
+  private readonly markKey: string;
+  private standing: Standing | undefined;
+  private isWatching = false;
+
+  constructor(private readonly context: PluginContext) {
+    this.key = `node${context.nodeId}.absence`;
+    this.markKey = `node${context.nodeId}.exit`;
+  }
+
+  /** Whether the node was absent before this start. Undefined without a record, as after releases up to 0.6.0. */
+  load(): boolean | undefined {
+    const { store } = this.context;
+    try {
+      const bytes = store.load(this.key);
+      if (bytes === undefined) return undefined;
+      const text = new TextDecoder().decode(bytes);
+      return text === 'watched\n' ? Boolean(store.load(this.markKey)?.length) : text !== 'present\n';
+    } catch {
+      return true;
+    }
+  }
+
+  markAbsent(): void {
+    this.save('absent');
+  }
+
+  /** This node has all changes. `hasPeers`: other nodes would go on if its daemon died now. */
+  markPresent(hasPeers: boolean): void {
+    const { cluster } = this.context;
+    if (hasPeers && !this.isWatching && cluster?.markExit !== undefined && this.mayRestartAlone) {
+      this.isWatching = true;
+      cluster.markExit(this.markKey);
+    }
+    this.save(hasPeers && this.isWatching ? 'watched' : 'present');
+  }
+
+  /** The engine stops, and no other node goes on. An earlier absence still counts. */
+  markLast(): void {
+    if (this.standing === 'watched') this.save('present');
+  }
+
+  /** Two majorities have a node in common, so only the other quorum rules need the process that sets the exit mark. */
+  private get mayRestartAlone(): boolean {
+    const voting = this.context.cluster?.rules().voting?.();
+    return voting !== undefined && (voting.twoNode || voting.downscaling || voting.device !== undefined);
+  }
+
+  private save(standing: Standing): void {
+    if (standing === this.standing) return;
+    this.standing = standing;
+    // The daemon's store retries a failed write, and warns of it.
+    attempt(() => this.context.store.save(this.key, new TextEncoder().encode(`${standing}\n`)));
+  }
+}
