@@ -28,8 +28,6 @@ export interface ProcessCommand {
   readonly secrets?: readonly string[];
   /** With `output`: what its descendants print after it has ended is reported too, after `ended`. */
   readonly outputAfterEnd?: boolean;
-  /** @internal A second `ended` with `last` reports the exit of the last descendant that has outlasted the program, or that `none` has. */
-  readonly reportsLastExit?: boolean;
   /** The program keeps running, unobserved, after the engine stops. Missing: it is killed then, with its descendants. */
   readonly outlives?: boolean;
   /**
@@ -62,8 +60,31 @@ export interface ProcessEnd {
   readonly exitCode?: number;
   readonly signal?: string;
   readonly failure?: string;
-  /** @internal See `reportsLastExit`. A `detached` process has left the program's session, as a daemon does. */
-  readonly last?: 'attached' | 'detached' | 'none';
+}
+
+/** @internal The processes that a successful start command has left. */
+export interface BackgroundProgram {
+  /** As in that command's `ProcessCommand`. */
+  readonly name: string;
+  readonly outlives?: boolean;
+  /** While somebody else runs its script with `restart` or a similar action, the program is expected to return. */
+  readonly startCommand: readonly string[];
+}
+
+/** @internal */
+export interface ProgramState {
+  /**
+   * - `running`: the first state, which is not reported. It returns when the program has been restarted from outside.
+   * - `none`: the start has left no process, or only a brief job that has succeeded. Nothing follows.
+   * - `ended`: the last process has ended, and may have been either the program or a job.
+   * - `missing`: the program has ended, and may be restarting.
+   * - `dead`: it has not returned. This is repeated every few seconds for as long as it is true.
+   */
+  readonly kind: 'running' | 'none' | 'ended' | 'missing' | 'dead';
+  /** How it has ended. */
+  readonly text: string;
+  /** With `dead`: it was killed by a signal that an orderly stop does not use. */
+  readonly hasCrashed?: boolean;
 }
 
 export interface RunningProcess {
@@ -91,6 +112,8 @@ export interface Processes {
   end(name: string, ended: () => void, failed?: (reason: string) => void, graceMs?: number): void;
   /** Reports the exit of any process of this machine and of its descendants: direct children with a `depth` of 1, all with -1. */
   watch(pid: number, depth: number, ended: (end: WatchedEnd) => void): { stop(): void };
+  /** @internal Reports whether a program in the background still runs. */
+  follow?(program: BackgroundProgram, changed: (state: ProgramState) => void): { stop(): void };
   /**
    * @internal When the node's lease expires, the programs with these names and their guards are left to the engine. They are killed
    * only if the daemon then hangs for `limitMs`. Each call replaces the previous one.

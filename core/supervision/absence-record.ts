@@ -1,5 +1,18 @@
 import { attempt } from '../base/errors.js';
-import type { PluginContext } from '../host/plugin.js';
+import type { Store } from '../base/store.js';
+import type { LiveVoting } from '../base/voting.js';
+
+/** A part of the plugin's context. */
+interface Context {
+  readonly nodeId: number;
+  readonly store: Store;
+  readonly cluster?:
+    | {
+        rules(): { readonly voting?: (() => LiveVoting | undefined) | undefined };
+        readonly markExit?: ((key: string) => void) | undefined;
+      }
+    | undefined;
+}
 
 /**
  * - `absent`: the cluster may go on without this node.
@@ -20,7 +33,7 @@ export class AbsenceRecord {
   private standing: Standing | undefined;
   private isWatching = false;
 
-  constructor(private readonly context: PluginContext) {
+  constructor(private readonly context: Context) {
     this.key = `node${context.nodeId}.absence`;
     this.markKey = `node${context.nodeId}.exit`;
   }
@@ -60,7 +73,7 @@ export class AbsenceRecord {
   /** Two majorities have a node in common, so only the other quorum rules need the process that sets the exit mark. */
   private get mayRestartAlone(): boolean {
     const voting = this.context.cluster?.rules().voting?.();
-    return voting !== undefined && (voting.twoNode || voting.downscaling || voting.device !== undefined);
+    return Boolean(voting?.twoNode || voting?.downscaling || voting?.device);
   }
 
   private save(standing: Standing): void {

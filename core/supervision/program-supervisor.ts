@@ -1,8 +1,9 @@
 import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { ProcessCommand, ProcessEnd, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
-import { hasProgramDied } from './last-exit.js';
 import { OutputLines } from './output-lines.js';
+import { doubtOf } from './program-doubt.js';
+import type { ProgramDoubt } from './program-doubt.js';
 
 /** A program and the commands that control it. A command is an executable with its arguments; an empty one is not run. */
 export interface SupervisedProgram {
@@ -43,14 +44,14 @@ interface Run {
   /** The process of `command` or `startCommand`, while it runs. */
   main: RunningProcess | undefined;
   readonly ends: (() => void)[];
-  /** The time at which `startCommand` has succeeded, while the processes that it has left are expected to run. */
-  backgroundSince?: number | undefined;
+  /** Of the processes that `startCommand` has left. */
+  following?: { stop(): void } | undefined;
 }
 
 /** Starts, stops and cleans up the programs of one node, with timeouts. Use it behind a `QuorumGate`. */
 export class ProgramSupervisor {
-  /** @internal Called when a successful start has left no lasting process, so that the program's end would go unnoticed. */
-  onUnmonitored: (name: string, runId: number) => void = () => undefined;
+  /** @internal Called when a program in the background may not be running, and without a doubt when it runs again. */
+  onDoubt: (name: string, runId: number, doubt: ProgramDoubt | undefined) => void = () => undefined;
   private readonly runs = new Map<string, Run>();
   /** Programs that may have processes, each with the number of the last command started for it. */
   private readonly started = new Map<string, number>();
@@ -69,6 +70,7 @@ export class ProgramSupervisor {
     const { name, reportsReady } = program;
     const isForeground = program.command.length > 0;
     const run: Run = { program, main: undefined, ends: [] };
+    this.runs.get(name)?.following?.stop();
     this.runs.delete(name);
     this.runs.set(name, run);
     const { finish, begin } = this.within(program.startTimeoutMs, done);
@@ -78,28 +80,27 @@ export class ProgramSupervisor {
       if (event.kind === 'started') begin();
       if (event.kind === 'started' && isForeground && !reportsReady) finish(true);
       if (event.kind !== 'ended') return;
-      if (event.last !== undefined) return this.lastExited(run, runId, event);
       run.main = undefined;
       // The exit is expected if the program is being stopped or killed.
       const isExpected = run.ends.length > 0 || this.runs.get(name) !== run;
       for (const end of run.ends.splice(0)) end();
       const isStarted = !isForeground && event.exitCode === 0;
-      if (isStarted && !isExpected) run.backgroundSince = this.clock.now();
+      if (isStarted && !isExpected && !reportsReady) this.follow(run, runId);
       if (isStarted && !reportsReady) finish(true);
       if (isStarted) return;
       const wasStarting = finish(false, processEndText(event));
       if (!wasStarting && !isExpected) this.exited(name, runId, `its program ${processEndText(event)}`);
     };
-    run.main = this.spawn(program, words, listener, !isForeground && !reportsReady);
+    run.main = this.spawn(program, words, listener);
   }
 
-  private lastExited(run: Run, runId: number, end: ProcessEnd): void {
-    const { program, backgroundSince } = run;
-    if (backgroundSince === undefined || this.runs.get(program.name) !== run) return;
-    run.backgroundSince = undefined;
-    if (hasProgramDied(end, this.clock.now() - backgroundSince))
-      this.exited(program.name, runId, `its last process ${processEndText(end)}`);
-    else this.onUnmonitored(program.name, runId);
+  private follow(run: Run, runId: number): void {
+    const { name, startCommand } = run.program;
+    run.following = this.processes.follow?.({ name, startCommand }, (state) => {
+      if (state.kind !== 'dead') return this.onDoubt(name, runId, doubtOf(state, false));
+      run.following?.stop();
+      this.exited(name, runId, state.text);
+    });
   }
 
   /** Stops a program gracefully, then kills the processes that it has left. */
@@ -170,7 +171,7 @@ export class ProgramSupervisor {
   /** Calls `then` when the main process has exited; at once if there is none. No later exit is a failure. */
   private whenEnded(program: SupervisedProgram, then: () => void): void {
     const run = this.runs.get(program.name);
-    if (run !== undefined) run.backgroundSince = undefined;
+    run?.following?.stop();
     if (run?.main === undefined) then();
     else run.ends.push(then);
   }
@@ -211,6 +212,7 @@ export class ProgramSupervisor {
     let left = names.length;
     if (left === 0) gone();
     this.runs.clear();
+    for (const { following } of runs) following?.stop();
     for (const { main } of runs) main?.signal('SIGKILL');
     for (const name of names) {
       this.end(name, (isGone, reason) => {
@@ -223,6 +225,7 @@ export class ProgramSupervisor {
   private kill(name: string, done: (isGone: boolean, reason?: string) => void): void {
     const run = this.runs.get(name);
     this.runs.delete(name);
+    run?.following?.stop();
     run?.main?.signal('SIGKILL');
     this.end(name, done);
   }
@@ -241,7 +244,6 @@ export class ProgramSupervisor {
     { name, options }: SupervisedProgram,
     [executable, ...words]: readonly string[],
     listener: (event: ProcessEvent) => void,
-    reportsLastExit = false,
   ): RunningProcess {
     const lines = new OutputLines((line) => this.log.log('info', `${name}: ${line}`));
     const command: ProcessCommand = {
@@ -252,7 +254,6 @@ export class ProgramSupervisor {
       name,
       output: true,
       outputAfterEnd: true,
-      ...(reportsLastExit && { reportsLastExit }),
     };
     this.started.set(name, ++this.starts);
     return this.processes.start(command, (event) => {

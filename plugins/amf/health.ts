@@ -1,3 +1,4 @@
+import type { ProgramDoubt } from 'chorale/sdk/agents';
 import type { Workload } from 'chorale/sdk/engine';
 import type { Application, Component, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
@@ -39,12 +40,16 @@ function needsRepair(component: Component): boolean {
   return hasFailedToStop(component) || (isFailed(component) && !component.unit.state.pauses);
 }
 
-/** The names of the active components whose end would go unnoticed. */
-export function unmonitoredOf(units: readonly Unit[]): string[] {
-  const isUnmonitored = ({ configuration, state }: Component): boolean =>
-    configuration.agent?.monitorInterval === 0 || (state.life !== undefined && state.life === state.unmonitoredLife);
-  const components = units.flatMap((unit) => unit.components.filter(isUnmonitored));
-  return [...new Set(components.map(({ configuration }) => configuration.name))];
+/** The reasons why the programs of these active units may not be running. Each names its component. */
+export function doubtsAbout(units: readonly Unit[]): ProgramDoubt[] {
+  return units
+    .flatMap((unit) => unit.components)
+    .flatMap(({ configuration: { name, agent }, state: { doubt, life } }) => {
+      if (doubt?.text && doubt.life === life) return { hasEnded: doubt.hasEnded, text: `${name}: ${doubt.text}` };
+      return agent?.monitorInterval === 0
+        ? { hasEnded: false, text: `${name}: not monitored, because its check is off` }
+        : [];
+    });
 }
 
 /** An application is down if any SI that is wanted runs nowhere. */
@@ -55,9 +60,12 @@ export function workloadOf(
   const name = fullName.slice('safApp='.length);
   const units = instances.flatMap((one) => runningUnitsOf(one, circumstances));
   const nodes = [...new Set(units.map(hostOf))];
-  const note = unmonitoredOf(units).length > 0 ? ' (not monitored)' : '';
+  const doubts = doubtsAbout(units);
+  const hasEnded = doubts.some((doubt) => doubt.hasEnded);
+  const note = hasEnded ? ' (a process has ended)' : doubts.length > 0 ? ' (not monitored)' : '';
+  const active = isFrozen ? 'frozen' : hasEnded ? 'degraded' : 'running';
   const idle = instances.length === 0 || instances.some(isWanted) ? 'not running' : 'locked';
-  const state = nodes.length > 0 ? `${isFrozen ? 'frozen' : 'running'} on ${nodes.join(', ')}${note}` : idle;
+  const state = nodes.length > 0 ? `${active} on ${nodes.join(', ')}${note}` : idle;
   for (const instance of instances) {
     const cause = outageOf(instance, circumstances);
     if (cause === undefined) continue;

@@ -52,12 +52,12 @@ export function serveNodes(replica: Replica, { duty, supervision, lostNodes, ann
     else state().departing.delete(node);
     state().model?.reconsider();
   });
-  fromNodes(Operations.reported, ({ reports, leftovers, resumption, unmonitored, ...rest }, context) => {
+  fromNodes(Operations.reported, ({ reports, leftovers, resumption, doubt, ...rest }, context) => {
     if (resumption !== undefined) return resume(resumption, context);
     const { node } = context;
     supervision.reported(rest, node);
-    const component = unmonitored && state().model?.cluster.components.get(unmonitored.component);
-    if (component !== undefined) component.state.unmonitoredLife = unmonitored!.life;
+    const component = doubt && state().model?.cluster.components.get(doubt.component);
+    if (component !== undefined) component.state.doubt = doubt!;
     for (const report of reports)
       for (const model of [state().model, duty.privateModel])
         model?.ordered(report.component, report.order, report.ok, report);

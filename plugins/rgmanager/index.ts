@@ -6,7 +6,7 @@
  */
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
-import { BlindChecks } from './agents/blind-checks.js';
+import { FollowedAgents } from './agents/followed-agents.js';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
 import { documentOf } from './configuration/source.js';
@@ -30,7 +30,7 @@ function environmentOf(context: PluginContext): Environment {
     },
     createRunner: (events, isWatched) =>
       new LocalRunner(
-        new BlindChecks(new InstalledAgents(host, isWatched), clock, log),
+        new FollowedAgents(new InstalledAgents(host, isWatched), processes),
         clock,
         log,
         events,

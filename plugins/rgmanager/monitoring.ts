@@ -1,6 +1,6 @@
 import { moduleFile } from 'chorale/sdk/engine';
 import type { PluginEvent, PluginMetric, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
-import { nodeNameOf, placeText } from './service-text.js';
+import { nodeNameOf, placeText, stateText } from './service-text.js';
 import { STATE_NUMBERS } from './types.js';
 import type { Manager, ManagerEvent, ManagerStatus, ServiceState, ServiceStatus } from './types.js';
 
@@ -30,7 +30,7 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
       state: placeText(one, status),
       ...(one.outage && { outage: one.outage }),
       summarize: () => ({
-        state: one.state,
+        state: one.doubt === 'process ended' ? 'degraded' : one.state,
         nodes: one.owner === undefined ? [] : [nodeNameOf(status, one.owner)],
         ...(one.lastTransitionMs > 0 && { sinceMs: one.lastTransitionMs }),
         reason: one.outage?.cause ?? one.reason,
@@ -77,7 +77,7 @@ function fieldsOf(status: ManagerStatus): Record<string, string> {
   const counts = STATES.filter((state) => countOf(status, state) > 0).map(
     (state) => `${countOf(status, state)} ${state}`,
   );
-  const unusual = services.filter(({ state, frozen, partial }) => state !== 'started' || frozen || partial);
+  const unusual = services.filter((one) => stateText(one) !== 'started');
   return Object.fromEntries([['services', counts.join(', ')], ...fields(unusual.slice(0, MAX_FIELDS))]);
 }
 

@@ -5,14 +5,20 @@ export function nodeNameOf({ nodes }: Pick<ManagerStatus, 'nodes'>, id: number):
 }
 
 /** The state with its flags: `started, frozen`. */
-export function stateText({ state, frozen, partial }: ServiceStatus): string {
-  return [state, ...(frozen ? ['frozen'] : []), ...(partial ? ['partial'] : [])].join(', ');
+export function stateText({ state, frozen, partial, doubt }: ServiceStatus): string {
+  return [
+    state,
+    ...(frozen ? ['frozen'] : []),
+    ...(partial ? ['partial'] : []),
+    ...(doubt === 'process ended' ? [doubt] : []),
+  ].join(', ');
 }
 
 /** The state with the owner: `started on n1, frozen`. */
 export function placeText(service: ServiceStatus, status: Pick<ManagerStatus, 'nodes'>): string {
-  const { state, owner } = service;
-  return stateText(service).replace(state, () =>
+  const { state, owner, doubt } = service;
+  const note = doubt === 'not monitored' ? ` (${doubt})` : '';
+  return `${stateText(service)}${note}`.replace(state, () =>
     owner === undefined ? state : `${state} on ${nodeNameOf(status, owner)}`,
   );
 }

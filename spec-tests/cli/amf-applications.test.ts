@@ -56,11 +56,13 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect((await amf('history', 'shop')).stdout).to.match(/shop runs on .*has frozen it.*has unfrozen it/s);
   });
 
-  it("shows its state, node, time and reason, and then the tables that scripts read", async () => {
+  it('shows its state, node, time and reason, and then the tables that scripts read', async () => {
     expect((await amf()).stdout).to.match(
       /^application +state +node +since +why\nshop +running +n1 +[\d-]+ [\d:]+ +\S.*\n\nshop\n +SU .*\n +shop\/n1 +n1 +in service/,
     );
-    expect((await amf('lock', 'shop')).stdout).to.match(/^application .*\nshop +locked +- .*\nsafApp=shop is locked\n$/);
+    expect((await amf('lock', 'shop')).stdout).to.match(
+      /^application .*\nshop +locked +- .*\nsafApp=shop is locked\n$/,
+    );
     expect(JSON.parse((await amf('unlock', 'shop', '--json')).stdout)).to.include({ name: 'safApp=shop' });
     const { workloads } = JSON.parse((await cluster.command(1, 'status', '--json')).stdout) as { workloads: object[] };
     expect(workloads[0])

@@ -10,8 +10,8 @@ import type { ActionDone, SupervisedProgram } from '../../core/supervision/progr
 import { EngineUser } from './engine-user.js';
 
 const TIMEOUT_MS = 60_000;
-/** Prints its pid, and exits with 0 at SIGTERM and with 3 at SIGUSR1. */
-const SERVER = `perl -e '$| = 1; $SIG{TERM} = sub { exit 0 }; $SIG{USR1} = sub { exit 3 }; print "pid $$\\n"; sleep 1 for 1..60'`;
+/** Prints its pid when the helper has had the time to see it. */
+const SERVER = `perl -e '$| = 1; sleep 2; print "pid $$\\n"; sleep 60' ${process.pid}`;
 
 describe('a program that its start command leaves in the background', function () {
   this.timeout(TIMEOUT_MS);
@@ -20,15 +20,13 @@ describe('a program that its start command leaves in the background', function (
   let supervisor: ProgramSupervisor;
   let processes: LocalProcesses;
   let lines: string[];
-  let now: number;
 
   beforeEach(() => {
-    [user, lines, now] = [new EngineUser(), [], 0];
+    [user, lines] = [new EngineUser(), []];
     processes = new LocalProcesses(user, new EventPorts((_event, happen) => happen()), helper);
-    const clock = { now: () => now, timer: nodeClock.timer.bind(nodeClock) };
     const log = { ...silentLogger, log: (_severity: string, line: string) => void lines.push(line) };
-    supervisor = new ProgramSupervisor(processes, clock, log, (_name, _run, cause) => void lines.push(cause));
-    supervisor.onUnmonitored = (name) => void lines.push(`${name} is not monitored`);
+    supervisor = new ProgramSupervisor(processes, nodeClock, log, (_name, _run, cause) => void lines.push(cause));
+    supervisor.onDoubt = (_name, _run, doubt) => void lines.push(`doubt: ${doubt?.text}`);
   });
   afterEach(() => user.end());
 
@@ -52,20 +50,14 @@ describe('a program that its start command leaves in the background', function (
     return { program, pid: Number(/pid (\d+)/.exec(await user.until(() => lines.shift()))![1]) };
   }
 
-  for (const [prefix, afterMs, signal, outcome] of [
-    ['setsid', 0, 'SIGKILL', 'its last process was killed by SIGKILL'],
-    ['setsid', 3000, 'SIGTERM', 'its last process exited with code 0'],
-    ['setsid', 1000, 'SIGTERM', 'is not monitored'],
-    ['env', 0, 'SIGUSR1', 'its last process exited with code 3'],
-    ['env', 30_000, 'SIGTERM', 'is not monitored'],
-    ['env', TIMEOUT_MS, 'SIGTERM', 'its last process exited with code 0'],
-  ] as const)
-    it(`with ${prefix}, and ${signal} after ${afterMs} ms: ${outcome}`, async () => {
-      const { pid } = await start(`${prefix} ${SERVER} &`);
-      now += afterMs;
-      process.kill(pid, signal);
-      expect(await user.until(() => lines[0])).to.include(outcome);
-    });
+  it('is shown as ended when it is killed, and then fails', async () => {
+    process.kill((await start(`setsid ${SERVER} &`)).pid, 'SIGKILL');
+    await user.until(() => lines[1]);
+    expect(lines).to.deep.equal([
+      'doubt: its last process was killed by SIGKILL',
+      'its last process was killed by SIGKILL',
+    ]);
+  });
 
   it('has not failed when it is stopped or cleaned up', async () => {
     const { program, pid } = await start(`setsid ${SERVER} &`);
@@ -77,26 +69,31 @@ describe('a program that its start command leaves in the background', function (
 
   it('is not monitored if the command leaves no process, as when another daemon starts it', async () => {
     await start('echo pid 0');
-    expect(await user.until(() => lines[0])).to.equal('web is not monitored');
+    expect(await user.until(() => lines[0])).to.include('not monitored');
   });
 
-  it('has not ended with the process helper if it outlives that', async () => {
-    const ends: unknown[] = [];
-    const options = { name: 'db', outlives: true, abortOnStop: true, reportsLastExit: true };
-    const script = `tail --pid=${(await start(`setsid ${SERVER} &`)).pid} -f /dev/null &`;
-    processes.start({ program: 'sh', arguments: ['-c', script], ...options }, (event) => {
-      if (event.kind === 'ended') ends.push(event.last ?? event.exitCode);
+  it('is followed by the next process helper if it outlives the daemon', async () => {
+    const states: string[] = [];
+    const program = { name: 'db', outlives: true, startCommand: [] };
+    let pid: number | undefined;
+    const options = { ...program, abortOnStop: true, output: true, outputAfterEnd: true };
+    processes.start({ program: 'sh', arguments: ['-c', `${SERVER} &`], ...options }, (event) => {
+      if (event.kind === 'output') pid = Number(Buffer.from(event.bytes).toString().slice(4));
+      if (event.kind === 'ended') processes.follow(program, ({ kind }) => void states.push(kind));
     });
-    await user.until(() => ends.length > 0 || undefined);
-    helper['child']!.kill('SIGKILL');
-    await user.until(() => lines[0]);
-    await new Promise<void>((resolve) => processes.end('web', resolve));
-    expect(ends).to.deep.equal([0]);
+    await user.until(() => pid);
+    const child = helper['child']!;
+    child.kill('SIGKILL');
+    await user.until(() => helper['child'] !== child || undefined);
+    await start(`${SERVER} other &`);
+    expect(states).to.deep.equal([]);
+    process.kill(pid!, 'SIGKILL');
+    expect(await user.until(() => states[0])).to.equal('ended');
   });
 
   it('has failed when the process helper dies', async () => {
     await start(`setsid ${SERVER} &`);
     helper['child']!.kill('SIGKILL');
-    expect(await user.until(() => lines[0])).to.include('killed by SIGKILL');
+    expect(await user.until(() => lines[0])).to.include('killed with the process helper');
   });
 });

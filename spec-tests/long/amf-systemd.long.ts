@@ -131,4 +131,11 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
     await eventually('no component on n2', isEmpty);
     await serves(1);
   });
+
+  it("marks a killed daemon's end, although systemd kills the rest of its unit", async () => {
+    const mark = 'cat /var/lib/corosync/amf_store.node1.exit';
+    expect(await hosts.exec(1, mark)).to.equal('');
+    await hosts.exec(1, 'systemctl kill --signal=KILL choraled');
+    await hosts.untilShown(1, mark, 'ended');
+  });
 });

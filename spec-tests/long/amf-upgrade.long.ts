@@ -1,22 +1,23 @@
-// @minutes 4
+// @minutes 6
 // @needs root /usr/sbin/corosync /usr/lib/ocf/resource.d/heartbeat/Dummy
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { CHORALE, run } from '../cli/processes.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
+import { commitOf, upgradeSources } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from './releases.js';
 
 const RELEASE = commitOf('0.4.0');
+const SOURCES = upgradeSources('0.4.0');
 const DUMMY = 'ocf:heartbeat:Dummy';
 const NOT_STORED = 'the change is not stored';
 
 describe("AMF's stored configuration beside other engines", function () {
   this.timeout(600_000);
   needsLab(this);
-  needsReleases(RELEASE);
+  needsReleases(...SOURCES.map(({ commit }) => commit));
   let lab: Lab;
 
   const amf = (daemon: Daemon, ...words: string[]) =>
@@ -89,6 +90,32 @@ describe("AMF's stored configuration beside other engines", function () {
     await cutPower(daemons);
     await runs('blog', 'wiki');
   });
+
+  for (const { version, commit } of SOURCES.filter(({ hasDeployments }) => hasDeployments))
+    it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
+      const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
+      const { program } = daemons[0]!;
+      for (const daemon of daemons) daemon.program = releasedDaemon(commit);
+      for (const daemon of daemons) daemon.start();
+      await runs('shop');
+      const steps = [
+        { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
+        { words: ['lock', 'safApp=shop'], running: ['blog'] },
+        { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
+      ];
+      for (const [at, { words, running }] of steps.entries()) {
+        expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
+        await runs(...running);
+        const daemon = daemons[at]!;
+        await daemon.stop();
+        daemon.program = program;
+        daemon.start();
+        await lab.oneRing();
+        await runs(...running);
+      }
+      await cutPower(daemons);
+      await runs('blog', 'wiki');
+    });
 
   it('works in memory where Corosync has the majority, and begins with its file again', async () => {
     const daemons = lab.start('chorale', 'corosync', 'corosync');

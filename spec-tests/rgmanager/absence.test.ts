@@ -71,7 +71,10 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     await world.reaches('web', 'started', 2);
   });
 
-  for (const [ending, record] of [['shutDown', 'present'], ['powerOff', 'absent']] as const)
+  for (const [ending, record] of [
+    ['shutDown', 'present'],
+    ['powerOff', 'absent'],
+  ] as const)
     it(`counts as ${record} if the ${ending} of all others has cost it its quorum`, async () => {
       const world = await started([service('web')], { ...PAIR, nodes: 3, quorum: {} });
       for (const nodeId of [3, 2]) await world[ending](nodeId);

@@ -59,6 +59,10 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
       },
       end: (name, ended, failed) => void ports.open(user, `end of ${name}`, endListener(ended, failed)),
       exemptFromLease: noop,
+      follow: ({ name }, changed) => {
+        ports.open(user, `program ${name}`, changed);
+        return { stop: noop };
+      },
       watch: (pid, _depth, ended) => {
         ports.open(user, `watch on ${pid}`, ended);
         return { stop: noop };

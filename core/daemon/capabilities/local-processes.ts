@@ -1,4 +1,12 @@
-import type { ProcessCommand, Processes, ProcessEvent, RunningProcess, WatchedEnd } from '../../base/processes.js';
+import type {
+  BackgroundProgram,
+  ProcessCommand,
+  Processes,
+  ProcessEvent,
+  ProgramState,
+  RunningProcess,
+  WatchedEnd,
+} from '../../base/processes.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { loadNative } from '../../platform/native.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
@@ -48,10 +56,6 @@ export class LocalProcesses implements Processes {
     const guarded = command.guards === undefined ? {} : { guarded: this.markOf(command.guards) };
     const masked = command.secrets?.length ? new MaskedOutput(command.secrets) : undefined;
     const id = this.helper.ask({ kind: 'start', command, ...mark, ...guarded }, (event) => {
-      if (event.kind === 'last') return port.emit({ kind: 'ended', ...event.end });
-      // Only the helper's death ends a program twice. Its successor kills the remaining processes, unless they outlive it.
-      if (event.kind === 'ended' && hasEnded && command.reportsLastExit && !command.outlives)
-        port.emit({ kind: 'ended', signal: 'SIGKILL', last: 'detached' });
       if (masked !== undefined && event.kind === 'output') return masked.add(event.bytes);
       if (masked !== undefined && event.kind === 'ended' && !hasEnded)
         port.emit({ kind: 'output', bytes: masked.bytes });
@@ -111,6 +115,38 @@ export class LocalProcesses implements Processes {
         this.watches.delete(id);
         port.close();
         this.helper.forget(id);
+      },
+    };
+  }
+
+  follow(program: BackgroundProgram, changed: (state: ProgramState) => void): { stop(): void } {
+    const port = this.ports.open(this.user, `program ${program.name}`, changed);
+    let id = 0;
+    let isRunning = true;
+    const forget = (): void => {
+      this.watches.delete(id);
+      this.helper.forget(id);
+    };
+    const ask = (): void => {
+      id = this.helper.ask({ kind: 'follow', mark: this.markOf(program.name), program }, (event) => {
+        if (event.kind === 'followed') {
+          isRunning = event.state.kind === 'running';
+          port.emit(event.state);
+        }
+        if (event.kind !== 'closed' || !this.watches.has(id)) return;
+        // The helper has died, and with it all programs that do not outlive the daemon.
+        forget();
+        if (isRunning && program.outlives === true) ask();
+        else if (isRunning)
+          port.emit({ kind: 'dead', text: 'it was killed with the process helper', hasCrashed: true });
+      });
+      this.watches.add(id);
+    };
+    ask();
+    return {
+      stop: () => {
+        port.close();
+        forget();
       },
     };
   }

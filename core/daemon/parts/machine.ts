@@ -79,7 +79,12 @@ export const capabilitiesPart = definePart(
     if (usesStateDir && daemon.configured.some(({ request }) => manageConfig || request.plugin.urgentProcesses))
       await helper.start(HELPER_START_MS);
     return {
-      capabilities: { ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper), disk, recordDisk, ...(usesStateDir && { markExit: exitMarks(stateDir, helper) }) },
+      capabilities: {
+        ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper),
+        disk,
+        recordDisk,
+        ...(usesStateDir && { markExit: exitMarks(stateDir, helper) }),
+      },
     };
   },
   (daemon) => ({ capabilities: replayedCapabilities(daemon.map, daemon.get(portsPart).ports) }),

@@ -4,6 +4,7 @@ import { watchLeaseExpiry } from '../leases/expiry-watch.js';
 import { SharedTable } from '../leases/shared-table.js';
 import { Cgroups } from './cgroups.js';
 import { Exemptions } from './exemptions.js';
+import { FollowedPrograms } from './followed-programs.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
 import { Programs } from './programs.js';
 import { WatchedProcesses } from './watched-processes.js';
@@ -25,6 +26,7 @@ const programs = new Programs({
   reap: (pid) => native.reap(pid),
   ended: (pid, how) => watched.ended(pid, how),
 });
+const followed = new FollowedPrograms();
 const exemptions = new Exemptions((marks) => programs.killAllPrograms(marks));
 
 const daemonPid = process.ppid;
@@ -44,8 +46,13 @@ function take(request: HelperRequest): void {
   if (request.kind === 'start') programs.start(request.command, request.mark, answer, request.guarded);
   else if (request.kind === 'end') programs.end(request.mark, answer, request.graceMs);
   else if (request.kind === 'exempt') exemptions.add(id, { ...request, expired: () => answer({ kind: 'expired' }) });
-  else if (request.kind === 'forget') for (const requests of [watched, exemptions]) requests.forget(id);
-  else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
+  else if (request.kind === 'forget') for (const requests of [watched, followed, exemptions]) requests.forget(id);
+  else if (request.kind === 'follow') {
+    const { startCommand, outlives = false } = request.program;
+    followed.follow(id, programs.treeOf(request.mark, outlives), startCommand, (state) =>
+      answer({ kind: 'followed', state }),
+    );
+  } else watched.watch(id, request.pid, request.depth, (end) => answer({ kind: 'watched', end }));
 }
 
 if (leaseTable !== undefined) {

@@ -1,4 +1,11 @@
-import type { ProcessCommand, ProcessEnd, ProcessEvent, WatchedEnd } from '../../base/processes.js';
+import type {
+  BackgroundProgram,
+  ProcessCommand,
+  ProcessEnd,
+  ProcessEvent,
+  ProgramState,
+  WatchedEnd,
+} from '../../base/processes.js';
 
 /** A message from the daemon to its helper. Events for a request carry its `id`. */
 export type HelperRequest =
@@ -12,14 +19,12 @@ export type HelperRequest =
   /** Kills the programs whose mark has this prefix. */
   | { readonly kind: 'end'; readonly id: number; readonly mark: string; readonly graceMs?: number | undefined }
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }
+  | { readonly kind: 'follow'; readonly id: number; readonly mark: string; readonly program: BackgroundProgram }
   | { readonly kind: 'exempt'; readonly id: number; readonly marks: readonly string[]; readonly limitMs: number }
   | { readonly kind: 'forget'; readonly id: number };
 
-/** `last`: see `ProcessCommand.reportsLastExit`. `closed` comes last: the program has ended, and nothing holds its output open. */
-export type ProgramEvent =
-  | ProcessEvent
-  | { readonly kind: 'last'; readonly end: ProcessEnd }
-  | { readonly kind: 'closed' };
+/** `closed` comes last: the program has ended, and nothing holds its output open. */
+export type ProgramEvent = ProcessEvent | { readonly kind: 'closed' };
 
 /** `denied`: a process may not be killed. `gone` comes last: nothing is left. */
 export type EndEvent = { readonly kind: 'denied'; readonly pid: number } | { readonly kind: 'gone' };
@@ -31,6 +36,7 @@ export interface HelperAnswer {
     | ProgramEvent
     | EndEvent
     | { readonly kind: 'watched'; readonly end: WatchedEnd }
+    | { readonly kind: 'followed'; readonly state: ProgramState }
     | { readonly kind: 'expired' };
 }
 

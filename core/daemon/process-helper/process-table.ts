@@ -5,6 +5,9 @@ export interface ProcessEntry {
   readonly pid: number;
   readonly name: string;
   readonly parent: number;
+  readonly group: number;
+  /** In clock ticks since the boot. */
+  readonly startTime: number;
   readonly isZombie: boolean;
   /** Differs from that of an earlier process with the same pid. */
   readonly identity: string;
@@ -29,11 +32,18 @@ export function processTable(pids?: readonly number[]): ProcessEntry[] {
         pid: Number(name),
         name: command,
         parent: Number(fields[1]),
+        group: Number(fields[2]),
+        startTime: Number(fields[START_TIME]),
         isZombie,
         identity: `${name}@${fields[START_TIME]}`,
       },
     ];
   });
+}
+
+/** The kernel cuts a process's name. */
+export function isSubreaper({ name }: ProcessEntry): boolean {
+  return name === 'chorale-subreap';
 }
 
 /** Empty if the process has exited, or may not be inspected. */

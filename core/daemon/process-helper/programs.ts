@@ -2,10 +2,12 @@ import { messageOf } from '../../base/errors.js';
 import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
 import { removeCgroup } from './cgroups.js';
 import type { Cgroups } from './cgroups.js';
+import type { StartedTree } from './followed-program.js';
 import type { EndEvent, ProgramEvent } from './messages.js';
 import { abort } from './messages.js';
 import { Orphans } from './orphans.js';
 import { ProcessRecords } from './process-records.js';
+import { processTable } from './process-table.js';
 import { RemainingProcesses } from './remaining-processes.js';
 import { Subreaper } from './subreaper.js';
 
@@ -91,6 +93,17 @@ export class Programs {
   killAllPrograms(exempt: readonly string[] = []): void {
     const guards = exempt.flatMap((mark) => this.guards.get(mark)?.launch.inputMark ?? []);
     this.kill('', isAbortable, new Set([...exempt, ...guards]));
+  }
+
+  /** The processes that the ended programs with this mark have left. */
+  treeOf(mark: string, outlives: boolean): StartedTree {
+    const own = [...this.subreapers].filter(({ launch, hasEnded }) => launch.mark === mark && hasEnded);
+    const isInherited = outlives && own.length === 0;
+    return {
+      subreapers: isInherited ? this.remaining.subreapersOf(mark) : processTable(own.flatMap(({ pid }) => pid ?? [])),
+      isReporting: () => own.some((one) => this.subreapers.has(one)),
+      lastExit: () => own.findLast(({ lastExit }) => lastExit !== undefined)?.lastExit,
+    };
   }
 
   isRunning(pid: number): boolean {

@@ -1,6 +1,6 @@
 import type { EndEvent } from './messages.js';
 import { tagOfProcess, tagPrefixOf, TAG_PREFIX_LENGTH } from './process-records.js';
-import { processTable } from './process-table.js';
+import { isSubreaper, processTable } from './process-table.js';
 import type { ProcessEntry } from './process-table.js';
 import { signal } from './signals.js';
 
@@ -17,8 +17,6 @@ const SHARED_DAEMONS = new Set(
   ].flatMap((names) => names.split(' ')),
 );
 
-/** The kernel cuts a process's name. */
-const isSubreaper = ({ name }: ProcessEntry): boolean => name === 'chorale-subreap';
 const tagOf = (entry: ProcessEntry): string => tagOfProcess(entry.pid, isSubreaper(entry));
 
 /** Ends the processes that successful programs have left to outlive the daemon, including those of earlier daemons. */
@@ -29,6 +27,12 @@ export class RemainingProcesses {
   isInherited(mark: string): boolean {
     this.prefixes ??= new Set(processTable().map((entry) => tagOf(entry).slice(0, TAG_PREFIX_LENGTH)));
     return this.prefixes.has(tagPrefixOf(mark));
+  }
+
+  /** The subreapers with this mark that an earlier helper has left. */
+  subreapersOf(mark: string): ProcessEntry[] {
+    if (!this.isInherited(mark)) return [];
+    return processTable().filter((entry) => isSubreaper(entry) && tagOf(entry).startsWith(tagPrefixOf(mark)));
   }
 
   /** Sends SIGTERM, and SIGKILL after `graceMs`. Programs that start later are not affected. */

@@ -47,6 +47,12 @@ export interface SubreaperListener {
   exited(isEmpty: boolean): void;
 }
 
+/** The end of the processes that have outlasted a program. */
+export interface LastExit extends ProcessEnd {
+  /** The process had left the program's session, as a daemon does. */
+  readonly isDetached: boolean;
+}
+
 /** One program with all its descendants, below a process of native/src/subreaper. */
 export class Subreaper {
   /** Set while the program's main process runs. */
@@ -55,11 +61,12 @@ export class Subreaper {
   deniedPid: number | undefined;
   /** The program has succeeded, and its processes outlive the daemon. */
   isReleased = false;
+  /** The program's main process has ended. */
+  hasEnded = false;
+  lastExit: LastExit | undefined;
   private readonly child: ChildProcess;
   private readonly control: Socket;
   private readonly output: OutputLimit;
-  private hasEnded = false;
-  private hasLastEnded = false;
   private isKilled = false;
   private isInLine = false;
   private holdsInput = true;
@@ -141,9 +148,8 @@ export class Subreaper {
     const when = (emitter: NodeJS.EventEmitter, ...events: string[]): Promise<unknown> =>
       new Promise<void>((resolve) => events.forEach((event) => emitter.once(event, () => afterNextPoll(resolve))));
     const exited = Promise.all([when(control, 'close'), when(child, 'exit', 'error')]).then(() => {
-      if (this.hasEnded && child.exitCode === 0) this.endLast({ exitCode: 0, last: 'none' });
       // The helper kills the processes that a dead subreaper has left, unless they were released.
-      else if (this.hasEnded && !this.isReleased) this.endLast({ signal: 'SIGKILL', last: 'detached' });
+      if (child.exitCode !== 0 && !this.isReleased) this.lastExit = { signal: 'SIGKILL', isDetached: true };
       // A request to kill that comes after the subreaper's exit breaks the socket, and its last report is lost.
       this.end(this.isKilled ? { signal: 'SIGKILL' } : { failure: 'the subreaper of the program has died' });
       listener.exited(child.exitCode === 0 || child.pid === undefined);
@@ -170,14 +176,8 @@ export class Subreaper {
     } else if (kind === 'failed') {
       this.end({ failure: [...rest, ...(number > 0 ? [getSystemErrorName(-number)] : [])].join(' ') });
     } else if (kind === 'last') {
-      this.endLast({ ...processEndOf(word, Number(rest[0])), last: rest[1] === 'detached' ? 'detached' : 'attached' });
+      this.lastExit = { ...processEndOf(word, Number(rest[0])), isDetached: rest[1] === 'detached' };
     } else this.end(processEndOf(kind, number));
-  }
-
-  private endLast(end: ProcessEnd): void {
-    if (this.hasLastEnded) return;
-    this.hasLastEnded = true;
-    if (this.launch.command.reportsLastExit) this.listener.event({ kind: 'last', end });
   }
 
   private end(how: ProcessEnd): void {

@@ -1,5 +1,3 @@
-import type { ProcessEnd } from '../../base/processes.js';
-
 /** The directory of Debian's resource-agents. */
 export const OCF_ROOT = '/usr/lib/ocf';
 
@@ -75,8 +73,6 @@ export interface ResourceAction {
   readonly confirmStop?: boolean;
   /** With `outlives`: the processes that remain after this `stop` keep running. Otherwise they are ended, unless `confirmStop` is false. */
   readonly keepsProcesses?: boolean;
-  /** @internal Called when the last of the processes that the action has left behind has ended, or it has left none. */
-  readonly onLastExit?: ((end: ProcessEnd) => void) | undefined;
   /** Gets each line of the output, for a log. */
   readonly onLine?: (line: string) => void;
 }

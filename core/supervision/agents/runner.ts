@@ -147,7 +147,6 @@ class Run implements RunningAction {
       directory: '/',
       cleanEnvironment: true,
       output: true,
-      ...(call.onLastExit && isQuery !== true && { reportsLastExit: true }),
       ...(secrets.length > 0 && { secrets }),
       ...(call.outlives === true && {
         outlives: true,
@@ -156,7 +155,6 @@ class Run implements RunningAction {
       }),
     };
     this.process = this.processes.start({ ...command, ...options }, (event) => {
-      if (event.kind === 'ended' && event.last !== undefined) return call.onLastExit?.(event);
       if (this.isOver) return;
       if (event.kind === 'started') return this.started(isQuery === true);
       if (event.kind === 'output') {

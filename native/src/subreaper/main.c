@@ -22,6 +22,7 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "subreaper.h"
@@ -40,13 +41,18 @@ enum {
   MAX_RECORD_INTERVAL_MS = 2560,
   /** The exit code of an OCF agent that has started its resource, with a warning. */
   DEGRADED = 190,
+  /** A process that dies so soon after the program was probably killed by it. */
+  CLEANUP_MS = 200,
 };
 
 static bool has_guard, has_record;
 
-/** The latest process that has ended after the program. A detached one has left the program's session, as a daemon does. */
+/**
+ * The latest process that has ended after the program. A detached one has left the program's session, as a daemon does. One that
+ * was killed takes precedence, because the children of a killed daemon exit later, and often with 0.
+ */
 static struct {
-  bool exists, is_detached;
+  bool exists, is_detached, was_killed;
   int status;
 } last;
 
@@ -92,9 +98,16 @@ static void report_launch(struct pollfd* errors, pid_t program) {
   errors->fd = -1;
 }
 
+static int64_t now_ms(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
 /** Sets `program` to 0 when it has ended. Returns false when no child is left. */
 static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
   static pid_t program_session;
+  static int64_t ended_at;
   for (;;) {
     // A process has a session only until it is reaped.
     siginfo_t info = {0};
@@ -103,13 +116,16 @@ static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
     const pid_t pid = info.si_pid, session = getsid(pid);
     int status = 0;
     waitpid(pid, &status, __WALL);
-    if (*program == 0) {
+    const bool was_killed = WIFSIGNALED(status) && WTERMSIG(status) != SIGPIPE && now_ms() - ended_at > CLEANUP_MS;
+    if (*program == 0 && (was_killed || !last.was_killed)) {
+      last.was_killed = was_killed;
       last.exists = true;
       last.is_detached = session != program_session;
       last.status = status;
     }
     if (pid != *program) continue;
     program_session = session;
+    ended_at = now_ms();
     report_launch(errors, pid);
     *program_status = status;
     *program = 0;

@@ -73,7 +73,9 @@ function addShowing(amf: Command, { io, daemon }: CommandContext): void {
     amf
       .command('status', { isDefault: true })
       .summary('the state of each application (the default)')
-      .description("Shows each application's state, its node, since when, and why; then its service units (SU) and service instances (SI)."),
+      .description(
+        "Shows each application's state, its node, since when, and why; then its service units (SU) and service instances (SI).",
+      ),
   ).action(async (json: JsonOption) => {
     const tree = await withService(daemon(), openAmf, (amf) => amf.tree());
     show(io, json, tree, () => treeLines(tree, io.style).join('\n'));

@@ -23,11 +23,7 @@ export function treeLines(
     : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
   return [
     ...(down.length === nodes.length && leftovers.length === 0
-      ? [
-          style.red(
-            'nothing runs: the nodes wait for quorum or fencing, or are drained, see "chorale status"',
-          ),
-        ]
+      ? [style.red('nothing runs: the nodes wait for quorum or fencing, or are drained, see "chorale status"')]
       : []),
     ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
     ...(locked.length > 0 ? [style.yellow(`nodes locked: ${locked.join(', ')}`)] : []),

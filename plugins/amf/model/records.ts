@@ -41,8 +41,8 @@ export interface ComponentRecord {
   fails?: true;
   /** The id of the order that started it, which identifies the incarnation. */
   life?: number;
-  /** The incarnation whose end would go unnoticed. Earlier releases do not record it, so only the status may depend on it. */
-  unmonitoredLife?: number;
+  /** Why the program of that incarnation may not be running. Earlier releases do not record it, so only the status may depend on it. */
+  doubt?: { life: number; hasEnded: boolean; text: string };
   /** The library handle that registered it, and its proxy if it has one. */
   owner?: string;
   proxy?: string;

@@ -1,20 +1,15 @@
-import {
-  RESTART_GRACE_MS,
-  hasProgramDied,
-  hasSucceeded,
-  parseResourceAgent,
-  resourceStateOf,
-} from 'chorale/sdk/agents';
+import { doubtOf, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
 import type {
   ActionResult,
   AgentAdvice,
   AgentRunner,
+  ProgramDoubt,
+  ProgramState,
   ResourceAction,
   RunningAction,
   StopGuard,
 } from 'chorale/sdk/agents';
-import { processEndText } from 'chorale/sdk/engine';
-import type { ActionDone, Clock, Logger, ProcessEnd, Processes } from 'chorale/sdk/engine';
+import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
 import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';
 import { Resource } from './resource.js';
@@ -34,7 +29,7 @@ interface Dependencies {
   readonly log: Logger;
   /** Called after a successful start. */
   failed(component: string, life: number, cause: string): void;
-  unmonitored(component: string, life: number): void;
+  doubted(component: string, life: number, doubt: ProgramDoubt | undefined): void;
   /** A probe has changed `evidence`. */
   probed(): void;
 }
@@ -64,6 +59,10 @@ export class AgentResource extends Resource {
   private next: (() => void) | undefined;
   private guard: StopGuard | undefined;
   private watch: { stop(): void } | undefined;
+  /** The program that its start has left in the background. */
+  private following: { stop(): void } | undefined;
+  private program: ProgramState | undefined;
+  private doubt: ProgramDoubt | undefined;
   /** The name of its processes. It is also OCF_RESOURCE_INSTANCE, unless the component's environment has one. */
   private readonly instance: string;
 
@@ -102,21 +101,13 @@ export class AgentResource extends Resource {
       };
       this.isHealthy = true;
       this.monitor(result.pid, fail);
+      this.follow(fail);
       done(true);
     };
     this.guard = this.dependencies.runner.guard(this.callOf('stop', this.timeoutOf('cleanupTimeout')), {
       ready: this.current(() => {
         this.timer.stop();
-        const { clock } = this.dependencies;
-        const { freezes } = this;
-        let startedAt = Infinity;
-        const onLastExit = this.current((end: ProcessEnd) => {
-          // The operator may have restarted the program by hand during a freeze.
-          const hasDied = this.freezes === freezes && hasProgramDied(end, clock.now() - startedAt);
-          this.lastExited(hasDied ? end : undefined, fail);
-        });
-        this.run({ ...this.callOf('start', instantiateTimeout), onLastExit }, (result) => {
-          startedAt = clock.now();
+        this.run(this.callOf('start', instantiateTimeout), (result) => {
           if (this.trial !== undefined && hasSucceeded('start', result)) this.confirmStart(result, started);
           else started(result);
         });
@@ -128,14 +119,33 @@ export class AgentResource extends Resource {
     );
   }
 
-  /** The start has no process left. The agent's check decides what that means, unless it always succeeds. */
-  private lastExited(death: ProcessEnd | undefined, fail: (cause: string) => void): void {
-    const { dependencies, definition, intervalMs, checks } = this;
-    const isUnproven = dependencies.runner.isUnproven(this.callOf('monitor', 0));
-    if (death === undefined || intervalMs === 0) {
-      if (isUnproven) dependencies.unmonitored(definition.name, definition.life);
-    } else if (isUnproven) fail(`its last process ${processEndText(death)}`);
-    else if (checks !== undefined && intervalMs > RESTART_GRACE_MS) this.after(RESTART_GRACE_MS, checks.run);
+  /** The agent's check decides whether the program has failed, unless it always succeeds. */
+  private follow(fail: (cause: string) => void): void {
+    const { runner, processes } = this.dependencies;
+    const check = this.callOf('monitor', 0);
+    if (check.agent.kind === 'systemd') return;
+    const isChecked = !runner.isUnproven(check);
+    this.following = processes.follow?.({ name: this.instance, startCommand: [check.agent.path] }, (state) => {
+      const isNew = state.kind !== this.program?.kind;
+      this.program = state;
+      this.setDoubt(doubtOf(state, isChecked));
+      if (state.kind !== 'dead' || this.intervalMs === 0) return;
+      if (!isChecked) fail(state.text);
+      // After an orderly stop, an early check could fall into a slow restart that the regular one would miss.
+      else if (isNew && state.hasCrashed === true) this.checks?.run();
+    });
+  }
+
+  /** An OCF agent knows its program best. The `status` of many init scripts only looks for a lock file, so that doubt remains. */
+  private checkPassed(): void {
+    if (this.program?.kind !== 'dead' || this.callOf('monitor', 0).agent.kind !== 'ocf') return;
+    this.following?.stop();
+    this.setDoubt(undefined);
+  }
+
+  private setDoubt(doubt: ProgramDoubt | undefined): void {
+    if (doubt?.text !== this.doubt?.text) this.dependencies.doubted(this.definition.name, this.definition.life, doubt);
+    this.doubt = doubt;
   }
 
   private get trial() {
@@ -203,6 +213,8 @@ export class AgentResource extends Resource {
     if (this.isFrozen && !isFrozen) {
       this.freezes++;
       this.reportAgain?.();
+      // A loss of quorum suspends the checks too, and the merge that ends it drops what this node has reported meanwhile.
+      if (this.program !== undefined) this.dependencies.doubted(this.definition.name, this.definition.life, this.doubt);
     }
     this.isFrozen = isFrozen;
     // A check that is running takes the new settings when it ends.
@@ -216,7 +228,8 @@ export class AgentResource extends Resource {
   /** Also ends the monitoring. */
   override interrupt(): void {
     super.interrupt();
-    this.next = this.checks = this.reportAgain = undefined;
+    this.next = this.checks = this.reportAgain = this.program = this.doubt = undefined;
+    this.following?.stop();
     this.watch?.stop();
     if (this.action?.name === 'monitor') this.action.running.kill();
   }
@@ -281,9 +294,10 @@ export class AgentResource extends Resource {
         if (isDegraded && !this.isDegraded)
           this.dependencies.log.log('warning', `${this.definition.name}: ${result.text}`);
         this.isDegraded = isDegraded;
-        if (!hasSucceeded('monitor', result)) fail(result.text);
+        if (!hasSucceeded('monitor', result)) return fail(result.text);
+        this.checkPassed();
         // A unit can stay active without the process that it has reported.
-        else this.monitor(hasExited && result.pid === pid ? undefined : result.pid, fail);
+        this.monitor(hasExited && result.pid === pid ? undefined : result.pid, fail);
       });
     };
     let hasExited = false;

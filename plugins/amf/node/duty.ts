@@ -145,7 +145,8 @@ export class NodeDuty {
       },
       changed: () => this.leftoversChanged(),
       failed: (component, life, cause) => failed(component, RecommendedRecovery.NO_RECOMMENDATION, cause, life),
-      unmonitored: (component, life) => command(Operations.reported, { reports: [], unmonitored: { component, life } }),
+      doubted: (component, life, doubt = { hasEnded: false, text: '' }) =>
+        command(Operations.reported, { reports: [], doubt: { component, life, ...doubt } }),
       forget: (component) => this.monitors.forget(component),
     });
     this.resources = this.supervisor.resources;

@@ -1,5 +1,5 @@
 import { AgentAdvice, AgentRunner, StartRecords } from 'chorale/sdk/agents';
-import type { AdvisedTimeouts, RecordDisk } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts, ProgramDoubt, RecordDisk } from 'chorale/sdk/agents';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';
@@ -26,8 +26,8 @@ export interface ResourcesDependencies {
   wasStartedByProxy(component: string): boolean;
   /** Multicasts that a component has exited. `life` is the order that started it. */
   failed(component: string, life: number, cause: string): void;
-  /** Multicasts that the end of a component's program would go unnoticed. */
-  unmonitored(component: string, life: number): void;
+  /** Multicasts why a component's program may not be running, or that it runs again. */
+  doubted(component: string, life: number, doubt: ProgramDoubt | undefined): void;
   /** The leftovers or the state of the records may have changed. */
   changed(): void;
 }
@@ -62,7 +62,7 @@ export class Resources {
     this.runner = new AgentRunner(processes, clock, store);
     this.advice = new AgentAdvice(this.runner);
     this.programs = new ProgramSupervisor(processes, clock, log, (...exit) => dependencies.failed(...exit));
-    this.programs.onUnmonitored = dependencies.unmonitored;
+    this.programs.onDoubt = dependencies.doubted;
     this.records = new StartRecords<Definition>({
       disk,
       clock,

@@ -1,6 +1,6 @@
 import { supervisionWarnings } from 'chorale/sdk/agents';
 import type { FailureAges, Supervised } from 'chorale/sdk/agents';
-import { unmonitoredOf, workloadOf } from '../health.js';
+import { doubtsAbout, workloadOf } from '../health.js';
 import type { Application } from '../model/entities.js';
 import { faultOf } from '../model/policy.js';
 import type { ApplicationSummary } from '../model/tree.js';
@@ -50,8 +50,13 @@ export function summaryOf(
   if (nodes.length === 0) return summary(application.instances.some(isWanted) ? 'down' : 'locked', stop);
   const [warning] = supervisionWarnings([supervisedOf(application)], ages);
   const start = last('started');
-  const unmonitored = unmonitoredOf(units).join(', ');
-  const note = unmonitored && `not monitored: AMF cannot tell whether ${unmonitored} still runs`;
-  const reason = [note, warning?.text ?? start?.reason].filter(Boolean).join('; ');
-  return summary(warning || isLooping ? 'degraded' : 'running', start, reason);
+  const doubts = doubtsAbout(units);
+  const reason = [...new Set(doubts.map(({ text }) => text)), warning?.text ?? start?.reason]
+    .filter(Boolean)
+    .join('; ');
+  return summary(
+    warning || isLooping || doubts.some(({ hasEnded }) => hasEnded) ? 'degraded' : 'running',
+    start,
+    reason,
+  );
 }

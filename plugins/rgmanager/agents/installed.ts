@@ -21,6 +21,11 @@ type Command = Pick<
   'agent' | 'dialect' | 'action' | 'parameters' | 'environment' | 'arguments' | 'depth'
 >;
 
+/** A stop ends the processes of this name, so no two resources may share it. */
+export function processNameOf({ id }: AgentCall['resource']): string {
+  return id.replace(/[%/]/g, encodeURIComponent);
+}
+
 /** Runs the agents that are installed on this node. */
 export class InstalledAgents implements ResourceAgents {
   private readonly runner: AgentRunner;
@@ -64,15 +69,13 @@ export class InstalledAgents implements ResourceAgents {
     const severity = action === 'status' ? 'debug' : 'info';
     let isKilled = false;
     const options = {
-      // A stop ends the processes of this name, so no two resources may share it.
-      instance: resource.id.replace(/[%/]/g, encodeURIComponent),
+      instance: processNameOf(resource),
       confirmStop: isConfirmed(call),
       keepsProcesses: resource.keepsProcesses === true,
       timeoutMs: call.timeoutMs || ADVISED_TIMEOUT_MS,
       enforceTimeout: false,
       outlives: true,
       ...(action === 'status' && isProbe !== true && { intervalMs: ADVISED_INTERVAL_MS }),
-      onLastExit: action === 'start' ? call.onLastExit : undefined,
       onLine: (line: string) => this.host.log.log(severity, `[${resource.id}] ${withoutColors(line)}`),
     };
     let running = this.runner.run({ ...command, ...options }, ({ code, remains, isUnproven, text }) => {

@@ -14,7 +14,7 @@ function joined(...blocks: (readonly string[])[]): string {
 function painted(service: ServiceStatus, text: string, style: Style): string {
   if (service.state === 'failed') return style.red(text);
   if (service.state === 'disabled') return style.dim(text);
-  return service.state === 'started' && !service.frozen && !service.partial ? style.green(text) : style.yellow(text);
+  return stateText(service) === 'started' ? style.green(text) : style.yellow(text);
 }
 
 export function statusText(status: ManagerStatus, style: Style): string {

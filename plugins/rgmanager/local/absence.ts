@@ -2,7 +2,6 @@ import { AbsenceRecord } from 'chorale/sdk/agents';
 import type { PluginContext } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
 
-
 /**
  * Tells whether the cluster may have gone on without this node, and so may have disabled a service or changed its definition: its
  * daemon stopped, died or lost quorum while another node was running.
@@ -66,7 +65,8 @@ export class Absence {
     const { cluster: view, nodeId } = this.context;
     const { participants, state } = this.cluster();
     const running = view?.runningMembers?.() ?? participants;
-    if (!state.hasServed || !participants.some((other) => other !== nodeId && running.includes(other))) return this.record.markLast();
+    if (!state.hasServed || !participants.some((other) => other !== nodeId && running.includes(other)))
+      return this.record.markLast();
     this.phase = 'stopping';
     this.record.markAbsent();
   }

@@ -16,6 +16,8 @@ import { MAX_TEXT_LENGTH } from './jobs.js';
 
 /** The poll notices what has no event: an expired wait, a newly loaded fence service, and the original rgmanager. */
 const POLL_MS = 100;
+/** Each change of a doubt sends all of them again. */
+const MAX_DOUBTS = 100;
 /** A node that has just started usually joins a quorate ring within this time. Probing earlier would mean probing twice. */
 const JOIN_MS = 2000;
 /** The time for which the first ready node waits for the others. */
@@ -262,7 +264,7 @@ export class Member {
     return (cluster().state.flags[`frozen ${name}`] ?? flags.flags[`frozen ${name}`])?.[0] === 1;
   }
 
-  private get limitations(): Pick<Presence, 'configurations' | 'ineligible' | 'unmanaged'> {
+  private get limitations(): Pick<Presence, 'configurations' | 'ineligible' | 'unmanaged' | 'doubts'> {
     const { configurations, executor } = this.dependencies;
     const reasons = this.ineligible;
     const ineligible: Record<string, string[]> = {};
@@ -274,7 +276,13 @@ export class Member {
     const unmanaged = executor.leftovers.unmanaged
       .slice(0, MAX_REASONS)
       .map(([what, reason]) => [what, reason.slice(0, MAX_TEXT_LENGTH)] as const);
-    return { configurations: configurations.summary([...reasons.keys()]), ineligible, unmanaged };
+    const doubts = executor.runner.doubts.sort(([, a], [, b]) => +b.hasEnded - +a.hasEnded).slice(0, MAX_DOUBTS);
+    return {
+      configurations: configurations.summary([...reasons.keys()]),
+      ineligible,
+      unmanaged,
+      ...(doubts.length > 0 && { doubts: Object.fromEntries(doubts) }),
+    };
   }
 
   private introduce(cluster: Cluster, isReady: boolean): void {

@@ -138,6 +138,8 @@ export interface Presence {
   readonly ineligible?: Readonly<Record<string, readonly string[]>>;
   /** The resources that may run on it although the configuration no longer has them. Likewise only for display. */
   readonly unmanaged?: readonly (readonly [what: string, reason: string])[];
+  /** By service: why its program may not be running. Likewise only for display. */
+  readonly doubts?: Readonly<Record<string, { readonly hasEnded: boolean; readonly text: string }>>;
 }
 
 export interface NodeRecord {

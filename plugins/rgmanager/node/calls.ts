@@ -19,7 +19,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 const SUCCESS: AgentResult = { code: 0, text: 'succeeded' };
 const CANCELLED: AgentResult = { code: undefined, text: 'was cancelled' };
 
-export type Step = Pick<AgentCall, 'action' | 'isProbe' | 'target' | 'onLastExit'> & {
+export type Step = Pick<AgentCall, 'action' | 'isProbe' | 'target' | 'checkSoon'> & {
   readonly instance: Instance;
   readonly depth?: number;
 };

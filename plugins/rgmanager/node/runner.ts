@@ -1,8 +1,8 @@
-import { RESTART_GRACE_MS } from 'chorale/sdk/agents';
+import type { ProgramDoubt } from 'chorale/sdk/agents';
 import { turnsOf } from 'chorale/sdk/engine';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { EMPTY_CONFIGURATION } from '../configuration/types.js';
-import type { RmSettings, Service } from '../configuration/types.js';
+import type { Resource, RmSettings, Service } from '../configuration/types.js';
 import { Calls } from './calls.js';
 import type { Work } from './calls.js';
 import { Operations } from './operations.js';
@@ -40,7 +40,7 @@ export class LocalRunner {
   private isClosed = false;
 
   constructor(
-    agents: ResourceAgents,
+    private readonly agents: ResourceAgents,
     private readonly clock: Clock,
     private readonly log: Logger,
     private readonly events: RunnerEvents,
@@ -52,6 +52,18 @@ export class LocalRunner {
   /** The resources whose check has exceeded a timeout that is not enforced. */
   get overdueChecks(): string[] {
     return [...this.calls.overdue].map(({ instance }) => instance.resource.id);
+  }
+
+  /** For each running service that has one: the gravest reason why a program of it may not be running. */
+  get doubts(): [string, ProgramDoubt][] {
+    const doubts = new Map<string, ProgramDoubt>();
+    const visit = (name: string, resource: Resource): void => {
+      const doubt = this.agents.doubtAbout?.(resource);
+      if (doubt && !doubts.get(name)?.hasEnded) doubts.set(name, { ...doubt, text: `${resource.id}: ${doubt.text}` });
+      for (const child of resource.children) visit(name, child);
+    };
+    for (const { name, phase, tree } of this.services.values()) if (phase === 'running') visit(name, tree!.resource);
+    return [...doubts];
   }
 
   configure({ statusPollMs, statusChildMax }: Pick<RmSettings, 'statusPollMs' | 'statusChildMax'>): void {
@@ -214,7 +226,7 @@ export class LocalRunner {
   private treeOf({ name, root }: Service): Tree {
     return new Tree(name, root, this.calls, this.clock, this.log, () => {
       const poll = this.services.get(name)?.poll;
-      if (poll?.running === true) poll.start(Math.min(RESTART_GRACE_MS, this.pollMs));
+      if (poll?.running === true) poll.start(0);
     });
   }
 

@@ -4,7 +4,7 @@ import type { Clock, Logger } from 'chorale/sdk/engine';
 import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
 import { outlastsStop } from '../configuration/resource-type.js';
 import type { Action, Resource } from '../configuration/types.js';
-import type { Calls, Step, Work } from './calls.js';
+import type { Calls, Work } from './calls.js';
 import { Instance } from './instance.js';
 import type { AgentResult, Migration, Presence } from './types.js';
 
@@ -75,12 +75,7 @@ export class Tree {
     let failure: Failure;
     if (!instance.isRunning) {
       instance.isRefused = instance.isLeftStopped = instance.isUnstarted = instance.hasExited = false;
-      const onLastExit: Step['onLastExit'] = ({ last }) => {
-        if (last === 'none') return;
-        instance.hasExited = true;
-        this.checkSoon();
-      };
-      const result = yield { instance, action: 'start', onLastExit };
+      const result = yield { instance, action: 'start', checkSoon: () => this.programDied(instance) };
       instance.isRefused = resourceStateOf(result) === 'refused';
       failure = failureOf(instance, 'start', result);
       if (failure === undefined) instance.markRunning(this.clock.now());
@@ -133,7 +128,7 @@ export class Tree {
     let isUnproven = false;
     let stopSuffices = true;
     for (const instance of this.root.all()) {
-      const step = { instance, action: 'status', isProbe: true } as const;
+      const step = { instance, action: 'status', isProbe: true, checkSoon: () => this.programDied(instance) } as const;
       if (this.calls.skip(step) !== undefined) continue;
       const result = yield step;
       const isMissing = result.code === OcfCode.NotInstalled && result.remains === undefined;
@@ -224,6 +219,11 @@ export class Tree {
     const recover = { instance, action: 'recover' } as const;
     if (this.calls.skip(recover) !== undefined || !hasSucceeded('recover', yield recover)) return failure;
     return void this.log.log('warning', `${this.service}: the agent of ${id} has recovered from a failure: ${failure}`);
+  }
+
+  private programDied(instance: Instance): void {
+    instance.hasExited = true;
+    this.checkSoon();
   }
 
   private *giveUp(instance: Instance, reason: string): Work<Failure> {

@@ -1,4 +1,4 @@
-import type { ResourceAction, ResultCode } from 'chorale/sdk/agents';
+import type { ProgramDoubt, ResultCode } from 'chorale/sdk/agents';
 import type { Resource } from '../configuration/types.js';
 
 /** One action of one resource. */
@@ -14,8 +14,8 @@ export interface AgentCall {
   readonly isProbe?: boolean;
   /** The name of the node to migrate to. */
   readonly target?: string;
-  /** For `start`. */
-  readonly onLastExit?: ResourceAction['onLastExit'];
+  /** For `start` and probes: called when the resource's program has died. */
+  readonly checkSoon?: () => void;
 }
 
 export interface AgentResult extends ResultCode {
@@ -27,6 +27,8 @@ export interface AgentResult extends ResultCode {
 
 /** Runs agents. A simulation implements this interface, and `agents/installed.ts` does it with processes. */
 export interface ResourceAgents {
+  /** The reason why the program of a started resource may not be running. */
+  doubtAbout?(resource: Resource): ProgramDoubt | undefined;
   /** `done` is called once, and also after the returned function has killed the agent. */
   run(call: AgentCall, done: (result: AgentResult) => void): () => void;
 }

@@ -1,6 +1,6 @@
 import type { Processes } from 'chorale/sdk';
 import type { SimulatedCluster, SimulatedProcess, SimulatedProcesses } from 'chorale/testing';
-import type { ProcessEnd } from '../../../core/base/processes.js';
+import type { ProgramState } from '../../../core/base/processes.js';
 import { AmfMachine } from './machine.js';
 
 type User = Parameters<SimulatedProcesses['capability']>[0];
@@ -28,6 +28,8 @@ export class AgentMachine {
   knowsInstances = false;
   /** The output of `ip -brief address show`. */
   links: () => string = () => '';
+  /** Reports a new state of the program that the latest start has left. */
+  report: (state: ProgramState) => void = () => undefined;
   /** By resource: the instance that has started it last. */
   private readonly instances = new Map<string, string | undefined>();
   readonly capabilities;
@@ -58,12 +60,6 @@ export class AgentMachine {
     return killed.flatMap(({ command }) => command.arguments!.filter((word, at) => at === 0 && /^st/.test(word)));
   }
 
-  /** Reports the end of the last process that the latest start has left. */
-  endLastProcess(end: ProcessEnd): void {
-    const starts = this.machine.processes.started.filter(({ command }) => command.reportsLastExit);
-    starts.at(-1)?.['emit']({ kind: 'ended', ...end });
-  }
-
   powerOff(): void {
     this.daemonDied();
     this.due.clear();
@@ -92,6 +88,11 @@ export class AgentMachine {
     const processes = this.machine.processes.capability(user);
     return {
       ...processes,
+      follow: (_program, changed) => {
+        let isFollowed = true;
+        this.report = (state) => void (isFollowed && user.run('a program', () => changed(state)));
+        return { stop: () => void (isFollowed = false) };
+      },
       start: (command, listener) => {
         const running = processes.start(command, listener);
         const process = this.machine.processes.started.at(-1)!;

@@ -1,10 +1,14 @@
 // @simulation
 import { expect } from 'chai';
+import type { ProgramState } from '../../../core/base/processes.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import { FencedAgents } from './fenced-agents.js';
 
-const KILLED = { signal: 'SIGKILL', last: 'detached' } as const;
-const NONE = { exitCode: 0, last: 'none' } as const;
+const [RUNNING, NONE, ENDED, MISSING, STOPPED] = (['running', 'none', 'ended', 'missing', 'dead'] as const).map(
+  (kind): ProgramState => ({ kind, text: 'it has ended' }),
+);
+const KILLED = { kind: 'dead', text: 'it was killed', hasCrashed: true } as const;
+const DEGRADED = 'degraded on 1 (a process has ended)';
 const environment = { OCF_RESKEY_name: 'a' };
 const COMMANDS = { instantiate: '/a start', terminate: '/a stop', cleanup: '/a stop', environment };
 const AGENT = { agent: 'ocf:test:Address', parameters: { name: 'a' }, monitorInterval: 60_000 };
@@ -13,13 +17,15 @@ const SCRIPT = { agent: 'lsb:a', environment };
 
 describe('AMF: the end of the last process of a start', function () {
   this.timeout(60_000);
-  for (const [title, a, end, starts, isMonitored] of [
-    ['marks a command that leaves no process', COMMANDS, NONE, 1, false],
-    ['marks such a script if its status always succeeds', SCRIPT, NONE, 1, false],
-    ["restarts that script's dead program", SCRIPT, KILLED, 2, true],
-    ["brings an agent's check forward", AGENT, KILLED, 2, true],
-    ['leaves an agent without a process to its regular check', AGENT, NONE, 1, true],
-    ['marks an agent without checks', { ...AGENT, monitorInterval: 0 }, KILLED, 1, false],
+  for (const [title, a, states, starts, shown] of [
+    ['marks a command that leaves no process', COMMANDS, [NONE], 1, 'running on 1 (not monitored)'],
+    ['only shows the failure of what may be a job', COMMANDS, [ENDED], 1, DEGRADED],
+    ['accepts a restart from outside', SCRIPT, [MISSING, RUNNING], 1, 'running on 1'],
+    ['restarts a dead program whose status always succeeds', SCRIPT, [MISSING, STOPPED], 2, 'running on 1'],
+    ["brings an agent's check forward after a crash", AGENT, [KILLED], 2, 'running on 1'],
+    ['leaves an orderly stop to the regular check', AGENT, [STOPPED], 1, DEGRADED],
+    ["ignores an agent's job", AGENT, [ENDED], 1, 'running on 1'],
+    ['only shows a death if the checks are off', { ...AGENT, monitorInterval: 0 }, [KILLED], 1, DEGRADED],
   ] as const)
     it(title, async () => {
       const applications = { app: { nodes: ['1', '2', '3'], components: { a } } };
@@ -29,11 +35,12 @@ describe('AMF: the end of the last process of a start', function () {
       await lab.run(20_000, () => lab.active.length > 0);
       await lab.run(500);
       machine.active.clear();
-      machine.endLastProcess(end);
-      await lab.run(5000);
+      for (const state of states) machine.report(state!);
+      await lab.run(2000);
       expect(machine.calls.filter((call) => call.startsWith('start'))).to.have.length(starts);
       const workload = (lab.world.cluster.node(2).host.service('amf')!.engine as AmfEngine).workloads[0]!;
-      expect(workload.state).to.equal(isMonitored ? 'running on 1' : 'running on 1 (not monitored)');
-      expect(workload.summarize!().reason.includes('not monitored')).to.equal(!isMonitored);
+      expect(workload.state).to.equal(shown);
+      // A recovery leaves a warning.
+      expect(workload.summarize!().state).to.equal(starts > 1 ? 'degraded' : shown.split(' ')[0]);
     });
 });

@@ -115,8 +115,10 @@ export class Host {
   async powerOff(): Promise<void> {
     this.isOff = true;
     await execute('ip', `-n ${process.env['NETLAB']}-hub link set p0-${this.id} down`);
-    for (const pid of (await execute('ip', `netns pids ${namespaceOf(this.id)}`)).match(/\d+/g) ?? [])
-      attempt(() => process.kill(Number(pid), 'SIGKILL'));
+    const pids = (await execute('ip', `netns pids ${namespaceOf(this.id)}`)).match(/\d+/g) ?? [];
+    // In a power cut, no process sees the end of another.
+    for (const signal of ['SIGSTOP', 'SIGKILL'])
+      for (const pid of pids) attempt(() => process.kill(Number(pid), signal));
     if (this.daemon !== undefined) await endOf(this.daemon);
   }
 

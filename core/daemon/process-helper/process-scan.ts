@@ -1,0 +1,82 @@
+import { createReadStream } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { processTable } from './process-table.js';
+import type { ProcessEntry } from './process-table.js';
+
+/** The kernel lists the listening sockets first, so the connections of a busy server need not be read. */
+const MAX_BYTES = 65_536;
+/** A server opens its sockets early. */
+const MAX_DESCRIPTORS = 128;
+const LISTENING = '0A';
+
+/**
+ * The machine's processes at one moment. Their details are read asynchronously, because that can block on a process that waits for a
+ * disk, and the helper must stay able to kill its programs.
+ */
+export class ProcessScan {
+  readonly all = processTable().filter(({ isZombie }) => !isZombie);
+  private sockets: Promise<Set<string>> | undefined;
+  private pidFiles: Promise<Map<number, string>> | undefined;
+
+  /** The `roots` that still run, followed by their descendants. */
+  treeOf(roots: readonly ProcessEntry[]): ProcessEntry[] {
+    const tree = new Set(this.all.filter((one) => roots.some(({ identity }) => identity === one.identity)));
+    for (const { pid } of tree) for (const one of this.all) if (one.parent === pid) tree.add(one);
+    return [...tree];
+  }
+
+  parentOf({ parent }: ProcessEntry): ProcessEntry | undefined {
+    return this.all.find(({ pid }) => pid === parent);
+  }
+
+  async pidFileOf({ pid }: ProcessEntry): Promise<string | undefined> {
+    return (await (this.pidFiles ??= pidFilesIn('/run', 1).then((pairs) => new Map(pairs)))).get(pid);
+  }
+
+  /** Whether the process accepts TCP connections. */
+  async listens({ pid }: ProcessEntry): Promise<boolean> {
+    const descriptors = (await readdir(`/proc/${pid}/fd`).catch(() => [])).filter((fd) => Number(fd) < MAX_DESCRIPTORS);
+    for (const fd of descriptors) {
+      const target = await linkOf(`/proc/${pid}/fd/${fd}`);
+      if (target?.startsWith('socket:') && (await (this.sockets ??= listeningSockets())).has(target)) return true;
+    }
+    return false;
+  }
+}
+
+/** The words of its command line, without their directories. */
+export async function wordsOf({ pid }: ProcessEntry): Promise<string[]> {
+  return (await headOf(`/proc/${pid}/cmdline`)).match(/[^\0\s;]+/g)?.map((word) => basename(word)) ?? [];
+}
+
+/** Another container may run the same program. A process that may not be inspected counts as local. */
+export async function isLocal({ pid }: ProcessEntry): Promise<boolean> {
+  const namespace = await linkOf(`/proc/${pid}/ns/net`);
+  return namespace === undefined || namespace === (await linkOf('/proc/self/ns/net'));
+}
+
+async function listeningSockets(): Promise<Set<string>> {
+  const tables = await Promise.all(['tcp', 'tcp6'].map((name) => headOf(`/proc/net/${name}`)));
+  const rows = tables.flatMap((table) => table.split('\n')).map((line) => line.trim().split(/ +/));
+  return new Set(rows.filter((row) => row[3] === LISTENING).map((row) => `socket:[${row[9]}]`));
+}
+
+async function pidFilesIn(directory: string, depth: number): Promise<[number, string][]> {
+  const found: [number, string][] = [];
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => [])) {
+    const path = join(directory, entry.name);
+    if (entry.isFile() && path.endsWith('.pid')) found.push([parseInt(await headOf(path)), path]);
+    else if (entry.isDirectory() && depth > 0) found.push(...(await pidFilesIn(path, depth - 1)));
+  }
+  return found;
+}
+
+function headOf(path: string): Promise<string> {
+  return text(createReadStream(path, { end: MAX_BYTES })).catch(() => '');
+}
+
+function linkOf(path: string): Promise<string | undefined> {
+  return readlink(path).catch(() => undefined);
+}

@@ -1,0 +1,109 @@
+// @slow
+import { spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'chai';
+import { attempt } from '../../core/base/errors.js';
+import { FollowedProgram } from '../../core/daemon/process-helper/followed-program.js';
+import type { StartedTree } from '../../core/daemon/process-helper/followed-program.js';
+import { ProcessScan } from '../../core/daemon/process-helper/process-scan.js';
+import { processTable } from '../../core/daemon/process-helper/process-table.js';
+import { Programs } from '../../core/daemon/process-helper/programs.js';
+import { eventually } from '../support/wait.js';
+
+const LISTENS = 'socket S, 2, 1, 0; bind S, pack("SnC4x8", 2, 0, 127, 0, 0, 1); listen S, 1;';
+const HAS_CHILD = 'pipe R, W; if (!fork) { close W; <R>; sleep 1; exit 0 }';
+
+describe('the verdict on the processes that a start has left', function () {
+  this.timeout(60_000);
+  let programs: Programs;
+  let folder: string;
+  let script: string;
+  let tree: StartedTree;
+  let followed: FollowedProgram;
+  let pid: number;
+
+  before(() => (programs = new Programs({ socket: '', daemon: `followed-${process.pid}` })));
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'followed-'));
+    script = join(folder, basename(folder));
+  });
+  afterEach(() => {
+    programs.killAllPrograms();
+    attempt(() => process.kill(pid, 'SIGKILL'));
+    rmSync(folder, { recursive: true });
+  });
+
+  const stateAt = async (seconds: number) => (await followed.review(new ProcessScan(), seconds * 1000)).kind;
+
+  async function untilStarted(): Promise<void> {
+    const file = join(folder, 'pid');
+    await eventually('its start', () => existsSync(file) && (pid = Number(readFileSync(file, 'utf8'))) > 0);
+    rmSync(file);
+  }
+
+  /** The process exits with 0 at SIGTERM, and with 3 at SIGUSR1. A restart waits for the end of its input. */
+  async function start(prefix: string, setup: string): Promise<void> {
+    const code = `${setup} $SIG{TERM} = sub { exit 0 }; $SIG{USR1} = sub { exit 3 }; open F, ">pid"; print F $$; close F; sleep 1 for 1..60`;
+    writeFileSync(script, `#!/bin/sh\ncd ${folder}; read _\n${prefix} perl -e '${code}' ${folder} &\n`, {
+      mode: 0o755,
+    });
+    await new Promise<void>((resolve) =>
+      programs.start({ program: script, arguments: ['start'] }, folder, ({ kind }) => kind === 'ended' && resolve()),
+    );
+    await untilStarted();
+    tree = programs.treeOf(folder, false);
+    followed = new FollowedProgram(tree, [script], 0);
+    expect(await stateAt(0)).to.equal('running');
+  }
+
+  async function end(signal: string, isLast = true): Promise<void> {
+    process.kill(pid, signal);
+    await eventually(
+      'its end',
+      () => processTable([pid]).every((one) => one.isZombie) && !(isLast && tree.isReporting()),
+    );
+  }
+
+  for (const [title, prefix, setup, signal, seconds, states] of [
+    ['a brief job', '', '', 'SIGTERM', 30, 'none none none'],
+    ['a job that fails', '', '', 'SIGUSR1', 1, 'ended ended ended'],
+    ['a long job', '', '', 'SIGTERM', 600, 'ended ended ended'],
+    ['a detached job that fails', 'setsid', '', 'SIGUSR1', 20, 'ended ended ended'],
+    ['a daemon that exits', 'setsid', '', 'SIGTERM', 60, 'missing missing dead'],
+    ['a server that fails early', '', LISTENS, 'SIGUSR1', 1, 'missing missing dead'],
+    ['a killed program whose child exits with 0', '', HAS_CHILD, 'SIGKILL', 1, 'missing dead dead'],
+  ] as const)
+    it(`is "${states}" for ${title}`, async () => {
+      await start(prefix, setup);
+      // An earlier kill counts as the script's own.
+      if (setup === HAS_CHILD) await sleep(250);
+      await end(signal);
+      expect([await stateAt(seconds), await stateAt(seconds + 3), await stateAt(seconds + 10)].join(' ')).to.equal(
+        states,
+      );
+    });
+
+  it('misses a server beside another process', async () => {
+    await start('sleep 60 &', LISTENS);
+    await end('SIGKILL', false);
+    expect([await stateAt(1), await stateAt(100)]).to.deep.equal(['missing', 'missing']);
+  });
+
+  it('waits for a slow restart from outside, and then follows the new process', async () => {
+    await start('setsid', '');
+    const restart = spawn(script, ['restart'], { stdio: ['pipe', 'ignore', 'ignore'] });
+    await end('SIGTERM');
+    const meanwhile = [await stateAt(100), await stateAt(160)];
+    restart.stdin.end();
+    await untilStarted();
+    await eventually('the end of the script', () => restart.exitCode === 0);
+    expect([...meanwhile, await stateAt(161), await stateAt(900)].join(' ')).to.equal(
+      'missing missing running running',
+    );
+    await end('SIGKILL');
+    expect([await stateAt(1000), await stateAt(1010)]).to.deep.equal(['missing', 'dead']);
+  });
+});
