@@ -9,7 +9,6 @@ const RETRY_MS = 10_000;
 
 /**
  * `ClusterView.markExit`. The process helper cannot write the mark itself, because systemd kills it together with the daemon.
- * The engine gets no event, so a replay does without this capability.
  */
 export function exitMarks(stateDir: string, helper: ProcessHelper) {
   return (user: CapabilityUser) =>
