@@ -43,6 +43,13 @@ export const FIRST_NAMED_SERVICE_ID = 8;
 /** The ids that Chorale will never use: they are for third-party plugins. */
 export const USER_SERVICE_IDS = { first: 51, last: 63 } as const;
 
+const OWN_IDS: ReadonlySet<number> = new Set([...Object.values(SERVICE_IDS), DEPLOYMENTS_SERVICE_ID]);
+
+/** Whether neither Corosync nor Chorale has a service with this id. */
+export function isThirdPartyId(id: number): boolean {
+  return id >= FIRST_NAMED_SERVICE_ID && !OWN_IDS.has(id);
+}
+
 /** The same range, for error messages. */
 export const USER_SERVICE_IDS_TEXT = `${USER_SERVICE_IDS.first} to ${USER_SERVICE_IDS.last}`;
 

@@ -23,7 +23,7 @@ const RING_ONLY_SECTIONS: Readonly<Record<string, string>> = {
   quorum: 'a satellite gets quorum from its parent; remove the section',
   satellites: 'only ring nodes accept satellites; remove the section',
   rings: 'only ring nodes join other rings; remove the section',
-  service: 'plugins run on ring nodes only in this version; remove the section',
+  service: 'plugins run on ring nodes only, and a satellite uses those of its parent; remove the section',
 };
 /** The totem keys that a satellite may set. */
 const SATELLITE_TOTEM_KEYS = new Set(['totem.version', 'totem.cluster_name', 'totem.config_version']);

@@ -107,6 +107,11 @@ export class ClientHub implements ClientGate {
     return [...new Set([...this.services.keys(), ...this.failed.keys(), ...this.expected.names])];
   }
 
+  /** @internal See `ClientService.hasSessions`. */
+  hasSessions(name: string): boolean {
+    return this.services.get(name)?.hasSessions === true;
+  }
+
   /** The oldest connection comes first. */
   get clients(): Iterable<ClientSession> {
     return this.sessions.values();

@@ -27,6 +27,8 @@ export interface ClientService {
   isBulk?(id: number): boolean;
   /** It has such requests. Default: false. */
   readonly hasBulk?: boolean;
+  /** @internal On a satellite: the parent's engine is a SessionEngine. */
+  readonly hasSessions?: boolean;
   /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;
   /** See `ServiceEngine.merging`. */

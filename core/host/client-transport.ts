@@ -69,6 +69,8 @@ export interface ClientPort {
 export interface ClientGate {
   /** Throws a CsError with the reason if the client is refused, and then keeps no state. */
   open(service: string, credentials: Credentials, channel: ClientChannel): ClientPort;
+  /** @internal */
+  readonly serviceNames?: readonly string[];
   /** @internal Throws ERR_TRY_AGAIN if the service may be about to start. */
   checkExpected?(service: string): void;
 }

@@ -87,7 +87,7 @@ export class PluginHost {
     this.reserved[reason === undefined ? 'delete' : 'add'](name);
     if (reason === undefined) this.hub.unregister(new LocalService(name), new CsError('ERR_LIBRARY', 'it is removed'));
     else this.hub.fail(new LocalService(name), reason);
-    for (const listener of this.changeListeners) listener();
+    this.servicesChanged();
   }
 
   /** @internal Missing on a node without a state directory. */
@@ -111,7 +111,7 @@ export class PluginHost {
   expectServices(expected: ExpectedServices): void {
     const hasOtherNames = String(expected.names) !== String(this.hub.expected.names);
     this.hub.expected = expected;
-    if (hasOtherNames) for (const listener of this.changeListeners) listener();
+    if (hasOtherNames) this.servicesChanged();
   }
 
   /** @internal See `ExpectedServices.names` and `reserve`. */
@@ -133,6 +133,11 @@ export class PluginHost {
   /** Calls `listener` whenever a service is added or removed. */
   onServicesChanged(listener: () => void): void {
     this.changeListeners.push(listener);
+  }
+
+  /** @internal Also for a part of the daemon that has changed the services of the hub. */
+  servicesChanged(): void {
+    for (const listener of this.changeListeners) listener();
   }
 
   get status(): PluginStatus[] {
@@ -182,7 +187,7 @@ export class PluginHost {
     }
     for (const instance of made) this.add(instance);
     this.sort();
-    for (const listener of this.changeListeners) listener();
+    this.servicesChanged();
     if (this.started && made.length > 0 && !this.defersReform) this.reformNeeded();
   }
 
@@ -460,7 +465,7 @@ export class PluginHost {
     withdraw(this.node.container, instance);
     this.loaded.delete(service.name);
     this.localWork.removed(service);
-    for (const listener of this.changeListeners) listener();
+    this.servicesChanged();
     // The other members warn of a conflict until the next ring.
     if (!isAwaited && service.naming.conflicts.length === 0) return;
     this.announceChange();

@@ -46,6 +46,11 @@ export interface ServiceEngine {
    * for the service ids 51 to 63, and otherwise none.
    */
   readonly grantedRequests?: readonly number[] | 'all';
+  /**
+   * Whether programs on this node's satellites may connect, like local ones. Set it to false if the engine takes a client's `pid` or
+   * files for those of its own machine. Default: true, unless the service has an id that Chorale or Corosync uses.
+   */
+  readonly servesSatellites?: boolean;
   /** @internal By id: the names of the requests that the host logs with the caller's uid and pid. */
   readonly administrativeRequests?: Readonly<Record<number, string>>;
   /**
@@ -85,7 +90,7 @@ export interface ServiceEngine {
   clientBacklog?(client: Client, state: number): void;
   /** @internal The client has closed its connection, and its last requests still wait. */
   clientExiting?(client: Client): void;
-  /** @internal The client's satellite is about to stop, and waits until the engine has ended the connection. */
+  /** The client's satellite is about to stop, and waits up to 3 s until the engine has ended the connection. */
   clientLeaving?(client: Client): void;
   /** Missing for a service without shared state: it takes no part in synchronization. */
   readonly sync?: SyncParticipant;

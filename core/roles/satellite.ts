@@ -1,6 +1,5 @@
 import type { ClusterConfig } from '../config/model.js';
 import { httpApiPart } from '../coordination/daemon/http/part.js';
-import { serviceThreadsPart } from '../coordination/daemon/threads/part.js';
 import { satellitePart, sectionOf } from '../satellites/daemon/satellite-part.js';
 import { openAloneTransport } from '../daemon/node-transport.js';
 import { accessPart } from '../daemon/parts/access.js';
@@ -22,7 +21,7 @@ export const isSatellite = (config: ClusterConfig): boolean => config.satellite 
 export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, satellitePart, cmapPart, confdbPart, helperPart, capabilitiesPart, serviceThreadsPart],
+    ...[effectsPart, portsPart, satellitePart, cmapPart, confdbPart, helperPart, capabilitiesPart],
     ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart],
     ...[httpApiPart, httpPart],
   ],

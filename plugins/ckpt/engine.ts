@@ -54,6 +54,7 @@ type LongHandler<Q, R> = (request: Q, context: OrderedContext) => Steps<R | type
 /** The Checkpoint Service engine: applies client requests to the replicated checkpoints. */
 export class CkptEngine extends ReplicatedEngine<CheckpointSpace> {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'ckpt'>;
   private readonly rules = rulesOf(SINCE, () => this.generation);

@@ -27,6 +27,7 @@ interface Side {
  */
 export class ClmEngine extends ReplicatedEngine<State> {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   private readonly trackers = new Set<OwnerId>();
   /** The members last reported to local clients. */
   private shown: Members = new Map();

@@ -37,6 +37,7 @@ const STAMP = 1;
 /** The Event Service engine. Channels and retained events are replicated; each node delivers to its own clients. */
 export class EvtEngine extends ReplicatedEngine<EventSpace> {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'evt'>;
   readonly rules = rulesOf(SINCE, () => this.generation);

@@ -47,6 +47,7 @@ type Merge = MergedSpace & { readonly branchOf: ReadonlyMap<number, number> };
 /** The Lock Service engine: applies client requests to the replicated lock space. */
 export class LckEngine extends ReplicatedEngine<LockSpace> {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   readonly defersMessages = true;
   readonly limits: AgreedLimits<'lck'>;
   private readonly rules = rulesOf(SINCE, () => this.generation);

@@ -55,6 +55,7 @@ const REQUIRED = new Map<number, keyof typeof SINCE>([
 /** The Message Service engine: applies client requests to the replicated queues and queue groups. */
 export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   readonly defersMessages = true;
   /** A ring may have to form during the handover. */
   readonly stopTimeoutMs = 10_000;

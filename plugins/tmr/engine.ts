@@ -14,6 +14,7 @@ export class TmrEngine implements ServiceEngine {
   /** The service accepts clients but defines no request. */
   readonly requests = [undefined];
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   private readonly clients = new Set<Client>();
 
   constructor(private readonly context: PluginContext) {}

@@ -137,7 +137,7 @@ export class SatelliteCluster extends Satellites {
       nodes,
       seed,
       parameters: { ...QUICK_RING, tokenOnDemand },
-      plugins: (nodeId) => this.pluginsOf(nodeId, () => this.cluster.node(nodeId).clients),
+      plugins: (nodeId) => this.pluginsOf(nodeId, () => this.cluster.node(nodeId).hub),
       capabilities: (nodeId) => this.capabilitiesOf(nodeId),
     });
     this.streams = this.cluster.streams;

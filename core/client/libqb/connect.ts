@@ -6,7 +6,8 @@ import type { CsErrorName } from '../../base/errors.js';
 import { remedyForMissing } from '../../base/service-table.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
-import { hasHostNames } from '../../protocol/libqb/names.js';
+import { hasHostNames, socketName } from '../../protocol/libqb/names.js';
+import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { absentDaemon, foreignDaemon, mayRunDaemon, otherNamespace } from './daemon-user.js';
 import { clientPoller, isHungUp } from './poller.js';
 import type { ClientPoller } from './poller.js';
@@ -51,7 +52,15 @@ export async function connectLibqb(
   } catch (error) {
     poller.closeIfIdle();
     const refused = connectError(name, error);
-    const withoutService = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name && answers(daemon);
+    const isAbsent = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name;
+    const ofSatellite = socketName(SERVICE_BY_NAME, { path: daemon });
+    if (isAbsent && service !== SERVICE_BY_NAME && answers(ofSatellite)) {
+      // A satellite refuses this with ERR_TRY_AGAIN until it knows the services of its parent.
+      (await connectLibqb(SERVICE_BY_NAME, { name: ofSatellite, daemon, timeoutMs, background })).close();
+      if (!answers(name)) throw notForwarded(service);
+      return connectLibqb(service, { name, daemon, timeoutMs, background });
+    }
+    const withoutService = isAbsent && answers(daemon);
     if (!withoutService) throw refused;
     throw name.startsWith('@') && !listensInThisNetwork(daemon)
       ? otherNamespace('network namespace', daemon)
@@ -166,6 +175,14 @@ function missingService(service: string): CsError {
   return new CsError(
     'ERR_NOT_SUPPORTED',
     `this node has no service "${service}" for clients: ${remedyForMissing(service)}`,
+  );
+}
+
+function notForwarded(service: string): CsError {
+  return new CsError(
+    'ERR_NOT_SUPPORTED',
+    `this satellite gets no service "${service}" from its parent: the parent must run it, the service must allow ` +
+      'satellites, and for EVS or your own plugin both nodes need a release after 0.6.0',
   );
 }
 

@@ -28,6 +28,7 @@ import { QueuePart } from './queues/queue-part.js';
 
 class CoordinationEngine extends SessionEngine {
   readonly grantedRequests = 'all';
+  readonly servesSatellites = true;
   readonly budget: AgreedBudget;
 
   constructor(context: PluginContext, parts: readonly PartFactory[]) {

@@ -5,16 +5,13 @@ import { StreamServer } from '../../ipc/stream/server.js';
 import type { StreamAccess } from '../../ipc/stream/server.js';
 import { optionalNative } from '../../platform/native.js';
 import type { NativeAddon } from '../../platform/native.js';
-import { SERVICE_BY_NAME, SESSIONS } from '../../protocol/sessions.js';
+import { SESSIONS } from '../../protocol/sessions.js';
 import { prepareDirectory } from '../../protocol/socket-path.js';
 import { streamPath } from '../../protocol/stream.js';
 import { accessRules } from './access.js';
 import { dependencies } from './dependencies.js';
 import { definePart } from './part.js';
 import type { Composition, Part } from './part.js';
-
-/** A satellite has no engines for these: it passes them to its parent. */
-const TUNNELLED_SESSIONS = ['coordination', SERVICE_BY_NAME];
 
 /** The stream socket. Without the addon it is the node's only socket, and serves everything to the node's own user. */
 export const streamPart = definePart('stream socket', (daemon): Part => {
@@ -45,7 +42,7 @@ function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
   const [rules, limit] = [accessRules(daemon), descriptorLimit()];
   // The other services trust a client's pid, or control the host.
   const hasSessions = (service: string): boolean =>
-    TUNNELLED_SESSIONS.includes(service) ||
+    hub.hasSessions(service) ||
     host.isReserved(service) ||
     SESSIONS in (host.service(service)?.engine ?? {});
   return {

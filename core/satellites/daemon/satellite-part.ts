@@ -17,6 +17,10 @@ import { effectsPart } from '../../daemon/parts/services.js';
 import { ParentNetwork } from './parent-network.js';
 import { withSatellites } from './satellite-view.js';
 
+/** A satellite is alone on its own ring, so an engine there would have a state of its own. */
+const NO_PLUGINS =
+  'a satellite runs no plugins, and its programs use those of its parent: load the plugin on the ring nodes';
+
 export const sectionOf = (config: ClusterConfig) => config.satellite!;
 
 /** These services show the parent's ring, or the local machine. */
@@ -42,7 +46,8 @@ export const satellitePart = definePurePart('satellite services', (daemon): Part
       satellitePlugin(link, tunnel),
     ],
     extendOverview: (overview) => withSatellites(daemon.node, overview),
-    attach: ({ hub }) => tunnel.services.forEach((service) => hub.register(service)),
+    attach: ({ hub, host }) => tunnel.offerOn(hub, () => host.servicesChanged()),
+    control: { load: () => Promise.reject(new Error(NO_PLUGINS)) },
     configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
   };
 });

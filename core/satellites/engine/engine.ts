@@ -14,7 +14,7 @@ import { MessageView } from '../../base/message-view.js';
 import type { Timer } from '../../base/clock.js';
 import type { ClientGate } from '../../host/client-transport.js';
 import type { PluginContext } from '../../host/plugin.js';
-import type { Client } from '../../host/service-engine.js';
+import type { Client, ServiceEngine } from '../../host/service-engine.js';
 import { sameRing } from '../../base/ring.js';
 import type { Configuration, RingId } from '../../base/ring.js';
 import type { TurnTask } from '../../base/turns.js';
@@ -39,6 +39,7 @@ import { ValueType } from '../../protocol/cmap.js';
 import type { CmapEngine } from '../../services/cmap/engine.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumEngine } from '../../services/votequorum/engine.js';
+import { announcementOf } from './forwarded-services.js';
 import { SatelliteGroups } from './groups.js';
 import { movesOf } from './moves.js';
 import type { Move } from './moves.js';
@@ -169,6 +170,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       map: this.map,
       times: options.times,
       quorum: () => this.quorumState(),
+      services: () => announcementOf(this.enginesWithClients()),
       order: (order) => this.order(order),
       place: () => this.groups.tap.place,
     });
@@ -522,6 +524,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       address: ParentAnnouncement.decode(announcement).address,
     }));
     this.order({ kind: 'parents', parents });
+  }
+
+  private enginesWithClients(): ServiceEngine[] {
+    const { serviceNames = [] } = this.options.clients();
+    return serviceNames.flatMap((name) => this.context.service?.<ServiceEngine>(name) ?? []);
   }
 
   private quorumState(): QuorumState {

@@ -4,6 +4,8 @@ import type { KeyChange, QuorumState } from '../link/entries.js';
 import type { Place } from '../../relay/place.js';
 import type { LinkTimes, ServerOrder } from '../server/messages.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
+import { ValueType } from '../../protocol/cmap.js';
+import { SERVICES_KEY } from './forwarded-services.js';
 
 /** Prefixes of the keys that are copied to satellites. */
 const COPIED = ['totem.', 'nodelist.', 'quorum.', 'runtime.members.', 'runtime.votequorum.'];
@@ -17,12 +19,14 @@ export interface RingNewsOptions {
   readonly map: Icmap;
   readonly times: () => LinkTimes;
   readonly quorum: () => QuorumState;
+  /** See `announcementOf`. */
+  readonly services: () => string;
   readonly order: (order: ServerOrder) => void;
   /** The position up to which group entries were passed to the server, if any. */
   readonly place: () => Place | undefined;
 }
 
-/** Sends the ring's membership, quorum state and cmap keys to the satellite server. */
+/** Sends the ring's membership, quorum state, cmap keys and forwarded services to the satellite server. */
 export class RingNews {
   private readonly pulse: Timer;
   private readonly keysTimer: Timer;
@@ -35,6 +39,7 @@ export class RingNews {
   private told = '';
   /** The link timeouts that the server has, as JSON. Undefined until it is ready. */
   private sentTimes: string | undefined;
+  private sentServices: string | undefined;
 
   constructor(private readonly options: RingNewsOptions) {
     const { clock } = options;
@@ -67,7 +72,9 @@ export class RingNews {
     const keys = COPIED.flatMap((prefix) => [...map.keys(prefix)]).filter((key) => !KEPT.has(key));
     this.sentTimes = '';
     this.sendTimes();
-    order({ kind: 'keys', news: keys.map((key) => newsOf(key, map.get(key), false)), isFull: true });
+    this.sentServices = this.options.services();
+    const news = [...keys.map((key) => newsOf(key, map.get(key), false)), servicesKey(this.sentServices)];
+    order({ kind: 'keys', news, isFull: true });
     this.told = '';
     this.sendStatus();
     this.beat();
@@ -111,6 +118,15 @@ export class RingNews {
     this.options.order({ kind: 'times', times });
   }
 
+  /** Loading a service forms a new ring, and so is announced at once. Unloading is announced with the next pulse. */
+  private sendServices(): void {
+    if (this.sentServices === undefined) return;
+    const services = this.options.services();
+    if (services === this.sentServices) return;
+    this.sentServices = services;
+    this.options.order({ kind: 'keys', news: [servicesKey(services)], isFull: false });
+  }
+
   private beat(): void {
     const { clock, order, times, quorum } = this.options;
     const now = clock.now();
@@ -120,10 +136,15 @@ export class RingNews {
     this.dueAt = now + everyMs;
     this.pulse.start(everyMs);
     this.sendTimes();
+    this.sendServices();
     const place = this.options.place();
     if (place !== undefined) order({ kind: 'passed', place });
     order({ kind: 'pulse', serves: !wasLate && this.works && quorum().quorate });
   }
+}
+
+function servicesKey(announcement: string): KeyChange {
+  return { key: SERVICES_KEY, type: ValueType.STRING, value: new TextEncoder().encode(`${announcement}\0`) };
 }
 
 function newsOf(key: string, value: { type: number; bytes: Uint8Array } | undefined, gone: boolean): KeyChange {

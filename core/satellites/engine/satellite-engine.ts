@@ -11,13 +11,14 @@ import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { ListReply } from '../protocol/satellites.proto.js';
 import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { Question } from '../link/entries.js';
-import type { QuorumState } from '../link/entries.js';
+import type { KeyChange, QuorumState } from '../link/entries.js';
 import { Satellite } from '../satellite/satellite.js';
 import type { SatelliteListener, SatelliteOptions, LinkStatus } from '../satellite/satellite.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumObserver } from '../../services/votequorum/observer.js';
 import type { SatelliteCpgEngine } from './cpg-engine.js';
+import { SERVICES_KEY } from './forwarded-services.js';
 import { GRANTED_REQUESTS, SatelliteRequests } from './requests.js';
 import { RingCopy } from './ring-copy.js';
 import type { RingNode } from './ring-copy.js';
@@ -36,6 +37,8 @@ export interface SatelliteStatus extends LinkStatus {
 }
 
 const RUN = 'run';
+/** The last announcement. A restarted satellite has those sockets before it has a parent, so that C programs are told to try again. */
+const SERVICES = 'services';
 /** Polling interval of the satellite list while programs follow it. */
 const POLL_MS = 5000;
 const NS_IN_S = 1_000_000_000n;
@@ -62,6 +65,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
   private members: readonly number[] = [];
   private word: QuorumState | undefined;
   private told = '';
+  private storedServices: string | undefined;
 
   constructor(
     private readonly context: PluginContext,
@@ -99,6 +103,9 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     const { map, context } = this;
     // corosync-quorumtool identifies the local node by this key.
     map.setNumber('runtime.votequorum.this_node_id', ValueType.U32, context.nodeId);
+    const stored = context.store.load(SERVICES);
+    this.storedServices = stored && new TextDecoder().decode(stored);
+    this.tunnel.expect(this.storedServices);
     this.moved(this.satellite.linkStatus);
     this.satellite.start();
   }
@@ -146,8 +153,14 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
     quorum.decide({ quorate, members: word.members, ringId });
   }
 
-  keys(...news: Parameters<SatelliteListener['keys']>): void {
-    this.copy.update(...news);
+  keys(news: readonly KeyChange[], isFull: boolean): void {
+    this.copy.update(news, isFull);
+    if (!isFull && !news.some(({ key }) => key === SERVICES_KEY)) return;
+    const announcement = this.map.string(SERVICES_KEY);
+    this.tunnel.announced(announcement);
+    if (announcement === undefined || announcement === this.storedServices) return;
+    this.storedServices = announcement;
+    this.context.store.save(SERVICES, new TextEncoder().encode(announcement));
   }
 
   moved({ state, parent }: LinkStatus): void {

@@ -1,18 +1,21 @@
 import { concat, u32Bytes } from '../../base/bytes.js';
-import { CsError } from '../../base/errors.js';
+import { CsError, CsErrorCode } from '../../base/errors.js';
 import { parseGrant } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-transport.js';
+import type { ServiceEngine } from '../../host/service-engine.js';
+import { MAX_CLIENT_MESSAGE_BYTES, responseMessage } from '../../protocol/client-message.js';
+import { lengthOf } from '../../protocol/operations.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import type { LinkName } from '../server/messages.js';
+import { isForwarded, isImplied } from './forwarded-services.js';
 import { TunnelQueue } from './tunnel-queue.js';
-import { ACK_BYTES, TUNNELLED, endOf } from './tunnel.js';
+import { ACK_BYTES, endOf } from './tunnel.js';
 
 /** Holding requests stops neither events nor the replies to calls under way. This bounds them, for all links together. */
 const MAX_QUEUED_BYTES = 512 << 20;
-const allowed: ReadonlySet<string> = new Set(TUNNELLED);
 
 /** The connections of one satellite's programs. */
 interface Tunnelled {
@@ -33,14 +36,14 @@ export class TunnelEnds {
     private readonly gate: () => ClientGate,
     private readonly send: (link: LinkName, entry: TunnelEntry) => void,
     private readonly later: (work: () => void) => void,
-    private readonly engineOf?: (service: string) => object | undefined,
+    private readonly engineOf?: (service: string) => ServiceEngine | undefined,
     private readonly maxQueuedBytes = MAX_QUEUED_BYTES,
   ) {}
 
   came(link: LinkName, { stream, op, bytes }: TunnelEntry): void {
     const tunnelled = this.of(link);
     const { ends } = tunnelled;
-    if (op === TunnelOp.OPEN) this.open(tunnelled, stream, bytes);
+    if (op === TunnelOp.OPEN || op === TunnelOp.OPEN_ANNOUNCED) this.open(tunnelled, { stream, op, bytes });
     else if (op === TunnelOp.REQUEST) {
       const end = ends.get(stream);
       // The service may have closed the connection without the program knowing yet.
@@ -51,8 +54,7 @@ export class TunnelEnds {
     } else if (op === TunnelOp.GRANT) {
       ends.get(stream)?.port?.extendGrant?.(parseGrant(new TextDecoder().decode(bytes)));
     } else if (op === TunnelOp.END) {
-      ends.get(stream)?.close();
-      ends.delete(stream);
+      ends.get(stream)?.exited();
       tunnelled.queue.discard(stream);
     }
   }
@@ -106,6 +108,10 @@ export class TunnelEnds {
       )
       .reduce((most, next) => (next.weight > most.weight ? next : most));
     const why = `${weight >> 20} MiB of responses and events wait for the satellite's link; request less at a time`;
+    this.drop(tunnelled, stream, why);
+  }
+
+  private drop(tunnelled: Tunnelled, stream: number, why: string): void {
     tunnelled.queue.discard(stream);
     tunnelled.queue.sendNow({ stream, op: TunnelOp.END, bytes: endOf(new CsError('ERR_LIBRARY', why)) });
     const end = tunnelled.ends.get(stream);
@@ -116,7 +122,14 @@ export class TunnelEnds {
     this.later(() => end.close(true));
   }
 
-  private open(tunnelled: Tunnelled, stream: number, bytes: Uint8Array): void {
+  private mayOpen(service: string, op: TunnelOp): boolean {
+    if (isImplied(service)) return true;
+    this.gate().checkExpected?.(service);
+    const engine = this.engineOf?.(service);
+    return engine !== undefined && (op === TunnelOp.OPEN ? DEFINITION in engine : isForwarded(engine));
+  }
+
+  private open(tunnelled: Tunnelled, { stream, op: opening, bytes }: TunnelEntry): void {
     const { link, ends, queue } = tunnelled;
     const view = MessageView.over(bytes);
     const [pid, uid, gid] = [view.u32(0), view.u32(4), view.u32(8)];
@@ -130,6 +143,9 @@ export class TunnelEnds {
     };
     const end = new TunnelEnd(
       (op, sent) => {
+        // No frame of the link could carry it, and no local client would accept it.
+        if (sent.length > MAX_CLIENT_MESSAGE_BYTES)
+          return this.drop(tunnelled, stream, `an event of ${sent.length} bytes is too long for a client`);
         queue.add({ stream, op, bytes: sent });
         if (this.queued.weight > this.maxQueuedBytes) this.dropSlowest();
       },
@@ -137,13 +153,14 @@ export class TunnelEnds {
       (count) => this.handled(tunnelled, stream, count),
       () => ends.delete(stream),
     );
+    // The engine may already end the connection in `clientConnected`.
+    ends.set(stream, end);
     try {
-      if (!allowed.has(service)) this.gate().checkExpected?.(service);
-      if (!allowed.has(service) && !(DEFINITION in (this.engineOf?.(service) ?? {})))
+      if (!this.mayOpen(service, opening))
         throw new CsError('ERR_NOT_SUPPORTED', `the parent has no service "${service}" that satellites can use`);
       end.port = this.gate().open(service, credentials, end);
-      ends.set(stream, end);
     } catch (error) {
+      ends.delete(stream);
       if (!(error instanceof CsError)) throw error;
       queue.add({ stream, op: TunnelOp.END, bytes: endOf(error) });
     }
@@ -157,6 +174,7 @@ class TunnelEnd implements ClientChannel {
   isMuted = false;
   /** Its requests wait for the link, and not for the service. */
   private awaitsLink = false;
+  private hasExited = false;
   private readonly requests: Uint8Array[] = [];
 
   constructor(
@@ -175,6 +193,14 @@ class TunnelEnd implements ClientChannel {
     if (this.awaitsLink) this.resume();
   }
 
+  /** The program has closed the connection. As for a local one, its multicasts and the requests that await their turn still run. */
+  exited(): void {
+    this.isMuted = true;
+    this.linkHasRoom();
+    this.hasExited = true;
+    this.closeIfDone();
+  }
+
   close(dropped = false): void {
     // The program's last requests count, such as its confirmations of messages.
     this.isMuted = true;
@@ -184,6 +210,7 @@ class TunnelEnd implements ClientChannel {
   }
 
   respond(parts: readonly Uint8Array[]): void {
+    if (lengthOf(parts) > MAX_CLIENT_MESSAGE_BYTES) parts = [responseMessage(0, undefined, CsErrorCode.ERR_TOO_BIG)];
     if (!this.isMuted) this.send(TunnelOp.RESPONSE, concat(parts));
   }
 
@@ -198,16 +225,24 @@ class TunnelEnd implements ClientChannel {
       if (this.awaitsLink) return;
       const bytes = requests[0]!;
       const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-      if (port?.request(bytes, data, 0, bytes.length) === false) return;
+      if (port?.request(bytes, data, 0, bytes.length) === false) break;
       // The queue is empty if the service has closed the connection.
       if (requests.shift() !== undefined) this.handled(bytes.length);
     }
+    if (this.hasExited) this.closeIfDone();
   }
 
   end(reason: CsError): void {
     this.over();
     this.forgetRequests();
     this.send(TunnelOp.END, endOf(reason));
+  }
+
+  private closeIfDone(): void {
+    const { requests, port } = this;
+    if (requests.length > 0 && (port?.hasBulk === true || port?.awaitsTurn === true)) return;
+    this.close();
+    this.over();
   }
 
   /** Acknowledges dropped requests, so that the satellite's other programs may send again. */

@@ -3,6 +3,7 @@ import { u32Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
+import type { ClientHub } from '../../host/client-hub.js';
 import type { ClientService } from '../../host/client-service.js';
 import { RequestPostponed } from '../../host/service-engine.js';
 import type { Client } from '../../host/service-engine.js';
@@ -12,23 +13,26 @@ import { Writer } from '../../base/writer.js';
 import { TunnelOp } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
 import { DeniedService } from './denied-service.js';
-
-/** The parent's services that programs on satellites may use. Services that act on the client's machine are excluded. */
-export const TUNNELLED = ['clm', 'ckpt', 'evt', 'msg', 'lck', 'tmr', 'coordination'] as const;
-
-/** The services with `clientLeaving`. */
-const HANDED_OVER: ReadonlySet<string> = new Set(['msg']);
+import { IMPLIED_SERVICES, isImplied, parseServices } from './forwarded-services.js';
+import type { ForwardedService } from './forwarded-services.js';
 
 /** The parent acknowledges handled requests after this many bytes. */
 export const ACK_BYTES = 32 << 10;
 /** While the parent has not acknowledged this many bytes of requests, the programs with more than `ACK_BYTES` of them wait. */
 const MAX_UNHANDLED_BYTES = 256 << 10;
 
+const NO_PARENT = 'this satellite has no parent at the moment; try again in a second';
+const BY_NAME: ForwardedService = { name: SERVICE_BY_NAME, hasSessions: true, handsOver: false };
 const OLD_PARENT = "the satellite's parent cannot enforce access sections: upgrade the ring nodes";
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
 export class Tunnel {
-  readonly services = [...TUNNELLED, SERVICE_BY_NAME].map((name) => tunnelledService(name, this));
+  /** The services of the last parent. Their sockets stay while there is none, so that programs are told to try again. */
+  private forwarded: readonly ForwardedService[] = [...IMPLIED_SERVICES, BY_NAME];
+  /** Whether `forwarded` is from the present parent. */
+  private isCurrent = false;
+  private readonly offered = new Map(this.forwarded.map(({ name }) => [name, tunnelledService(name, this)]));
+  private local: { readonly hub: ClientHub; readonly changed: () => void } | undefined;
   private readonly streams = new Map<Client, number>();
   private readonly clients = new Map<number, Client>();
   private last = BELOW_WRAP;
@@ -46,6 +50,50 @@ export class Tunnel {
     return this.clients.size > 0;
   }
 
+  get services(): ClientService[] {
+    return [...this.offered.values()];
+  }
+
+  /** Keeps the parent's services registered in the satellite's hub, and calls `changed` after each change. */
+  offerOn(hub: ClientHub, changed: () => void): void {
+    this.local = { hub, changed };
+    for (const service of this.services) hub.register(service);
+    this.setCurrent(false);
+  }
+
+  /** The present parent forwards these services. One of release 0.6.0 or earlier has no announcement. */
+  announced(announcement: string | undefined): void {
+    this.expect(announcement);
+    this.setCurrent(true);
+  }
+
+  /** Offers the services of an announcement, which may be that of an earlier parent. */
+  expect(announcement: string | undefined): void {
+    const { offered, local } = this;
+    this.forwarded = [...(announcement === undefined ? IMPLIED_SERVICES : parseServices(announcement)), BY_NAME];
+    for (const [name, service] of offered) {
+      if (this.find(name) !== undefined) continue;
+      offered.delete(name);
+      local?.hub.unregister(service, new CsError('ERR_LIBRARY', `the satellite's parent has no service "${name}" now`));
+    }
+    const taken = local?.hub.serviceNames ?? [...offered.keys()];
+    for (const { name } of this.forwarded) {
+      if (taken.includes(name)) continue;
+      offered.set(name, tunnelledService(name, this));
+      local?.hub.register(offered.get(name)!);
+    }
+    local?.changed();
+  }
+
+  find(service: string): ForwardedService | undefined {
+    return this.forwarded.find(({ name }) => name === service);
+  }
+
+  /** Throws ERR_TRY_AGAIN while the services of the parent are unknown. */
+  checkCurrent(): void {
+    if (!this.isCurrent) throw new CsError('ERR_TRY_AGAIN', NO_PARENT);
+  }
+
   hasRoomFor(client: Client): boolean {
     return this.unhandled < MAX_UNHANDLED_BYTES || (this.unhandledOf.get(client) ?? 0) <= ACK_BYTES;
   }
@@ -54,19 +102,21 @@ export class Tunnel {
     this.waiting.push(listener);
   }
 
-  open(service: string, client: Client): void {
-    if (this.handedOver !== undefined && HANDED_OVER.has(service))
+  open(service: string, client: Client, isDefined = false): void {
+    const op = isDefined || isImplied(service) ? TunnelOp.OPEN : TunnelOp.OPEN_ANNOUNCED;
+    // A parent of an earlier release would ignore that entry, and the program would wait for ever.
+    if (op === TunnelOp.OPEN_ANNOUNCED) this.checkCurrent();
+    const handsOver = this.find(service)?.handsOver === true;
+    if (this.handedOver !== undefined && handsOver)
       throw new CsError('ERR_TRY_AGAIN', 'this satellite is stopping; try again when it has restarted');
     const stream = (this.last = nextNumber(this.last, this.clients));
     const { pid, uid, gid, grant } = client;
     const text = grant === undefined ? service : `${service}\0${JSON.stringify(grant)}`;
     const body = new Writer().u32(pid).u32(uid).u32(gid).put(new TextEncoder().encode(text));
-    if (!this.send({ stream, op: TunnelOp.OPEN, bytes: body.bytes })) {
-      throw new CsError('ERR_TRY_AGAIN', 'this satellite has no parent at the moment; try again in a second');
-    }
+    if (!this.send({ stream, op, bytes: body.bytes })) throw new CsError('ERR_TRY_AGAIN', NO_PARENT);
     this.streams.set(client, stream);
     this.clients.set(stream, client);
-    if (HANDED_OVER.has(service)) this.awaited.add(stream);
+    if (handsOver) this.awaited.add(stream);
   }
 
   /** Before a planned stop: lets the parent's services end their connections in good order. */
@@ -114,6 +164,7 @@ export class Tunnel {
 
   /** Called when the parent has changed or is lost. */
   parentLost(): void {
+    this.setCurrent(false);
     const clients = [...this.clients];
     const why = 'the ring node that served this connection is lost; connect again';
     for (const [stream, client] of clients) {
@@ -121,6 +172,11 @@ export class Tunnel {
       client.end?.(new CsError('ERR_LIBRARY', why));
     }
     this.handled(this.unhandled);
+  }
+
+  private setCurrent(isCurrent: boolean): void {
+    this.isCurrent = isCurrent;
+    if (this.local !== undefined) this.local.hub.expected = { names: [], doubt: isCurrent ? undefined : NO_PARENT };
   }
 
   private handled(bytes: number, client?: Client): void {
@@ -147,7 +203,16 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
     isFlowControlled: () => false,
     isUnanswered: () => false,
     isKept: () => true,
-    clientConnected: (client) => (name === SERVICE_BY_NAME ? void unnamed.add(client) : tunnel.open(name, client)),
+    // The library of such a service may report a request as sent while it still waits for the link.
+    hasBulk: name !== SERVICE_BY_NAME && !isImplied(name),
+    get hasSessions() {
+      return tunnel.find(name)?.hasSessions === true;
+    },
+    clientConnected: (client) => {
+      if (name !== SERVICE_BY_NAME) return tunnel.open(name, client);
+      tunnel.checkCurrent();
+      unnamed.add(client);
+    },
     clientDisconnected: (client) => tunnel.close(client),
     grantExtended: (client) =>
       denied.has(client)
@@ -162,7 +227,7 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
       if (client.grant !== undefined && grantFor(client.grant, service).length === 0)
         return void denied.set(client, new DeniedService(service, client));
       try {
-        tunnel.open(service, client);
+        tunnel.open(service, client, true);
       } catch (error) {
         if (!(error instanceof CsError)) throw error;
         client.end?.(error);

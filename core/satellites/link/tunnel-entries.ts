@@ -25,6 +25,11 @@ export const TunnelOp = {
   GRANT: 7,
   /** To the parent: the satellite is about to stop, and waits for the stream's END. A parent of 0.5.0 or earlier ignores it. */
   LEAVING: 12,
+  /**
+   * As OPEN, for a service that the parent has announced. OPEN reaches only the implied and the defined services, because any other
+   * engine would misread the requests of a client that has taken it for a defined one.
+   */
+  OPEN_ANNOUNCED: 13,
 } as const;
 export type TunnelOp = (typeof TunnelOp)[keyof typeof TunnelOp];
 

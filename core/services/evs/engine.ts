@@ -63,6 +63,7 @@ export class EvsEngine implements ServiceEngine {
   readonly flowControlled: ReadonlySet<number> = new Set([RequestId.MCAST]);
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST]);
   readonly bulk = this.unanswered;
+  readonly servesSatellites = true;
   private readonly ring: ServiceRing;
   private readonly turns: Turns | undefined;
   readonly refusals: Refusals;

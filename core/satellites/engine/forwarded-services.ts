@@ -1,0 +1,50 @@
+import { isThirdPartyId } from '../../base/service-table.js';
+import { SERVICE_NAME } from '../../host/plugin.js';
+import type { ServiceEngine } from '../../host/service-engine.js';
+import { DEFINITION, SESSIONS } from '../../protocol/sessions.js';
+
+/** A service of the parent that programs on its satellites may use. */
+export interface ForwardedService {
+  readonly name: string;
+  /** Its engine is a SessionEngine, which the stream socket serves too. */
+  readonly hasSessions: boolean;
+  /** Its engine has `clientLeaving`. */
+  readonly handsOver: boolean;
+}
+
+/** The parent's announcement is a cmap key, because satellites of every release accept any key. */
+export const SERVICES_KEY = 'runtime.satellite.services';
+
+/** Releases up to 0.6.0 announce nothing: both ends of their tunnel assume these services. */
+export const IMPLIED_SERVICES = parseServices('clm ckpt evt msg:handover lck tmr coordination:sessions');
+
+export function isImplied(service: string): boolean {
+  return IMPLIED_SERVICES.some(({ name }) => name === service);
+}
+
+/** Chorale's own services have to opt in, because many of them act on the machine of their client. */
+export function isForwarded({ id, requests = [], servesSatellites }: ServiceEngine): boolean {
+  return requests.length > 0 && (servesSatellites ?? isThirdPartyId(id));
+}
+
+/** The value of `SERVICES_KEY`. It leaves the defined services out, because they share one socket on a satellite. */
+export function announcementOf(engines: readonly ServiceEngine[]): string {
+  return engines
+    .filter((engine) => isForwarded(engine) && !(DEFINITION in engine))
+    .map((engine) => engine.name + (SESSIONS in engine ? ':sessions' : '') + (engine.clientLeaving ? ':handover' : ''))
+    .sort()
+    .join(' ');
+}
+
+/** Unknown flags come from a newer parent, and are ignored. */
+export function parseServices(announcement: string): ForwardedService[] {
+  return announcement
+    .split(' ')
+    .map((word) => word.split(':'))
+    .map(([name = '', ...flags]) => ({
+      name,
+      hasSessions: flags.includes('sessions'),
+      handsOver: flags.includes('handover'),
+    }))
+    .filter(({ name }) => SERVICE_NAME.test(name));
+}
