@@ -31,6 +31,14 @@ function whole(value: number | { low: number; high: number; unsigned: boolean })
 `,
   ],
   [
+    'inRange(',
+    `function inRange<T extends number | bigint>(value: T, min: T, max: T, what: string): T {
+  if (value < min || value > max) throw new RangeError(\`\${what} must be from \${min} to \${max}, not \${value}\`);
+  return value;
+}
+`,
+  ],
+  [
     'bytesOf(',
     `function bytesOf(reader: protobuf.Reader): Uint8Array {
   const bytes = reader.bytes();
@@ -59,12 +67,12 @@ function toBytes(value: unknown, what: string): Uint8Array {
 `,
   ],
   ['noBytes', 'const noBytes = new Uint8Array(0);\n'],
-  ['Wide(', 'const halves = new DataView(new ArrayBuffer(8));\n'],
+  ['halves.set', 'const halves = new DataView(new ArrayBuffer(8));\n'],
   [
-    'writeWide(',
+    'putWide(',
     `const [MIN_WIDE, MAX_WIDE] = [-(2n ** 63n), 2n ** 64n - 1n];
 
-function writeWide(writer: protobuf.Writer, value: bigint): void {
+function putWide(writer: protobuf.Writer, value: bigint): void {
   if (value < MIN_WIDE || value > MAX_WIDE) throw new RangeError(\`\${value} has more than 64 bits\`);
   halves.setBigUint64(0, value, true);
   writer.fixed32(halves.getUint32(0, true)).fixed32(halves.getUint32(4, true));
@@ -72,8 +80,8 @@ function writeWide(writer: protobuf.Writer, value: bigint): void {
 `,
   ],
   [
-    'readWide(',
-    `function readWide(reader: protobuf.Reader): DataView {
+    'takeWide(',
+    `function takeWide(reader: protobuf.Reader): DataView {
   halves.setUint32(0, reader.fixed32(), true);
   halves.setUint32(4, reader.fixed32(), true);
   return halves;
@@ -138,6 +146,15 @@ function decoded<T>(name: string, given: Uint8Array, read: (reader: protobuf.Rea
 `,
   ],
 ];
+
+const GLOBALS = 'ArrayBuffer DataView Error Number Object RangeError String TextEncoder TypeError'.split(' ');
+
+/** Rewrites the helpers so that a message or enum with this name does not hide anything that they use. */
+export function avoiding(name: string, code: string): string {
+  if (name === 'Codec') return code.replaceAll('Codec<', 'Codec$<');
+  if (!GLOBALS.includes(name)) return code;
+  return code.replace(new RegExp(`(?<=instanceof |as )${name}\\b|\\b${name}(?=[.(]| \\{)`, 'g'), `globalThis.${name}`);
+}
 
 /** Returns the helpers that `code` uses. */
 export function helpers(code: string): string {

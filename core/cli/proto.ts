@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs';
-import { helpers } from './proto-helpers.js';
+import { avoiding, helpers } from './proto-helpers.js';
 import { fieldsOf, mapEntryOf, parseProto } from './proto-source.js';
 
 interface Scalar {
@@ -31,6 +31,20 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
   bytes: { wire: 2, type: 'Uint8Array', missing: 'noBytes' },
 };
 
+const [SIGNED_32, UNSIGNED_32] = ['-0x80000000, 0x7fffffff', '0, 0xffffffff'];
+
+/** The minimum and the maximum of each type whose other values protobufjs would wrap. */
+const RANGES: Readonly<Record<string, string>> = {
+  int32: SIGNED_32,
+  sint32: SIGNED_32,
+  sfixed32: SIGNED_32,
+  uint32: UNSIGNED_32,
+  fixed32: UNSIGNED_32,
+  uint64: `0, ${Number.MAX_SAFE_INTEGER}`,
+  fixed64: '0n, 0xffffffffffffffffn',
+  sfixed64: '-0x8000000000000000n, 0x7fffffffffffffffn',
+};
+
 /**
  * Generates the TypeScript codec of a .proto file: for each message, an interface and a constant with `encode`, `decode` and `view`.
  * `decode` copies bytes fields, so the caller may keep them; `view` returns views of the input. A message whose last field is bytes
@@ -41,18 +55,26 @@ const SCALARS: Readonly<Record<string, Scalar>> = {
  *
  * Supports proto3: scalars, enums, messages, `repeated`, `optional`, `oneof`, maps and imports. Throws a ProtoError for the rest
  * (groups, services).
+ *
+ * @param checksRanges an integer outside its field's range throws a RangeError. Chorale's own messages have counters that wrap.
  */
-export function generateCodec(proto: string, fileName: string, directories: readonly string[] = []): string {
+export function generateCodec(
+  proto: string,
+  fileName: string,
+  directories: readonly string[] = [],
+  checksRanges = false,
+): string {
   const { types, enums } = parseProto(proto, fileName, { directories });
   const code = [
     `// Generated from ${fileName} by "chorale proto". Do not edit.`,
     "import protobuf from 'protobufjs/minimal.js';",
     '',
     ...enums.flatMap(enumeration),
-    ...types.flatMap((type) => message(type, fileName)),
+    ...types.flatMap((type) => message(type, fileName, checksRanges)),
   ].join('\n');
   // A helper may need another.
-  return `${code}\n${helpers(code + helpers(code))}`;
+  const shared = helpers(code + helpers(code));
+  return `${code}\n${[...types, ...enums].reduce((text, { name }) => avoiding(name, text), shared)}`;
 }
 
 function comment(text: string | null | undefined, indent = ''): string[] {
@@ -74,10 +96,10 @@ function enumeration(declared: protobuf.Enum): string[] {
   ];
 }
 
-function message(type: protobuf.Type, fileName: string): string[] {
+function message(type: protobuf.Type, fileName: string, checksRanges: boolean): string[] {
   const { name } = type;
   if (type.fieldsArray.length === 0) return emptyMessage(type);
-  const fields = fieldsOf(type, fileName).map(describeField);
+  const fields = fieldsOf(type, fileName).map((field) => describeField(field, checksRanges));
   return [
     ...comment(type.comment),
     `export interface ${name} {`,
@@ -107,7 +129,7 @@ function readFunction(name: string, fields: readonly FieldCode[]): string[] {
     '        reader.skipType(tag & 7, 0, tag >>> 3);',
     '    }',
     '  }',
-    "  if (reader.pos !== end) throw new RangeError('a field is longer than its message');",
+    "  if (reader.pos !== end) throw new globalThis.RangeError('a field is longer than its message');",
     '  return message;',
     '}',
     '',
@@ -126,11 +148,11 @@ function writeFunction(name: string, fields: readonly FieldCode[]): string[] {
   if (tail === undefined) return [declared(`write${name}`), ...fields.flatMap((field) => field.write), '}', ''];
   return [
     declared(`write${name}`),
-    `  write${name}Head(writer, message);`,
+    `  headOf${name}(writer, message);`,
     ...tail.write,
     '}',
     '',
-    declared(`write${name}Head`),
+    declared(`headOf${name}`),
     ...fields.slice(0, -1).flatMap((field) => field.write),
     '}',
     '',
@@ -148,7 +170,7 @@ function codecOf(type: protobuf.Type, fields: readonly FieldCode[]): string[] {
     `  ...${made},`,
     `  parts(message: ${name}): Uint8Array[] {`,
     '    const writer = takeWriter();',
-    `    write${name}Head(writer, message);`,
+    `    headOf${name}(writer, message);`,
     `    const tail = toBytes(message.${tail.name}, '${name}.${tail.name}');`,
     `    if (tail.length > 0) writer.uint32(${tail.bytesTag!}).uint32(tail.length);`,
     '    return [finish(writer), tail];',
@@ -170,7 +192,7 @@ function holdsBytes(type: protobuf.Type, seen = new Set<protobuf.Type>()): boole
 function emptyMessage({ name, comment: text }: protobuf.Type): string[] {
   return [
     ...comment(text),
-    `export type ${name} = Record<string, never>;`,
+    `export type ${name} = globalThis.Record<string, never>;`,
     '',
     `const write${name} = (): void => undefined;`,
     `export const ${name} = { ...codec('${name}', write${name}, read${name}, false), encode: (): Uint8Array => new Uint8Array(0) };`,
@@ -191,8 +213,8 @@ interface FieldCode {
   readonly bytesTag: number | undefined;
 }
 
-function describeField(field: protobuf.Field): FieldCode {
-  const kind = kindOf(field);
+function describeField(field: protobuf.Field, checksRanges: boolean): FieldCode {
+  const kind = kindOf(field, checksRanges);
   const { name } = field;
   const value = `message.${name}`;
   const tagged = `writer.uint32(${((field.id << 3) | kind.wire) >>> 0})`;
@@ -204,7 +226,7 @@ function describeField(field: protobuf.Field): FieldCode {
   ];
   const entry = mapEntryOf(field);
   if (entry !== undefined) {
-    const [key, item] = entry.fieldsArray.map(kindOf) as [Kind, Kind];
+    const [key, item] = entry.fieldsArray.map((one) => kindOf(one, checksRanges)) as [Kind, Kind];
     // An entry may leave out an empty message.
     const empty = item.missing === undefined ? ` = read${item.type}(reader, 0)` : '';
     return {
@@ -264,7 +286,7 @@ function checkedBytes(field: protobuf.Field, value: string): string {
 
 /** The condition for writing a field with implicit presence: it differs from its default, as -0 does. */
 function presenceOf(type: string, kind: Kind, value: string): string {
-  if (type === 'double' || type === 'float') return `!Object.is(${value}, 0)`;
+  if (type === 'double' || type === 'float') return `!globalThis.Object.is(${value}, 0)`;
   return `${value} !== ${kind.missing ?? ''}`;
 }
 
@@ -275,7 +297,7 @@ interface Kind extends Pick<Scalar, 'wire' | 'type'> {
   write(writer: string, value: string): string;
 }
 
-function kindOf(field: protobuf.Field): Kind {
+function kindOf(field: protobuf.Field, checksRanges: boolean): Kind {
   const resolved = field.resolvedType;
   if (resolved instanceof protobuf.Type) {
     const { name } = resolved;
@@ -289,15 +311,18 @@ function kindOf(field: protobuf.Field): Kind {
   }
   const method = resolved instanceof protobuf.Enum ? 'int32' : field.type;
   const scalar = SCALARS[method]!;
+  const range = checksRanges ? RANGES[method] : undefined;
+  const checked = (value: string): string =>
+    range === undefined ? value : `inRange(${value}, ${range}, '${field.parent!.name}.${field.name}')`;
   if (scalar.big !== undefined) {
     // The value is read as two halves, because the reader's own 64-bit integers are inexact.
-    const read = `readWide(reader).getBig${scalar.big === 'signed' ? 'Int' : 'Uint'}64(0, true)`;
-    return { ...scalar, read, write: (writer, value) => `writeWide(${writer}, ${value})` };
+    const read = `takeWide(reader).getBig${scalar.big === 'signed' ? 'Int' : 'Uint'}64(0, true)`;
+    return { ...scalar, read, write: (writer, value) => `putWide(${writer}, ${checked(value)})` };
   }
   const plain = `reader.${method}()`;
   const read = scalar.long ? `whole(${plain})` : method === 'bytes' ? 'bytesOf(reader)' : plain;
   const given = (value: string): string =>
     scalar.long ? `whole(${value})` : method === 'bytes' ? checkedBytes(field, value) : value;
   const type = resolved?.name ?? scalar.type;
-  return { ...scalar, type, read, write: (writer, value) => `${writer}.${method}(${given(value)})` };
+  return { ...scalar, type, read, write: (writer, value) => `${writer}.${method}(${given(checked(value))})` };
 }

@@ -27,7 +27,7 @@ export function makeCodecs(
     const proto = decodeText(readFileSync(file)).text;
     const directories = [dirname(file), ...protoPath, '.'];
     if (c === undefined) {
-      write(`${file}.ts`, generateCodec(proto, basename(file), directories));
+      write(`${file}.ts`, generateCodec(proto, basename(file), directories, true));
       continue;
     }
     const { header, source } = generateC(proto, basename(file), basename(c), directories);
