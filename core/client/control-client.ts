@@ -91,11 +91,19 @@ export class ControlClient {
     return this.command(ControlRequest.UNLOAD, ServiceRequest.encode({ service, fresh: false }));
   }
 
-  /** With `waitMs`, it waits that long for a durable service to recover, and rejects if it has not. */
-  restart(service: string, fresh = false, waitMs = 0): Promise<string> {
+  /**
+   * With `waitMs`, it waits that long for a durable service to recover, and rejects if it has not. `keepsState` keeps or discards a
+   * state in memory that no other member serves. By default that is kept after an exception.
+   */
+  restart(service: string, fresh = false, waitMs = 0, keepsState?: boolean): Promise<string> {
     return this.command(
       ControlRequest.RESTART,
-      ServiceRequest.encode({ service, fresh, ...(waitMs > 0 && { waitMs }) }),
+      ServiceRequest.encode({
+        service,
+        fresh,
+        ...(waitMs > 0 && { waitMs }),
+        ...(keepsState !== undefined && { keepsState }),
+      }),
     );
   }
 

@@ -62,7 +62,7 @@ export interface ControlActions {
   load(specifier: string, typedIn?: string): Promise<string>;
   unload(service: string): Promise<string>;
   /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
-  restart(service: string, fresh: boolean, waitMs?: number): Promise<string>;
+  restart(service: string, fresh: boolean, waitMs?: number, keepsState?: boolean): Promise<string>;
   skip(service: string, revision: number): Promise<string>;
   repair(service: string, options: RepairOptions): Promise<string>;
   acceptLoss(service: string, keep: boolean): Promise<string>;
@@ -126,8 +126,8 @@ export class ControlService extends LocalService {
       case ControlRequest.UNLOAD:
         return this.answer(client, id, this.actions.unload(decode(ServiceRequest, request).service));
       case ControlRequest.RESTART: {
-        const { service, fresh, waitMs } = decode(ServiceRequest, request);
-        return this.answer(client, id, this.actions.restart(service, fresh, waitMs));
+        const { service, fresh, waitMs, keepsState } = decode(ServiceRequest, request);
+        return this.answer(client, id, this.actions.restart(service, fresh, waitMs, keepsState));
       }
       case ControlRequest.ACCEPT_LOSS: {
         const { service, keep } = decode(AcceptLossRequest, request);

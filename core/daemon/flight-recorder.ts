@@ -35,9 +35,9 @@ export interface DaemonCommands {
   load: { readonly specifier: string };
   unload: { readonly service: string };
   /** With `specifier`, the plugin's file is reread first. */
-  restart: { readonly service: string; readonly specifier?: string };
+  restart: { readonly service: string; readonly specifier?: string; readonly kept?: readonly string[] };
   /** The previous version is restored because the new one failed. */
-  revert: { readonly service: string };
+  revert: { readonly service: string; readonly kept?: readonly string[] };
   /**
    * The result of a service's request to read the configuration. `config` is missing if it is unreadable; `problem` is why it is
    * unusable.

@@ -12,6 +12,7 @@ import { locatePlugin } from '../host/locate-plugin.js';
 import type { Plugin } from '../host/plugin.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { describePlugin } from '../host/plugin-instance.js';
+import { keepingStates, statesToKeep } from '../host/restart-state.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
@@ -185,15 +186,16 @@ export class NodePlugins {
   }
 
   /** Recreates the service's engine; `fresh` also rereads the plugin from disk. A durable one has `waitMs` to recover. */
-  async restart(service: string, fresh: boolean, waitMs = 0): Promise<string> {
+  async restart(service: string, fresh: boolean, waitMs = 0, keepsState?: boolean): Promise<string> {
     const { host } = this.daemon.node;
     const recovery = { recoversBy: performance.now() + waitMs };
     if (!fresh) {
+      const kept = await this.statesToKeep(service, keepsState);
       await this.handOver(service);
-      this.command('restart', { service }, () => host.restart(service));
+      this.command('restart', { service, kept }, () => keepingStates(host, kept, () => host.restart(service)));
       return this.checked(
         service,
-        `service ${service} restarted: it ${await this.outcome(service, recovery)}`,
+        `service ${service} restarted: it ${await this.outcome(service, recovery)}${this.noteOn(service, kept)}`,
         waitMs > 0,
       );
     }
@@ -209,26 +211,31 @@ export class NodePlugins {
     }
     const old = host.service(service)?.plugin;
     host.rehearse([service], [{ ...host.requestOf(service), plugin }]);
+    const kept = await this.statesToKeep(service, keepsState);
     await this.handOver(service);
     await this.checkpoint(service);
     const hadDiverged = host.service(service)?.durability?.status.diverged === true;
-    this.command('restart', { service, specifier: place }, () => host.restart(service, plugin));
+    this.command('restart', { service, specifier: place, kept }, () =>
+      keepingStates(host, kept, () => host.restart(service, plugin)),
+    );
     const outcome = await this.outcome(service, recovery);
     const failure = host.service(service)?.failure;
     const changesHistory = !hadDiverged && this.hasStoppedForDivergence(service);
     const isOutdated = this.upgradeOf(service)?.isOutdated === true && Number(plugin.version) < Number(old?.version);
     if ((failure === undefined && !changesHistory && !isOutdated) || old === undefined) {
-      return this.checked(service, `service ${service} restarted: ${describePlugin(plugin)} ${outcome}`, waitMs > 0);
+      const text = `service ${service} restarted: ${describePlugin(plugin)} ${outcome}${this.noteOn(service, kept)}`;
+      return this.checked(service, text, waitMs > 0);
     }
     const problem = changesHistory
       ? 'gives a different state when it replays the log. Keep the old rules for the old generation'
       : isOutdated
         ? 'is older than the state, which has been migrated'
         : `failed in ${failure}. Correct it`;
-    this.command('revert', { service }, () => host.revert(service));
+    this.command('revert', { service, kept }, () => keepingStates(host, kept, () => host.revert(service)));
     throw new Error(
       `${describePlugin(plugin)} of service ${service} ${problem}. ${describePlugin(old)} is restored: it ` +
-        (await this.outcome(service, recovery)),
+        (await this.outcome(service, recovery)) +
+        this.noteOn(service, kept),
     );
   }
 
@@ -356,6 +363,21 @@ export class NodePlugins {
 
   private versionOf({ service }: NodePlugin): number | undefined {
     return this.daemon.node.host.service(service)?.engine.version;
+  }
+
+  /** A failure forms a new ring, and only that shows which members still serve the state. */
+  private async statesToKeep(service: string, keepsState: boolean | undefined): Promise<string[]> {
+    const { host } = this.daemon.node;
+    const deadline = performance.now() + SERVING_MS;
+    while (host.service(service)?.state === 'failed' && !host.isSettled && performance.now() < deadline)
+      await delay(POLL_MS);
+    return statesToKeep(host, service, keepsState);
+  }
+
+  private noteOn(service: string, kept: readonly string[]): string {
+    if (!kept.includes(service)) return '';
+    if (this.daemon.node.host.service(service)?.failure === undefined) return ', with the state that this node had';
+    return '. This node keeps the state: correct the plugin and restart it with --fresh, or give the state up with --discard-state';
   }
 
   private handsOver(service: string): boolean {

@@ -39,7 +39,8 @@ const NONE: ReadonlySet<number> = new Set();
  *
  * Any other exception leaves the engine's state unknown, so the engine is isolated: it gets no more messages, requests or
  * configurations, its timers are cancelled, its clients are disconnected, and its synchronization phases become plain barriers. The
- * ring is re-formed to inform the other nodes. A restart creates a new engine, which gets its state from them.
+ * ring is re-formed to inform the other nodes. A restart creates a new engine, which gets its state from them, or from this one
+ * (restart-state.ts).
  */
 export class HostedService implements MessageTarget, SyncParticipant, ClientService {
   readonly alwaysOpen = false;
@@ -127,6 +128,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** It runs and has its state. */
   get ready(): boolean {
     return this.state === 'running' && !(this.fresh && this.synchronizes);
+  }
+
+  /** @internal */
+  get hasSynchronized(): boolean {
+    return !this.fresh;
   }
 
   get running(): boolean {
@@ -231,7 +237,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   }
 
   deliver(fn: number, message: MessageView, sender: number): void {
-    if (this.state !== 'running') return this.observe(fn, message);
+    if (this.state !== 'running') return this.observe(fn, message, sender);
     this.syncWait?.delivered(message, sender);
     try {
       if (this.inbox.isBehind) this.inbox.defer(fn, message, sender);
@@ -266,6 +272,7 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
       configuration = { ...configuration, joined: configuration.members };
     }
     const replica = inMemoryReplicaOf(this.engine);
+    if (this.state === 'failed') replica?.observeConfiguration?.();
     if (replica !== undefined) this.afterMessages('configurationChanged', () => replica.configurationEnds());
     this.afterMessages('configurationChanged', () => {
       this.durability?.configurationChanged(configuration);
@@ -437,7 +444,10 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     this.runCallback(what, callback);
   }
 
-  private observe(fn: number, message: MessageView): void {
+  private observe(fn: number, message: MessageView, sender: number): void {
+    // After a conflict of names, the messages may be those of another service.
+    if (this.state === 'failed' && this.refusalRemedy === undefined)
+      inMemoryReplicaOf(this.engine)?.observe?.(fn, message, sender);
     if (this.state === 'failed' && this.durability?.failures?.observe(fn, message) === true) this.onSkipped?.();
   }
 
@@ -510,7 +520,8 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
     }
   }
 
-  private bug(what: string, error: unknown): void {
+  /** @internal Counts and logs an unexpected exception. */
+  bug(what: string, error: unknown): void {
     rethrowViolation(error);
     this.bugs++;
     const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);

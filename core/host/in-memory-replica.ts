@@ -1,4 +1,14 @@
+import type { MessageView } from '../base/message-view.js';
 import type { ServiceEngine } from './service-engine.js';
+
+/**
+ * This node's copy of a state. `dispensable`: it is empty, or another member serves it. `latest`: no node is known to have a later one.
+ * `outdated`: the holders have gone on with it, and no longer serve it on this ring.
+ */
+export type CopyStatus =
+  | { readonly kind: 'dispensable' }
+  | { readonly kind: 'latest' }
+  | { readonly kind: 'outdated'; readonly holders: readonly number[] };
 
 /** The members of a `ReplicatedEngine` in memory that the host uses, beside the hooks that a subclass may define. */
 export interface InMemoryReplica {
@@ -8,6 +18,17 @@ export interface InMemoryReplica {
   readonly reliesOnQuorum?: boolean;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
+
+  // A plugin that brings the SDK of release 0.6.0 or earlier lacks the rest.
+
+  /** These two get the messages and configurations of an isolated engine. */
+  observe?(fn: number, message: MessageView, sender: number): void;
+  observeConfiguration?(): void;
+  copyStatus?(isIsolated: boolean): CopyStatus;
+  /** For `inherit`, once this engine has ended. */
+  keptState?(): unknown;
+  /** Lets an engine that has not started begin with the state of its predecessor. */
+  inherit?(kept: unknown): void;
 }
 
 /** Two copies of the SDK agree on this key. */

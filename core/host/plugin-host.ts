@@ -250,6 +250,22 @@ export class PluginHost {
     if (failures !== undefined) this.service(name)?.durability?.failures?.inherit(failures);
   }
 
+  /** @internal The service and its dependents. */
+  restartedWith(name: string): HostedService[] {
+    return this.withDependents([name], [this.requestOf(name)]).map(({ service }) => service);
+  }
+
+  /** @internal Whether another member has synchronized the service on this ring. */
+  runsElsewhere(id: number): boolean {
+    const others = [...this.node.router.serviceLists().keys()].filter((member) => member !== this.node.identity.nodeId);
+    return this.isSettled && others.some((member) => this.servicesOf(member)?.has(id));
+  }
+
+  /** @internal The members have synchronized since the last failure or change of a service here. */
+  get isSettled(): boolean {
+    return !this.needsReform && !this.node.router.synchronizing;
+  }
+
   /** Restores the plugin that `restart` replaced. */
   revert(name: string): void {
     this.restart(name, this.find(name).request.before);

@@ -134,6 +134,7 @@ export function createInstance(
       serviceEnvironment: capabilities['serviceEnvironment']?.(user),
       synchronizeAgain,
       localWork,
+      reportBug: (what, error) => gate.service?.bug(what, error),
       capability: <T>(wanted: string): T => {
         if (plugin.requires?.includes(wanted)) return container.get(capability<T>(wanted));
         throw new PluginError(

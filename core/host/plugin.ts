@@ -69,6 +69,8 @@ export interface PluginContext {
   readonly serviceEnvironment?: unknown;
   /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */
   synchronizeAgain?(): void;
+  /** @internal Counts and logs an exception after which the engine goes on. */
+  reportBug?(what: string, error: unknown): void;
   /** @internal The `localWork` of this node's engines. */
   localWork?(): readonly ServiceWork[];
   /** Returns a capability of the node or of another plugin. The manifest must list it in `requires`. */

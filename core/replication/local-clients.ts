@@ -27,16 +27,16 @@ export class LocalClients {
   readonly withoutQuorum = new Map<Client, () => void>();
   private readonly events = new EventWriter();
   /** Between `hold` and `release`. */
+  isHolding = false;
+  /** Between `suspend` and `resume`. */
+  private isSuspended = false;
+  /** The output during either. */
   private held: Map<Client, { readonly events: Uint8Array[]; hasReply: boolean }> | undefined;
 
   constructor(
     private readonly nodeId: number,
     private readonly run: number,
   ) {}
-
-  get isHolding(): boolean {
-    return this.held !== undefined;
-  }
 
   get hasHeldEvents(): boolean {
     return this.held !== undefined && this.held.size > 0;
@@ -49,10 +49,28 @@ export class LocalClients {
 
   /** Keeps all replies and notices back. */
   hold(): void {
+    this.isHolding = true;
     this.held ??= new Map();
   }
 
   release(): void {
+    this.isHolding = false;
+    this.flush();
+  }
+
+  /** As `hold`, which is for quorum, and independent of it. */
+  suspend(): void {
+    this.isSuspended = true;
+    this.held ??= new Map();
+  }
+
+  resume(): void {
+    this.isSuspended = false;
+    this.flush();
+  }
+
+  private flush(): void {
+    if (this.isHolding || this.isSuspended) return;
     const { held } = this;
     this.held = undefined;
     for (const [client, { events }] of held ?? []) for (const event of events) client.event([event]);

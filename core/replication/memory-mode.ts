@@ -1,13 +1,17 @@
 import { sameBytes, u32At } from '../base/bytes.js';
+import { attempt } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
 import { MalformedMessage } from '../base/message-view.js';
+import type { MessageView } from '../base/message-view.js';
 import { nodeList } from '../base/node-list.js';
 import { Guarantee, formatRingId } from '../base/ring.js';
 import type { MessageReceiver, RingId } from '../base/ring.js';
+import { isThirdPartyId } from '../base/service-table.js';
 import { oneStep, finishSteps } from '../base/turns.js';
 import type { Steps, Turns } from '../base/turns.js';
 import { stays } from '../host/departure.js';
 import type { Departure, DepartureAnswer } from '../host/departure.js';
-import type { InMemoryReplica } from '../host/in-memory-replica.js';
+import type { CopyStatus, InMemoryReplica } from '../host/in-memory-replica.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { Client, ServiceRing } from '../host/service-engine.js';
@@ -17,7 +21,10 @@ import { Backlog } from './backlog.js';
 import { CatchUp } from './catch-up.js';
 import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.js';
 import { Expiries } from './expiries.js';
+import { HandlerExceptions } from './handler-exceptions.js';
 import { Join } from './join.js';
+import { LaterHolders, copyOf } from './kept-state.js';
+import type { KeptState } from './kept-state.js';
 import { Chunk, Expired, Gone, Hello } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
 import { nodeOfOwner } from './owner.js';
@@ -52,6 +59,11 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   sequence = 0;
   /** Undefined without `requireQuorum`. */
   readonly quorum?: ServiceQuorum;
+  /** Undefined for Chorale's own engines: they validate their requests, so an exception shows a broken invariant. */
+  readonly exceptions?: HandlerExceptions;
+  private readonly laterHolders = new LaterHolders();
+  /** The state of the previous engine, until this one is activated. If this one fails earlier, it passes that on unchanged. */
+  private inherited: KeptState<S> | undefined;
   private readonly stale: StaleClients<S>;
   private readonly outbox: Outbox;
   private readonly transfer: StateTransfer<S>;
@@ -109,6 +121,10 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       },
     });
     this.stale = new StaleClients(context.nodeId, engine);
+    if (isThirdPartyId(engine.id) && context.reportBug !== undefined)
+      this.exceptions = new HandlerExceptions(engine, (report) =>
+        this.originate('CHUNK', encodeChunk(NO_RING, report)),
+      );
     if (requireQuorum === false) return;
     this.quorum = new ServiceQuorum(context, engine, requireQuorum, {
       isTouched: () => this.touched,
@@ -135,6 +151,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   }
 
   get postponesRequests(): boolean {
+    if (this.exceptions?.isPending === true) return true;
     if (this.quorum?.isOpen === false) return true;
     return this.isBehind || this.join?.isCongested === true;
   }
@@ -164,6 +181,47 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const isPermanent = others.length > 0 && others.every((node) => context.ring.servicesOf?.(node) !== undefined);
     if (!isPermanent) return { obstacle, losesState: true };
     return { obstacle: `${obstacle}; run the service on another node`, losesState: true, isPermanent };
+  }
+
+  survives(operation: number, sequence: number, thrown: unknown): boolean {
+    rethrowViolation(thrown);
+    if (thrown instanceof Error && thrown.name === 'MalformedMessage') return false;
+    if (this.exceptions?.add(sequence, thrown) !== true) return false;
+    this.context.reportBug!(`the handler of operation ${operation}`, thrown);
+    return true;
+  }
+
+  observe(fn: number, message: MessageView, sender: number): void {
+    if (sender === this.context.nodeId || fn === Fn.OPERATION) return;
+    this.laterHolders.observe(
+      fn,
+      message,
+      sender,
+      this.inherited ?? { ...this.transfer.rank, sequence: this.sequence },
+    );
+  }
+
+  observeConfiguration(): void {
+    this.laterHolders.current.clear();
+  }
+
+  copyStatus(isIsolated: boolean): CopyStatus {
+    const { engine, laterHolders, inherited } = this;
+    const isServed = isIsolated ? laterHolders.current.size > 0 : this.hasOtherHolder;
+    if (isServed || (inherited === undefined && attempt(engine.hasStateToKeep) === false))
+      return { kind: 'dispensable' };
+    if (isIsolated && laterHolders.last.length > 0) return { kind: 'outdated', holders: laterHolders.last };
+    return { kind: this.touched || inherited !== undefined ? 'latest' : 'dispensable' };
+  }
+
+  keptState(): KeptState<S> {
+    const { engine, expiries, sequence } = this;
+    const contents = { state: engine.state(), snapshot: engine.snapshot, deadlines: () => expiries.records() };
+    return this.inherited ?? { ...this.transfer.rank, ...contents, sequence, history: this.quorum?.history };
+  }
+
+  inherit(kept: KeptState<S>): void {
+    this.inherited = kept;
   }
 
   postponed(client: Client): Pick<ServiceRing, 'whenRoom'> {
@@ -198,6 +256,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
 
   /** A message is handled in the configuration in which it was delivered, or never. */
   configurationEnds(): void {
+    if (this.inherited !== undefined && !this.touched) this.turns.inOrder(this.loadInherited(this.inherited));
     this.quorum?.configurationEnds();
     if (this.join?.interrupt() === 'without state') this.transfer.abandonJoin();
     this.backlog.drainInOrder();
@@ -218,6 +277,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     // A change of the ring can lose a message.
     this.queuedExpiries = 0;
     this.isSynchronizing = true;
+    this.exceptions?.transferBegins();
     this.transfer.begin(transitional, members, ringId);
   }
 
@@ -247,6 +307,27 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     return this.catchUp.blocks || this.backlog.isActive;
   }
 
+  private get hasOtherHolder(): boolean {
+    const isHolder = (node: number): boolean => node !== this.context.nodeId && this.join?.isJoining(node) !== true;
+    return [...this.engine.participants().keys()].some(isHolder);
+  }
+
+  private *loadInherited(kept: KeptState<S>): Steps {
+    const { engine, expiries, context } = this;
+    this.touched = true;
+    engine.assign({ state: yield* copyOf(kept, engine) });
+    const deadlines = [];
+    for (const record of kept.deadlines()) {
+      deadlines.push(expiries.read(record));
+      yield;
+    }
+    yield* expiries.mergeInSteps([deadlines]);
+    this.sequence = kept.sequence;
+    this.transfer.inherit(kept);
+    if (kept.history !== undefined) this.quorum?.inherit(kept.history);
+    context.log.log('notice', `Service ${engine.name} on node ${context.nodeId} has kept the state of its last engine`);
+  }
+
   private get isEmpty(): boolean {
     const { snapshot, state, stage } = this.engine;
     return sameRecords(encoded(snapshot(state())), encoded(snapshot(stage())));
@@ -267,6 +348,13 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     return { ...answer, obstacle: `its state is still being transferred from ${nodeList(lost)}`, losesState: true };
   }
 
+  /** A bug in `snapshot` isolates each holder in turn. They keep the state, so this node must not serve an empty one meanwhile. */
+  private refuseEmptyStart({ branches, members, participants }: TransferResult<S>): void {
+    if (this.exceptions === undefined || branches.length > 0) return;
+    const failed = this.laterHolders.last.filter((node) => members.includes(node) && !participants.has(node));
+    if (failed.length > 0) throw new Error(`${nodeList(failed)} had the state, and failed while it sent it`);
+  }
+
   private logLostStates(arrived: readonly number[]): void {
     const { log, nodeId } = this.context;
     // A member that had no state may have received all of it.
@@ -285,6 +373,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private onHello(hello: Hello, sender: number): void {
     if (this.quorum?.isRequired === true) this.stale.helloArrived(hello, this.quorum.servedSeq);
     this.transfer.current?.onHello(hello, sender);
+    // An engine that fails before it has received the state must not take that for empty.
+    if (!this.touched && hello.lineage !== '') this.laterHolders.last = [sender];
   }
 
   private discardStaleWrites(wasLeftOut: boolean): void {
@@ -339,6 +429,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     }
     this.inOrder(() => {
       if (engine.onGone(gone, sender)) this.sequence++;
+      this.exceptions?.settle();
     });
   }
 
@@ -368,6 +459,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private onChunk(message: Uint8Array, sender: number): void {
     const { ring } = this.context;
     const chunk = Chunk.decode(message);
+    if (chunk.threw !== undefined || chunk.applied !== undefined)
+      return this.inOrder(() => this.exceptions?.receive(chunk, sender));
     if (chunk.confirmation !== undefined) {
       if (sender === this.context.nodeId) this.quorum?.confirmed(chunk.confirmation);
       return;
@@ -430,6 +523,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private conclude(): TransferResult<S> {
     const result = this.transfer.activate();
     this.isSynchronizing = false;
+    this.refuseEmptyStart(result);
     this.logLostStates(result.branches.flatMap(({ nodes }) => nodes));
     const silent = [...this.engine.participants().keys()].filter(
       (node) => result.members.includes(node) && !result.participants.has(node),
@@ -454,6 +548,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const merged = branches.length > 1;
     const replaced = merged || (branches.length === 1 && result.own === undefined);
     this.transfer.adopted();
+    this.laterHolders.last = [];
     if (replaced && result.own !== 0) this.endClients(engine.clients.unanswered, 'the outcome of a call is unknown');
     engine.assign({ generation });
     if (replaced) {
@@ -467,7 +562,10 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       engine.assign({ participants });
       yield* this.restoreHandles(result.rejoined);
     }
-    engine.activate({ ringId, participants, merged, replaced });
+    const allReport = [...result.hellos.values()].every(({ reportsExceptions }) => reportsExceptions);
+    this.exceptions?.transferEnded(this.sequence, allReport);
+    engine.activate({ ringId, participants, merged, replaced: replaced || this.inherited !== undefined });
+    this.inherited = undefined;
     // The activation may go on in steps, and its replies need quorum too.
     if (this.quorum !== undefined) this.turns.inOrder(oneStep(() => this.quorum!.activated(result)));
   }

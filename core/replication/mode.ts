@@ -38,6 +38,8 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   served?(operation: number): void;
   /** The handler of an ordered operation has returned this reply. */
   replied?<R>(codec: Codec<R>, reply: R): void;
+  /** The handler of an ordered operation has a bug. Returns true if the engine goes on, so that only the call fails. */
+  survives?(operation: number, sequence: number, thrown: unknown): boolean;
   /** Throws an SaError if not even a local operation may read the state. */
   checkReadable?(): void;
 }

@@ -400,15 +400,22 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#mode.syncAbort?.();
   }
 
-  *#answerAfter<Q, R>(steps: Steps<R | typeof LATER>, operation: Operation<Q, R>, to: ReplyTo): Steps {
+  *#answerAfter<Q, R>(steps: Steps<R | typeof LATER>, operation: Operation<Q, R>, to: OrderedContext): Steps {
     try {
       const reply = yield* steps;
       if (reply === LATER) return;
       this.#mode.replied?.(operation.reply, reply);
       this.reply(to, operation, reply);
     } catch (thrown) {
-      this.#clients.fail(to, refusalOf(thrown));
+      if (!this.#failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(to, refusalOf(thrown));
     }
+  }
+
+  #failsOnlyCall(operation: number, context: OrderedContext, thrown: unknown): boolean {
+    if (thrown instanceof SaError || this.#mode.survives?.(operation, context.sequence, thrown) !== true) return false;
+    const cause = `the handler of operation ${operation} of service ${this.name} has thrown: ${messageOf(thrown).slice(0, 300)}`;
+    this.#clients.refuse(context, 'ERR_FAILED_OPERATION', cause);
+    return true;
   }
 
   #admit(activation: Activation): void {
@@ -451,6 +458,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     try {
       handler.apply(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
+      if (this.#failsOnlyCall(operationOf(message), context, thrown)) return;
       if (!(thrown instanceof SaError) && this.#mode.dropsMalformed) throw thrown;
       this.#clients.fail(context, refusalOf(thrown));
     }

@@ -1,6 +1,7 @@
 import { formatRingId, type RingId } from '../base/ring.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { QuorateRing } from './branch-order.js';
+import type { StateRank } from './kept-state.js';
 import type { MemoryMode } from './memory-mode.js';
 import { Hello } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
@@ -51,7 +52,7 @@ export class StateTransfer<S> {
     private readonly engine: EnginePort<S>,
     private readonly source: Pick<
       MemoryMode<S>,
-      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum'
+      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions'
     >,
   ) {}
 
@@ -73,12 +74,23 @@ export class StateTransfer<S> {
     let { lineage } = this.provenance;
     // Only members that leave a ring together have delivered the same messages, so the lineage now names them.
     if (lineage !== NO_STATE) lineage += `|${transitional.join()}`;
+    if (lineage !== NO_STATE) lineage += this.source.exceptions?.lineageSuffix ?? '';
     this.provenance = { ...this.provenance, lineage };
     const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId) };
     const transfer = new RingTransfer(this.context, this.engine, this.source, start);
     this.phase = { name: 'transferring', transfer };
     // The hello goes at once, so that all lineages are usually known when the service's turn comes.
     transfer.sendHello();
+  }
+
+  get rank(): StateRank {
+    const { since, lastQuorate } = this.provenance;
+    return { since, lastQuorate };
+  }
+
+  /** The engine begins with the state of its predecessor, which no other member is known to share. */
+  inherit({ since, lastQuorate }: StateRank): void {
+    this.provenance = { lineage: `${this.context.nodeId}/${this.engine.run}`, since, lastQuorate };
   }
 
   /** Ends the transfer. All members then have the same state, or fetch it, so they take the ring's id as their lineage. */
@@ -154,6 +166,7 @@ export class StateTransfer<S> {
       quorate: this.endedQuorate,
       ...(since !== undefined && { since }),
       ...(quorum && { history: quorum.history }),
+      ...(this.source.exceptions && { reportsExceptions: true }),
       catchesUp: true,
       fetches: true,
       clients: engine.clients.byOwner.size,

@@ -98,6 +98,8 @@ export class SimulatedCluster {
   private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
   private readonly lines: string[] = [];
   readonly #onLine: SimulatedClusterOptions['log'];
+  /** The test has not chosen `coreServices`, and has not been warned. */
+  #mayLackQuorum: boolean;
   private cut: NetworkFault | undefined;
   private loss: NetworkFault | undefined;
   private readonly programs: Random;
@@ -113,6 +115,7 @@ export class SimulatedCluster {
   constructor(options: SimulatedClusterOptions) {
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.#onLine = options.log;
+    this.#mayLackQuorum = options.coreServices === undefined;
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
     const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
@@ -227,14 +230,30 @@ export class SimulatedCluster {
 
   /** From now on nodes reach only their own group; a node in no group is isolated. Without groups the partition heals. */
   partition(...groups: number[][]): void {
+    if (groups.length > 0) this.#warnOfMissingQuorum();
     const groupOf = (nodeId: number): number => groups.findIndex((group) => group.includes(nodeId));
     this.cutLinks((a, b) => groups.length > 0 && (groupOf(a) < 0 || groupOf(a) !== groupOf(b)));
   }
 
   /** From now on nothing passes from the nodes `from` to the nodes `to`. It replaces a partition, and `partition()` heals it. */
   block(from: readonly number[], to: readonly number[]): void {
+    this.#warnOfMissingQuorum();
     for (const nodeId of [...from, ...to]) this.simulated(nodeId);
     this.cutLinks((a, b) => from.includes(a) && to.includes(b));
+  }
+
+  /** Such an engine does not imply the core services, because existing tests may rely on a minority that serves. */
+  #warnOfMissingQuorum(): void {
+    if (!this.#mayLackQuorum) return;
+    const unguarded = [...this.nodes.values()]
+      .flatMap(({ node }) => (node === undefined || node.host.service('quorum') ? [] : node.host.services))
+      .find(({ engine }) => Reflect.get(engine, 'servesOnlyWithQuorum') === true);
+    if (unguarded === undefined) return;
+    this.#mayLackQuorum = false;
+    process.emitWarning(
+      `Service ${unguarded.name} requires quorum, but every partition of this SimulatedCluster is quorate: ` +
+        'set "coreServices: true" to count votes as a daemon does, or false to keep it so',
+    );
   }
 
   /** From now on this share of all frames is lost; 0 for none. */

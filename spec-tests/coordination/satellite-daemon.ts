@@ -37,8 +37,8 @@ export async function configureSatellite(cluster: TestCluster, nodes: readonly n
 }
 
 /** Resolves when the satellite is quorate. */
-export async function startSatellite({ directory, daemons }: TestCluster, env = {}): Promise<void> {
-  const child = start(CHORALED, ['-f', '-c', join(directory, 'satellite.conf')], {
+export async function startSatellite({ directory, daemons }: TestCluster, env = {}, program = CHORALED): Promise<void> {
+  const child = start(program, ['-f', '-c', join(directory, 'satellite.conf')], {
     ...env,
     CHORALE_RUN_DIR: join(directory, 'satellite'),
   });

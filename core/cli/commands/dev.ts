@@ -68,7 +68,7 @@ async function develop(
       const { deployments = [] } = await withControl(own, (control) => askDeployments(control, { kind: 'list' }));
       return deployments.some(({ service }) => service === name);
     },
-    restart: async (name) => io.out(await restartService(own, name, true)),
+    restart: async (name) => io.out(await restartService(own, name, true, false)),
     warn: (text) => io.err(text),
     temporaryDirectory,
   });

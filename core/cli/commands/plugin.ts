@@ -43,9 +43,12 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .command('restart')
       .description('restart a service, which gets its state from the other nodes')
       .argument('<service>', 'service name')
-      .option('--fresh', 'reload the plugin from disk, to upgrade it'),
-  ).action(async (name: string, { fresh, json }: JsonOption & { fresh?: true }) => {
-    done(io, { ...(json && { json }) }, await restartService(daemon(), name, fresh === true));
+      .option('--fresh', 'reload the plugin from disk, to upgrade it')
+      .option('--keep-state', "go on with this node's state in memory, if no other member serves it")
+      .addOption(new Option('--discard-state', 'start empty in that case').conflicts('keepState')),
+  ).action(async (name: string, options: JsonOption & { fresh?: true; keepState?: true; discardState?: true }) => {
+    const keepsState = options.discardState ? false : options.keepState;
+    done(io, options, await restartService(daemon(), name, options.fresh === true, keepsState));
   });
   withJson(
     plugin
@@ -68,9 +71,14 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   });
 };
 
-export function restartService(daemon: DaemonChoice, service: string, fresh: boolean): Promise<string> {
+export function restartService(
+  daemon: DaemonChoice,
+  service: string,
+  fresh: boolean,
+  keepsState?: boolean,
+): Promise<string> {
   const choice = { ...daemon, timeout: daemon.timeout ?? RESTART_TIMEOUT_S };
   // The answer has to come before the command's own timeout.
   const waitMs = Math.min(Math.ceil(0.8 * timeoutOf(choice)), 2 ** 30);
-  return withControl(choice, (control) => control.restart(service, fresh, waitMs));
+  return withControl(choice, (control) => control.restart(service, fresh, waitMs, keepsState));
 }

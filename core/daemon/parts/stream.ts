@@ -42,9 +42,7 @@ function accessOf(daemon: Composition, native: NativeAddon): StreamAccess {
   const [rules, limit] = [accessRules(daemon), descriptorLimit()];
   // The other services trust a client's pid, or control the host.
   const hasSessions = (service: string): boolean =>
-    hub.hasSessions(service) ||
-    host.isReserved(service) ||
-    SESSIONS in (host.service(service)?.engine ?? {});
+    hub.hasSessions(service) || host.isReserved(service) || SESSIONS in (host.service(service)?.engine ?? {});
   return {
     identify: (descriptor) => native.socketPeer(descriptor),
     admit: (service, peer, descriptor) => {

@@ -3,6 +3,7 @@ import type { Condition } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
 import { nodeList } from '../../base/node-list.js';
 import { printable } from '../../base/printable.js';
+import { isThirdPartyId } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { conditionFields } from '../../protocol/condition-views.js';
 import type { PluginView } from '../../protocol/control.proto.js';
@@ -47,6 +48,11 @@ export function pluginViews(services: readonly HostedService[]): PluginView[] {
     );
 }
 
+/** The warnings of `requireQuorum`. The bundled plugins report them through their hooks, for which a user's has no API. */
+function quorumConditionsOf({ id, running, engine }: HostedService): readonly Condition[] {
+  return (running && isThirdPartyId(id) && (engine as { quorumConditions?: Condition[] }).quorumConditions) || [];
+}
+
 function viewOf(service: HostedService): PluginView {
   const { monitoring, commands = {} } = service.plugin;
   const section = guarded(service, 'status', () => {
@@ -64,7 +70,11 @@ function viewOf(service: HostedService): PluginView {
       workloads: workloads && workloadViews(workloads, line),
       fields: all.map(([name, value]) => ({ name: line(name), value: line(value) })),
       outages: outageConditions(workloads ?? []).map(shown),
-      conditions: bySeverity([...(durable.conditions ?? []), ...reported(conditions, warnings)])
+      conditions: bySeverity([
+        ...(durable.conditions ?? []),
+        ...quorumConditionsOf(service),
+        ...reported(conditions, warnings),
+      ])
         .slice(0, MAX_LINES)
         .map(shown),
       events: events?.slice(-MAX_EVENTS).map(({ id, state, nodeId = 0, subject, text, endState = '', timeMs = 0 }) => ({

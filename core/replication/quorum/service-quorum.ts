@@ -114,6 +114,13 @@ export class ServiceQuorum {
     ];
   }
 
+  /** The engine begins with the state that has this history. */
+  inherit({ versions, ringSeq, served }: History): void {
+    this.versions.replace(versions, new Map(), ringSeq);
+    this.activatedSeq = ringSeq;
+    this.served = served;
+  }
+
   /** A waiting call has no error text, so the log has the cause. */
   requestPostponed(): void {
     const { cause, context } = this;

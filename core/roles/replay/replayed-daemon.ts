@@ -1,4 +1,5 @@
 import { CsErrorCode, messageOf } from '../../base/errors.js';
+import { keepingStates } from '../../host/restart-state.js';
 import type { LoggerOf } from '../../base/logger.js';
 import { withAddress } from '../../config/host-names.js';
 import type { ClusterConfig, ServiceConfig } from '../../config/model.js';
@@ -114,9 +115,10 @@ export class ReplayedDaemon {
     load: async ({ specifier }) =>
       this.replay.node.host.load([{ plugin: await this.import(specifier), withAuxiliaries: true }]),
     unload: ({ service }) => this.replay.node.host.unload(service),
-    restart: async ({ service, specifier }) => {
+    restart: async ({ service, specifier, kept = [] }) => {
       const plugin = specifier === undefined ? undefined : await this.import(specifier);
-      this.replay.node.host.restart(service, plugin);
+      const { host } = this.replay.node;
+      keepingStates(host, kept, () => host.restart(service, plugin));
     },
     accessChanged: (changes) => changeAccess(this.daemon, changes),
     nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
@@ -132,7 +134,10 @@ export class ReplayedDaemon {
     },
     relays: (relays) => this.replay.node.relaysChanged(relays),
     reloadParsed: () => this.progress?.parsed(),
-    revert: ({ service }) => this.replay.node.host.revert(service),
+    revert: ({ service, kept = [] }) => {
+      const { host } = this.replay.node;
+      keepingStates(host, kept, () => host.revert(service));
+    },
     reloadServices: async ({ gone, added, unloaded }) => {
       const leaving = this.configured.filter(({ plugin }) => gone.some((one) => sameService(one, plugin.section!)));
       const coming = await this.importServices(added);

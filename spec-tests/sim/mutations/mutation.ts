@@ -59,6 +59,8 @@ export interface Mutation {
     | 'busy-follower'
     | 'lck-leases'
     | 'full-link'
+    | 'forwarding'
+    | 'exceptions'
     | 'amf-store'
     | 'amf-absence'
     | 'slow-quorum-disk'

@@ -121,6 +121,8 @@ const SCENARIOS: Record<
   'busy-follower': async (seed) => (await import('./busy-follower-run.js')).runBusyFollower(seed),
   'stale-writer': async (seed) => (await import('./stale-writer-run.js')).runStaleWriter(seed),
   'lck-leases': async (seed) => (await import('./lck-lease-run.js')).runLckLease(seed),
+  forwarding: async (seed, { properties }) => (await import('./forwarding-run.js')).runForwarding(seed, properties),
+  exceptions: async (seed, { properties }) => (await import('./exceptions-run.js')).runExceptions(seed, properties),
   'full-link': async (seed) => (await import('./full-link-run.js')).runFullLink(seed),
   slow: async (seed) => (await import('./slow-satellite-run.js')).runSlowSatellite(seed),
 };

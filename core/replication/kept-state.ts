@@ -1,0 +1,71 @@
+import { attempt } from '../base/errors.js';
+import { rethrowViolation } from '../base/invariant.js';
+import type { MessageView } from '../base/message-view.js';
+import type { Steps } from '../base/turns.js';
+import { bodyOf } from '../protocol/packet.js';
+import type { QuorateRing } from './branch-order.js';
+import { Fn } from './engine-wire.js';
+import { Gone, Hello } from './messages.proto.js';
+import type { History } from './messages.proto.js';
+import type { EnginePort } from './mode.js';
+import { encoded } from './snapshot-blocks.js';
+
+/** The fields that rank a state in a merge. */
+export interface StateRank {
+  readonly since: number | undefined;
+  readonly lastQuorate: QuorateRing | undefined;
+}
+
+/** The state that an engine leaves to the next one on its node. That one brings it to the ring like one side of a partition. */
+export interface KeptState<S> extends StateRank {
+  readonly state: S;
+  readonly snapshot: EnginePort<S>['snapshot'];
+  readonly deadlines: () => Iterable<Uint8Array>;
+  readonly sequence: number;
+  readonly history: History | undefined;
+}
+
+/** The state goes through a snapshot, because its objects may refer to the old engine and its code. */
+export function* copyOf<S>({ state, snapshot }: KeptState<S>, engine: EnginePort<S>): Steps<S> {
+  function* copyWith(read: typeof snapshot): Steps<S> {
+    const stage = engine.stage();
+    for (const record of encoded(read(state))) {
+      engine.load(stage, record);
+      yield;
+    }
+    return stage;
+  }
+  let hasOldCodeFailed = false;
+  try {
+    return yield* copyWith(function* () {
+      try {
+        yield* encoded(snapshot(state));
+      } catch (error) {
+        hasOldCodeFailed = true;
+        throw error;
+      }
+    });
+  } catch (error) {
+    rethrowViolation(error);
+    if (!hasOldCodeFailed) throw error;
+    // The bug that the new code corrects may be in `snapshot` itself.
+    return yield* copyWith(engine.snapshot);
+  }
+}
+
+/** Tells an isolated engine which nodes have gone on with its state. To run the service is no proof, since a node may have started empty. */
+export class LaterHolders {
+  /** Those that run on the current ring. */
+  readonly current = new Set<number>();
+  /** Those of the last ring that had any. */
+  last: readonly number[] = [];
+
+  observe(fn: number, message: MessageView, sender: number, own: Pick<KeptState<unknown>, 'since' | 'sequence'>): void {
+    const gone = fn === Fn.GONE ? attempt(() => Gone.decode(bodyOf(message))) : undefined;
+    if (gone !== undefined && gone.connection === undefined) this.current.delete(sender);
+    const hello = fn === Fn.HELLO ? attempt(() => Hello.decode(bodyOf(message))) : undefined;
+    if (hello === undefined || hello.lineage === '' || hello.sequence < own.sequence) return;
+    if ((hello.since ?? Infinity) > (own.since ?? Infinity)) return;
+    this.last = [...this.current.add(sender)].sort((a, b) => a - b);
+  }
+}

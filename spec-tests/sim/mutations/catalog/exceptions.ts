@@ -1,0 +1,31 @@
+import { mutationsOf } from '../mutation.js';
+
+const mutation = mutationsOf('exceptions', 'core', 'exceptions');
+const breaking = (promise: string) => (id: string, file: string, find: string, replace: string) =>
+  mutation(id, promise, file, find, replace, [promise]);
+
+const ofCall = breaking('a bad request fails only its own call');
+const ofOne = breaking('a node whose handler alone has thrown is isolated before it answers');
+const ofRing = breaking('the states stay equal if the ring changes right after an exception');
+const ofMixed = breaking('beside an earlier release an exception isolates the engine, and the state stays');
+const ofKept = breaking('restarts after a failure on all nodes keep the state and its deadlines, and revive nothing');
+const ofEmpty = breaking('a node that has started empty does not replace a kept state');
+const ofRefusal = breaking('a restart that would lose the latest state is refused');
+const ofLowLevel = breaking('the last copy of a low-level engine is not restarted without a refusal');
+
+const [AGREEMENT, MODE] = ['replication/handler-exceptions.ts', 'replication/memory-mode.ts'];
+
+/** Bugs with which an exception costs an engine in memory its state (docs/programming/replicated-engine.md). */
+export const exceptionMutations = [
+  ofCall('always-isolate', AGREEMENT, 'allReport ? sequence : Infinity', 'Infinity'),
+  ofOne('answer-at-once', AGREEMENT, 'this.engine.clients.suspend();', ''),
+  ofRing('keep-the-lineage', AGREEMENT, 'return this.isPending ?', 'return false ?'),
+  ofMixed('trust-old-nodes', AGREEMENT, 'allReport ? sequence : Infinity', 'sequence'),
+  ofKept('restart-empty', MODE, 'this.inherited = kept;', ''),
+  ofKept('lose-deadlines', MODE, 'yield* expiries.mergeInSteps([deadlines]);', ''),
+  ofKept('merge-an-old-copy', MODE, 'this.sequence = kept.sequence;', ''),
+  ofEmpty('trust-any-member', 'replication/kept-state.ts', '> (own.since ?? Infinity)', '> Infinity'),
+  ofRefusal('use-an-outdated-copy', 'host/restart-state.ts', "copy.kind === 'latest'", 'true'),
+  ofRefusal('let-a-joiner-start-empty', MODE, 'this.refuseEmptyStart(result);', ''),
+  ofLowLevel('empty-silently', 'host/restart-state.ts', '!mayHaveState(service)', 'true'),
+];
