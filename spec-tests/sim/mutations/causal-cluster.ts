@@ -75,9 +75,10 @@ export class CausalCluster extends Satellites {
     options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>,
     hasSatellite = false,
     applied?: (node: number, text: string) => void,
+    Simulated = SimulatedCluster,
   ) {
     super(options.nodes, options.seed ?? 1, TIMES);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new Simulated({
       ...options,
       parameters: QUICK_RING,
       plugins: (node) => [

@@ -3,6 +3,7 @@ import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../../authority/quorum-device.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
+import { FaultyCluster } from '../harness/faulty-cluster.js';
 import { CausalCluster, MEMORY_PLUGINS, SATELLITE, register } from './causal-cluster.js';
 import type { MemoryClients, Program } from './causal-cluster.js';
 import { ClusterRun, unequalDistances } from './cluster-run.js';
@@ -19,7 +20,7 @@ const SETTINGS = [
   'earlier release',
   'new ring',
   'quorum device',
-  'heavy loss',
+  'lossy node',
 ] as const;
 const CHANNELS = ['cpg', 'topic', 'map', 'cmap', 'journal', 'register', 'evs', 'ckpt', 'counter'] as const;
 const MESSAGES: readonly Channel[] = ['cpg', 'topic', 'evs'];
@@ -83,6 +84,7 @@ class CausalRun extends ClusterRun {
       { nodes, seed, plugins, ...unequalDistances(seed), ...turns },
       setting === 'satellite',
       (node, text) => this.show(this.observers[node - 1]!, text),
+      setting === 'lossy node' ? FaultyCluster : undefined,
     );
     this.cluster = this.world.cluster;
   }
@@ -97,7 +99,7 @@ class CausalRun extends ClusterRun {
     for (const node of setting === 'satellite' ? [...nodeIds, SATELLITE] : nodeIds)
       await cluster.settled(this.add(node));
     await cluster.run(300);
-    if (setting === 'heavy loss') cluster.lose(0.3);
+    if (cluster instanceof FaultyCluster) cluster.faults.begin({ kind: 'loss', probability: 0.3, to: [1] });
     else if (setting !== 'satellite') cluster.lose(0.02);
     const acting = this.observers.map((one) => this.unlessDown(one, this.act(one)));
     await cluster.run(600 + this.random.below(400));
