@@ -157,7 +157,7 @@ describe('SimulatedCluster.fromConfiguration', () => {
     const { fromConfiguration } = SimulatedCluster;
     await rejects(fromConfiguration('/etc/corosync/corosync.conf'), /read the file first/);
     await rejects(fromConfiguration(initFile(2), { nodes: [1] } as object), /the file decides "nodes"/);
-    await rejects(fromConfiguration(initFile(2).replace('500', 'soon')), /corosync.conf:\d+.*host_timeout/);
+    await rejects(fromConfiguration(initFile(2).replace('500', 'soon')), /^.*corosync.conf:\d+.*host_timeout/);
     await rejects(fromConfiguration(initFile(2, './missing.js')), /there is no plugin at/);
     await rejects(
       fromConfiguration('totem {\nversion: 2\ninterface {\nbindnetaddr: 10.0.0.0\nmcastaddr: 239.1.1.1\n}\n}\n'),

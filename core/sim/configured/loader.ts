@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { familyOf, isHostName, withoutZone } from '../../config/addresses.js';
 import { parseClusterXml } from '../../config/cluster-conf/xml.js';
 import type { Environment, NumericAddress } from '../../config/environment.js';
+import { ConfigError } from '../../config/errors.js';
 import { type LoadedConfig, loadConfig } from '../../config/load.js';
 import type { ClusterConfig, NodeConfig } from '../../config/model.js';
 import { discoversNodes } from '../../config/nodes.js';
@@ -29,7 +30,11 @@ export class ConfigLoader {
 
   /** The first file, as its first node reads it. Rejects if it cannot be simulated. */
   async loadFirst(): Promise<ClusterConfig> {
-    const { config } = await this.load(this.firstText, { ...this.environmentOf(), anyHost: true });
+    const environment = { ...this.environmentOf(), anyHost: true };
+    const { config } = await this.load(this.firstText, environment).catch((error: unknown) => {
+      // No machine exists yet, so the warnings would say that this host is none of the nodes.
+      throw error instanceof ConfigError ? new ConfigError(error.problems) : error;
+    });
     const refuse = (reason: string): never => {
       throw new Error(`this file cannot be simulated: ${reason}`);
     };
