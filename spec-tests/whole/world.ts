@@ -155,7 +155,8 @@ class WholeHost extends Host {
     this.isStarting = false;
     this.daemonStarted();
     const [daemon, { ended }] = [this.daemon!, cluster.daemon(this.id)];
-    await Promise.all([clients.begin(this, ended), ended]);
+    void clients.begin(this, ended);
+    await ended;
     if (this.daemon !== daemon || daemon.isStopping) return;
     this.world.daemonExited(this);
   }
