@@ -73,9 +73,9 @@ export const PARAMETER_SECTIONS: readonly string[] = ['amf'];
 
 /** The commands of bundled plugins, in the order of the help text. They are available without a daemon or a configuration. */
 export const BUNDLED_COMMANDS: readonly (readonly [command: string, plugin: string])[] = [
-  ['cman', 'chorale/cman'],
-  ['qdisk', 'chorale/cman'],
   ['amf', 'chorale/amf'],
   ['fence', 'chorale/fence'],
   ['rgmanager', 'chorale/rgmanager'],
+  ['cman', 'chorale/cman'],
+  ['qdisk', 'chorale/cman'],
 ];

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { BUNDLED_COMMANDS } from '../../base/service-table.js';
 
 /** The commands by task, in the order of the help text. */
 const GROUPS = Object.entries({
@@ -6,10 +7,10 @@ const GROUPS = Object.entries({
   'Watch and diagnose:': 'status top doctor log list dump replay',
   'Control this node:': 'reload plugin leave',
   'Back up and recover:': 'backup restore recover accept-loss',
-  'Keep applications running:': 'amf fence rgmanager',
+  'Manage failover:': BUNDLED_COMMANDS.map(([command]) => command).join(' '),
   'Use and deploy services:': 'map lock queue service',
   'Develop:': 'demo dev proto',
-  'Equivalents of the Corosync and cman tools:': 'quorum cmap cfg cpg keygen notify blackbox cman qdisk',
+  'Equivalents of the Corosync tools:': 'quorum cmap cfg cpg keygen notify blackbox',
   'Install:': 'systemd build-addon completion',
 }).flatMap(([heading, names]) => names.split(' ').map((name) => ({ name, heading })));
 
