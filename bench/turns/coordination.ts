@@ -210,6 +210,7 @@ export const topics: Scenario = {
         rig.reformDuring(() => atOnce(() => call(one, Topics.publish, { topic: 't0', value }))),
       ),
       row('publish, sessions.fragment; 1 MiB to each', () => call(one, Topics.publish, { topic: 't0', value: large })),
+      row('progress; 300 clients', () => atOnce((i) => call(all[i]!, Topics.progress, { services: [] }))),
       row('unsubscribe; all clients exit', async () => {
         await atOnce((i) => call(one, Topics.unsubscribe, { topic: `t${i}` }));
         await Promise.all([one, ...all].map((client) => client.close()));
