@@ -55,9 +55,9 @@ export function* copyOf<S>({ state, snapshot }: KeptState<S>, engine: EnginePort
 
 /** Tells an isolated engine which nodes have gone on with its state. To run the service is no proof, since a node may have started empty. */
 export class LaterHolders {
-  /** Those that run on the current ring. */
+  /** The holders that run on the current ring. */
   readonly current = new Set<number>();
-  /** Those of the last ring that had any. */
+  /** The holders of the last ring that had any. */
   last: readonly number[] = [];
 
   observe(fn: number, message: MessageView, sender: number, own: Pick<KeptState<unknown>, 'since' | 'sequence'>): void {

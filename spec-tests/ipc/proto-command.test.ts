@@ -1,4 +1,5 @@
 // @slow
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -23,10 +24,8 @@ describe('chorale proto', () => {
       writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
       writeFileSync(join(directory, 'x.proto'), PROTO);
       expect(await run(CHORALE, ['proto', join(directory, 'x.proto')])).to.include({ code: 0 });
-      expect(await run(join(MODULES, 'typescript-native/bin/tsc'), ['-p', directory])).to.include({
-        stdout: '',
-        code: 0,
-      });
+      const tsc = [join(MODULES, 'typescript-native/bin/tsc'), '-p', directory];
+      expect(spawnSync(process.execPath, tsc, { encoding: 'utf8' })).to.include({ stdout: '', status: 0 });
       const { All } = await import(join(directory, 'x.proto.js'));
       const limits = { ...All.decode(new Uint8Array(0)), u: 2 ** 32 - 1, i: -(2 ** 31), f: 2n ** 64n - 1n };
       expect(All.decode(All.encode(limits))).to.deep.equal(limits);
