@@ -1,7 +1,7 @@
 import { concat } from '../base/bytes.js';
-import { CsError } from '../base/errors.js';
+import { CsError, messageOf } from '../base/errors.js';
 import type { Client } from '../host/service-engine.js';
-import { SaErrorCode } from '../protocol/ais/error.js';
+import { SaError, SaErrorCode } from '../protocol/ais/error.js';
 import type { SaErrorName } from '../protocol/ais/error.js';
 import { EventWriter, MAX_REPLY_BYTES, REPLY_PART, lengthOf, partsOf } from '../protocol/operations.js';
 import type { Codec, Notice } from '../protocol/operations.js';
@@ -25,6 +25,11 @@ export class LocalClients {
   readonly known = new Set<OwnerId>();
   /** Resumes each client whose request waits for quorum. */
   readonly withoutQuorum = new Map<Client, () => void>();
+  /**
+   * Only the client's node encodes a reply or a notice, so a codec's exception would interrupt an ordered handler at a different point
+   * on each node. If this is set, it gets the exception instead, and only that client fails.
+   */
+  onCodecError: ((error: unknown) => void) | undefined;
   private readonly events = new EventWriter();
   /** Between `hold` and `release`. */
   isHolding = false;
@@ -99,7 +104,13 @@ export class LocalClients {
   reply<R>(to: ReplyTo, codec: Codec<R>, reply: R): void {
     const client = to.call === NO_CALL ? undefined : this.byOwner.get(to.owner);
     if (client === undefined) return;
-    const body = partsOf(codec, reply);
+    let body: readonly Uint8Array[];
+    try {
+      body = partsOf(codec, reply);
+    } catch (error) {
+      if (error instanceof SaError) throw error;
+      return this.refuse(to, 'ERR_FAILED_OPERATION', this.codecFailed('the call has run, but its reply', error));
+    }
     const length = lengthOf(body);
     if (length <= MAX_REPLY_BYTES) return this.send(client, this.events.completion(to.call, body), true);
     for (const part of body)
@@ -120,11 +131,25 @@ export class LocalClients {
 
   notify<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     const client = this.byOwner.get(owner);
-    if (client !== undefined) this.send(client, this.events.notice(what, body), false);
+    if (client === undefined) return;
+    let event: readonly Uint8Array[];
+    try {
+      event = this.events.notice(what, body);
+    } catch (error) {
+      return this.end([owner], this.codecFailed(`notice ${what.id}`, error));
+    }
+    this.send(client, event, false);
   }
 
   notifyAtOnce<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     this.byOwner.get(owner)?.event(this.events.notice(what, body));
+  }
+
+  /** Returns the cause for the client. */
+  private codecFailed(what: string, error: unknown): string {
+    if (this.onCodecError === undefined) throw error;
+    this.onCodecError(error);
+    return `${what} cannot be encoded: ${messageOf(error).slice(0, 300)}`;
   }
 
   private send(client: Client, event: readonly Uint8Array[], isReply: boolean): void {

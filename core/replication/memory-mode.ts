@@ -121,10 +121,12 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
       },
     });
     this.stale = new StaleClients(context.nodeId, engine);
-    if (isThirdPartyId(engine.id) && context.reportBug !== undefined)
+    if (isThirdPartyId(engine.id) && context.reportBug !== undefined) {
       this.exceptions = new HandlerExceptions(engine, (report) =>
         this.originate('CHUNK', encodeChunk(NO_RING, report)),
       );
+      engine.clients.onCodecError = (error) => context.reportBug!('the codec of a reply or notice', error);
+    }
     if (requireQuorum === false) return;
     this.quorum = new ServiceQuorum(context, engine, requireQuorum, {
       isTouched: () => this.touched,
@@ -186,6 +188,8 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   survives(operation: number, sequence: number, thrown: unknown): boolean {
     rethrowViolation(thrown);
     if (thrown instanceof Error && thrown.name === 'MalformedMessage') return false;
+    // Each node's stack overflows at another depth, so the states may differ although all handlers have thrown.
+    if (thrown instanceof RangeError && thrown.message.includes('call stack size')) return false;
     if (this.exceptions?.add(sequence, thrown) !== true) return false;
     this.context.reportBug!(`the handler of operation ${operation}`, thrown);
     return true;

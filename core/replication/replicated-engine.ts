@@ -459,8 +459,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       handler.apply(message.subarray(OPERATION_BYTES), context);
     } catch (thrown) {
       if (this.#failsOnlyCall(operationOf(message), context, thrown)) return;
-      if (!(thrown instanceof SaError) && this.#mode.dropsMalformed) throw thrown;
       this.#clients.fail(context, refusalOf(thrown));
+      if (!(thrown instanceof SaError) && this.#mode.dropsMalformed) throw thrown;
     }
   }
 
