@@ -1,10 +1,10 @@
 // @slow
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { CHORALE, run } from '../cli/processes.js';
+import { spawnSync } from '../support/commands.js';
 
 const MODULES = resolve(import.meta.dirname, '../../node_modules');
 const NAMES =
