@@ -68,7 +68,7 @@ describe('the vocabulary', () => {
 
   it('keeps the type name Session for connect(), and for one released type of the AIS libraries', () => {
     const declaring = FILES.filter((file) => /^(core|plugins)\//.test(file)).filter((file) =>
-      /\b(class|interface|type) Session\b/.test(readFileSync(join(ROOT, file), 'utf8')),
+      /\b((class|interface) Session\b|type Session ?[<=])/.test(readFileSync(join(ROOT, file), 'utf8')),
     );
     expect(declaring).to.have.members(['core/replication/sessions/part.ts', 'core/client/ais/library.ts']);
   });
