@@ -39,10 +39,14 @@ export class NeededSettings {
   /** The write that brings the record up to date, if it needs one. */
   get update(): Entry | undefined {
     if (this.host.code.effects === undefined || this.lacking.length > 0) return undefined;
-    const { names, history } = this;
+    const { names, history, record } = this;
     const value =
       names.length === 0 ? NO_BYTES : Invocation.encode({ ...invocationOf('', [history, names]), delayMs: FAILED_MS });
-    return sameBytes(value, this.record ?? NO_BYTES) ? undefined : new Entry(RECORD_KEY, value, 0);
+    if (sameBytes(value, record ?? NO_BYTES)) return undefined;
+    // An executor that has missed a push must not erase the names with which other nodes run the effects.
+    const reports = [...this.host.effectRuns.reports.values()];
+    const hasFewer = reports.some(({ ability }) => (ability?.settings ?? 0) > names.length);
+    return hasFewer && record !== undefined ? undefined : new Entry(RECORD_KEY, value, 0);
   }
 
   /** Release 0.6.0 kept no record, so only a run can show whether an effect from its backup needs settings. */
