@@ -156,9 +156,9 @@ void selection_share(struct session *session) {
     if (selection == NULL || are_descriptors_closed(selection)) return;
     /* Each wake-up postpones the periodic work, which a program that keeps forking must not starve. */
     if (selection->watcher != NULL && is_claimed(selection)) watcher_wake(selection->watcher);
-    if (selection->sharing == NULL) selection->sharing = sharing_create(session->library->max_message);
-    if (selection->sharing == NULL) set_suspended(selection, true);
-    else sharing_before_fork(selection->sharing);
+    if (selection->sharing == NULL) selection->sharing = sharing_create(session->library->max_message, selection->epoll);
+    if (selection->sharing == NULL || (selection->watcher != NULL && !sharing_before_fork(selection->sharing)))
+        set_suspended(selection, true);
 }
 
 void selection_inherit(struct session *session) {
@@ -166,10 +166,6 @@ void selection_inherit(struct session *session) {
     if (selection == NULL || selection->sharing == NULL) return;
     selection->is_serving = false;
     sharing_in_child(selection->sharing);
-    if (are_descriptors_closed(selection) || !selection->is_given || session->state != SESSION_OPEN) return;
-    /* The parent may exit, and the child then poll without another call. */
-    selection->watcher = watcher_start(session, selection->sources, WATCH_PERIODICALLY);
-    if (selection->watcher == NULL) set_suspended(selection, true);
 }
 
 bool selection_resume(struct session *session) {
@@ -179,7 +175,7 @@ bool selection_resume(struct session *session) {
     if (!claims && !selection->is_suspended) return false;
     objects_lock();
     if (claims) sharing_claim(selection->sharing);
-    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources, WATCH_SOURCES);
+    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources);
     else watcher_wake(selection->watcher);
     set_suspended(selection, selection->watcher == NULL);
     objects_unlock();

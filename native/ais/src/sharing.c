@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "exit_notice.h"
 #include "runtime.h"
 
 /* The room for replies without a callback, beside that for one event of any size. */
@@ -43,6 +44,7 @@ struct sharing {
     size_t size;
     int file;
     struct stat identity;
+    struct exit_notice notice;
     pid_t self;
     /* The counts at this process's last claim and last renewal. */
     uint64_t claims;
@@ -61,11 +63,12 @@ bool sharing_is_open(const struct sharing *sharing) {
 
 static void become_receiver(struct sharing *sharing, bool is_claimed) {
     lock_byte(sharing, sharing->self, F_RDLCK);
+    if (sharing->shared->receiver != sharing->self || sharing->notice.writer < 0) exit_notice_arm(&sharing->notice);
     sharing->shared->receiver = sharing->self;
     sharing->shared->is_claimed = is_claimed;
 }
 
-struct sharing *sharing_create(size_t max_message) {
+struct sharing *sharing_create(size_t max_message, int epoll) {
     struct sharing *sharing = malloc(sizeof *sharing);
     if (sharing == NULL) return NULL;
     int file = memfd_create("chorale-ais", MFD_CLOEXEC);
@@ -73,14 +76,20 @@ struct sharing *sharing_create(size_t max_message) {
     *sharing = (struct sharing){.shared = MAP_FAILED, .size = size, .file = file, .self = getpid()};
     if (ftruncate(file, (off_t)sharing->size) == 0 && fstat(file, &sharing->identity) == 0)
         sharing->shared = mmap(NULL, sharing->size, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-    if (sharing->shared != MAP_FAILED) return sharing;
+    if (sharing->shared != MAP_FAILED) {
+        if (exit_notice_open(&sharing->notice, epoll)) return sharing;
+        munmap(sharing->shared, sharing->size);
+    }
     if (file >= 0) close(file);
     free(sharing);
     return NULL;
 }
 
 void sharing_free(struct sharing *sharing) {
-    if (sharing_is_open(sharing)) close(sharing->file);
+    if (sharing_is_open(sharing)) {
+        close(sharing->file);
+        exit_notice_close(&sharing->notice);
+    }
     munmap(sharing->shared, sharing->size);
     free(sharing);
 }
@@ -90,13 +99,18 @@ bool sharing_is_elsewhere(const struct sharing *sharing) {
     return !sharing_is_open(sharing) || fcntl(sharing->file, F_GETLK, &range) < 0 || range.l_type != F_UNLCK;
 }
 
-void sharing_before_fork(struct sharing *sharing) {
+bool sharing_before_fork(struct sharing *sharing) {
     lock_byte(sharing, 0, F_WRLCK);
-    if (!sharing_is_elsewhere(sharing)) become_receiver(sharing, false);
+    bool is_elsewhere = sharing_is_elsewhere(sharing);
+    if (!is_elsewhere) become_receiver(sharing, false);
     sharing_leave(sharing);
+    return is_elsewhere || sharing->notice.writer >= 0;
 }
 
-void sharing_in_child(struct sharing *sharing) { sharing->self = getpid(); }
+void sharing_in_child(struct sharing *sharing) {
+    sharing->self = getpid();
+    if (sharing_is_open(sharing)) exit_notice_close_writer(&sharing->notice);
+}
 
 enum share sharing_enter(struct sharing *sharing, bool *has_taken_over) {
     if (!sharing_is_open(sharing)) return SHARE_CLOSED;

@@ -18,10 +18,11 @@ enum share {
     SHARE_CLOSED
 };
 
-/* Returns NULL without the resources. */
-struct sharing *sharing_create(size_t max_message);
+/* `epoll` is the selection object. Returns NULL without the resources. */
+struct sharing *sharing_create(size_t max_message, int epoll);
 void sharing_free(struct sharing *sharing);
-void sharing_before_fork(struct sharing *sharing);
+/* For a process with a watcher. Returns false if its exit would not wake the child: see exit_notice.h. */
+bool sharing_before_fork(struct sharing *sharing);
 void sharing_in_child(struct sharing *sharing);
 
 /*

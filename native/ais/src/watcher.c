@@ -15,7 +15,7 @@ struct watcher {
     struct session *session;
     int sources;
     enum watch watch;
-    /* A wake-up goes to both. A forked child may close and reuse any descriptor, so a periodic wait uses none. */
+    /* A wake-up goes to both. After a fork, a program may close and reuse any descriptor, so a periodic wait uses none. */
     int woken;
     atomic_int is_woken;
     pthread_t thread;
@@ -64,11 +64,11 @@ static bool start_thread(struct watcher *watcher) {
     return error == 0;
 }
 
-struct watcher *watcher_start(struct session *session, int sources, enum watch first) {
+struct watcher *watcher_start(struct session *session, int sources) {
     struct watcher *watcher = malloc(sizeof *watcher);
     if (watcher == NULL) return NULL;
     int woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    *watcher = (struct watcher){.session = session, .sources = sources, .watch = first, .woken = woken};
+    *watcher = (struct watcher){.session = session, .sources = sources, .watch = WATCH_SOURCES, .woken = woken};
     if (watcher->woken >= 0 && start_thread(watcher)) return watcher;
     watcher_free(watcher);
     return NULL;

@@ -79,7 +79,9 @@ describe('the C libraries of the AIS services', function () {
         const symbols = [...listed.matchAll(/ [TW] (\S+)/g)].map(([, symbol]) => symbol!).sort();
         const version = node === undefined ? '' : `@@${node(service)}`;
         const forCkpt = service === 'Lck' ? ['saLckChoraleConfirm'] : [];
-        expect(symbols).to.deep.equal([...forCkpt, ...functionsOf(service, headers)].map((name) => name + version));
+        expect(symbols).to.deep.equal(
+          [...forCkpt, ...functionsOf(service, headers)].sort().map((name) => name + version),
+        );
       }
     });
 

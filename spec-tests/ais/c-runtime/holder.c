@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -55,6 +56,18 @@ static void await_waiter(void) {
     exit(0);
 }
 
+/* The end of the receiving process may wake this one once. */
+static void take_over(void) {
+    if (is_readable(0)) OK(saLckDispatch(lck, SA_DISPATCH_ONE));
+}
+
+/* unshare and setns refuse a process that has several threads. */
+static int thread_count(void) {
+    struct stat tasks;
+    IS(stat("/proc/self/task", &tasks), 0);
+    return (int)tasks.st_nlink - 2;
+}
+
 static SaAisErrorT reopen_and_write(void) {
     SaCkptCheckpointCreationAttributesT attributes = {SA_CKPT_WR_ALL_REPLICAS, 1, SA_TIME_END, 1, 1, 1};
     SaCkptHandleT ckpt;
@@ -91,6 +104,12 @@ static void reuse_descriptors(void) {
 
 static void run_child(const char *part) {
     SaLimitValueT limit;
+    IS(thread_count(), 1);
+    if (strcmp(part, "daemonizes") == 0) {
+        if (fork() != 0) _exit(0);
+        IS(is_readable(PATIENCE_MS), 1);
+        take_over();
+    }
     if (strcmp(part, "executes") == 0) execl("/bin/true", "true", NULL);
     else if (strcmp(part, "stays") == 0) getchar();
     else if (strcmp(part, "finalizes") == 0) OK(saLckFinalize(lck));
@@ -109,6 +128,7 @@ int main(int count, char **words) {
     if (fork() == 0) return run_child(part), 0;
     if (strcmp(part, "daemonizes") == 0) _exit(0);
     if (strcmp(part, "stays") != 0) wait(NULL);
+    if (strcmp(part, "calls") == 0) take_over();
     if (strcmp(part, "polls") != 0) await_waiter();
     return 0;
 }
