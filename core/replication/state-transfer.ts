@@ -35,7 +35,7 @@ type Phase<S> =
   /** The engine is new, or its state is not the result of the last ring's transfer. */
   | { readonly name: 'interrupted' }
   | { readonly name: 'transferring'; readonly transfer: RingTransfer<S> }
-  /** The last ring's transfer has ended. `unranked` is that ring until it has become `Provenance.lastQuorate`. */
+  /** The last ring's transfer has ended. `unranked` is that ring until it is found quorate, and so becomes `Provenance.lastQuorate`. */
   | { readonly name: 'active'; unranked: QuorateRing | undefined };
 
 /** Begins a `RingTransfer` for each ring, and remembers from one ring to the next which state this node has. */

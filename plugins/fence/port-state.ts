@@ -132,7 +132,8 @@ export const after = {
         return { next: { kind: 'unknown', opening: node.isMember ? opening : 'due', doubt }, effect: 'retry' };
       case 'unsupported': {
         if (hasStayedOpen(state)) return { next: open(opening) };
-        // No answer will ever come. Work that has never lost quorum goes on, but the member's list no longer counts.
+        // No answer will ever come. Work that has never lost quorum goes on. But another ring may have fenced this node and then
+        // admitted others, so the node resigns: it can no longer tell which absent nodes may have work.
         const keepsWork = opening === 'done' && !doubt.wasFenced && !doubt.hasLostQuorum && !node.isIdle;
         return keepsWork ? { next: open(opening), effect: 'resign' } : close(state);
       }
@@ -144,7 +145,10 @@ export const after = {
     return state.kind === 'checking' ? { ...state, kind: state.doubt.change === 'broken' ? 'unknown' : 'open' } : state;
   },
 
-  /** No other copy of the work can exist, so the port counts as open. Its status stays due until the device answers. */
+  /**
+   * No other copy of the work can exist, so the port counts as open. Its status stays due until the device answers:
+   * `majority` is the mildest doubt, which causes a status without making anything wait for it.
+   */
   presumption(): PortState {
     return { kind: 'open', opening: 'done', doubt: { change: 'majority' } };
   },

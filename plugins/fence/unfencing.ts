@@ -21,8 +21,9 @@ const REPEAT_MS = 30_000;
 export interface UnfencingDependencies extends Dependencies {
   readonly work: OwnWork;
   readonly isLoadedByReload: boolean;
+  /** The node has been admitted to take work, and has not resigned since. Its state in the domain is `member` before that. */
   isMember(): boolean;
-  /** The port is closed, or may have been. */
+  /** Ends that admission, because the port is closed or may have been. */
   resign(): void;
 }
 
@@ -31,6 +32,7 @@ export interface Situation {
   readonly state: FenceState;
   /** The ring is synchronized and quorate. Otherwise this node could undo its own fencing. */
   readonly mayUnfence: boolean;
+  /** Every absent member is fenced, so no fencing needs the devices. */
   readonly mayTakeOver: boolean;
   /** Undefined unless this ring has fenced every absent node of the configuration. */
   readonly absentFencedBy: readonly FencedBy[] | undefined;
@@ -52,8 +54,10 @@ export class Unfencing {
   private running: { readonly action: 'metadata' | 'status' | 'on'; cancel?: () => void } | undefined;
   /** No agent starts while this timer runs. */
   private readonly pause: Timer;
+  /** Causes another `update`, for the conditions that no event reports. */
   private readonly poll: Timer;
   private readonly statusDeadline: Timer;
+  /** Repeats `readLines` after an agent has given no metadata. */
   private readonly reread: Timer;
 
   constructor(private readonly dependencies: UnfencingDependencies) {
@@ -97,7 +101,7 @@ export class Unfencing {
     return isClosed(this.state);
   }
 
-  /** A node that counts as fenced can find its port open: a merge may bring back a record from before its unfencing. */
+  /** The port is known to be closed or open. A node that counts as fenced can find its port open: a merge may bring back a record from before its unfencing. */
   get hasStatus(): boolean {
     return this.isClosed || this.state.kind === 'open';
   }
@@ -129,6 +133,7 @@ export class Unfencing {
     // Leftovers show that the node may have been fenced before its lines were added.
     if (this.state.opening === 'added' && work.hasLeftovers) this.doubt('broken');
     const { kind, opening, doubt } = this.state;
+    // Without quorum this node may have been fenced itself, so only an operator's acknowledgement counts then.
     const areOthersFenced = absentFencedBy?.some((how) => !doubt.hasLostQuorum || how === 'operator');
     // No other copy can exist then, so a device that is down must not defeat a second method, or the operator.
     if (kind === 'unknown' && opening === 'done' && mayOpen(situation) && areOthersFenced) {
@@ -159,6 +164,7 @@ export class Unfencing {
     this.seen.node = node;
     this.cancel();
     this.run('metadata', unfenceUsesOf(node, this.dependencies.inventory), (uses) => {
+      // A string is an error, after which only the written unfence lines are known.
       if (typeof uses !== 'string') return this.useLines(uses, '');
       const { inventory, isMember } = this.dependencies;
       const timeout = metadataTimeoutOf(node, inventory);

@@ -618,6 +618,7 @@ export class Replica<S> implements Durability {
     this.phase = { name: 'joining', epoch };
   }
 
+  /** A latecomer may become a voter only when its catch-up is on disk, because every commit would otherwise wait for that. */
   private storeCatchUp(): void {
     this.copy.isStoring = true;
     this.copy.log.sync(() => {
@@ -661,6 +662,7 @@ export class Replica<S> implements Durability {
     if (epoch.plan.latecomers.includes(sender) && !this.candidacy.reported!.resigns) this.requestRound();
   }
 
+  /** The local copy has advanced. This is the only transition from `joining` to `serving`. */
   private progressed(): void {
     const { epoch } = this;
     const { completed: applied, committed } = this.copy.machine;
@@ -706,6 +708,7 @@ export class Replica<S> implements Durability {
     if (this.handover.isPending) this.handOver(availability);
   }
 
+  /** A unanimous voter that stops waits for an epoch without its vote, because the others could commit nothing after its stop. */
   private handOver(availability: Availability): void {
     const { handover, epoch } = this;
     const { reported } = this.candidacy;

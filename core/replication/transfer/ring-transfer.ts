@@ -102,6 +102,7 @@ export class RingTransfer<S> {
     // A missing hello may never come, since Corosync sends none. Until all are here, only the whole snapshot is known to suit everybody.
     const { hasAllHellos } = this;
     if (hasAllHellos) {
+      // All members have this state already, so an empty last chunk completes its stage.
       if (hellos.nodesOutside(this.start.lineage).size === 0) return sender.sendContent({ ...NO_CONTENT, last: true });
       if (this.mayJoin && this.isLarge) return sender.multicast({ join: {} });
       // The empty list announces that the lists of blocks follow in a catch-up.
@@ -110,6 +111,7 @@ export class RingTransfer<S> {
     }
     sender.snapshot ??= this.chunksWith(this.snapshot());
     sender.sendBatch();
+    // The ring waits for one batch only if a catch-up can send the rest.
     return sender.hasSentLast || (hasAllHellos && this.mayCatchUp);
   }
 
