@@ -15,7 +15,7 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     world.start(2);
     await world.cluster.run(8000);
     expect(world.actions).to.deep.equal([]);
-    expect(world.engine().status.warnings.join()).to.match(/start n1, or run "chorale accept-loss rgmanager"/);
+    expect(world.engine().status.warnings.join()).to.match(/on n1, or run "chorale accept-loss rgmanager"/);
   }
 
   async function leftBehind(): Promise<ManagerCluster> {
@@ -38,6 +38,24 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     world.start(1);
     await world.reaches('db', 'started');
     expect(world.actions).to.deep.equal(['start script:moved on 1']);
+  });
+
+  it('goes on waiting if that peer returns without its resource manager', async () => {
+    const world = await leftBehind();
+    world.start(1);
+    world.cluster.node(1).host.unload('rgmanager');
+    await world.cluster.run(8000);
+    expect(world.actions).to.deep.equal([]);
+    expect(world.engine(2).status.warnings.join()).to.contain('start the resource manager on n1');
+  });
+
+  it('counts as absent if it stops before its ring has served, because the others may do so later', async () => {
+    const world = await started([service('web')], { ...PAIR, nodes: 4, quorum: {} });
+    for (const nodeId of world.ids) world.powerOff(nodeId);
+    world.start(1, 2);
+    await world.cluster.run(3000);
+    await world.shutDown(2);
+    expect(new TextDecoder().decode(world.cluster.disk(2).read('rgmanager.node2.absence'))).to.equal('absent\n');
   });
 
   it('starts its services when the operator accepts the loss, and does not ask again', async () => {

@@ -27,9 +27,8 @@ export class Absence {
     const cluster = this.cluster();
     const { nodes, hasServed } = cluster.state;
     if (voting === undefined || hasServed) return [];
-    // A member's flags and configuration arrive with its introduction.
-    const isHeard = (nodeId: number): boolean =>
-      cluster.isPresent(nodeId) ? nodes[nodeId]!.presence !== undefined : this.members().includes(nodeId);
+    // A member's flags and configuration arrive with its introduction, so one without the service has not brought its changes.
+    const isHeard = (nodeId: number): boolean => cluster.isPresent(nodeId) && nodes[nodeId]!.presence !== undefined;
     const { votes, twoNode, downscaling, device, tieBreaker, expectedVotes } = voting;
     const others = [...votes.keys()].filter((nodeId) => nodeId !== this.context.nodeId && !isHeard(nodeId));
     const help = device?.votes ?? (tieBreaker === undefined ? 0 : 1);
@@ -63,10 +62,10 @@ export class Absence {
   /** The engine is about to stop on this node. */
   leave(): void {
     const { cluster: view, nodeId } = this.context;
-    const { participants, state } = this.cluster();
+    const { participants } = this.cluster();
     const running = view?.runningMembers?.() ?? participants;
-    if (!state.hasServed || !participants.some((other) => other !== nodeId && running.includes(other)))
-      return this.record.markLast();
+    // A ring that has not served yet may do so after this node has left.
+    if (!participants.some((other) => other !== nodeId && running.includes(other))) return this.record.markLast();
     this.phase = 'stopping';
     this.record.markAbsent();
   }

@@ -122,7 +122,7 @@ export class Member {
     if (fencing?.isExcluded === true) return 'it has been fenced: restart it';
     const { awaited } = this.dependencies.absence;
     if (awaited.length > 0)
-      return `services may have been disabled or changed while it was away: start ${names(awaited)}, or run "chorale accept-loss rgmanager"`;
+      return `services may have been disabled or changed while it was away: start the resource manager on ${names(awaited)}, or run "chorale accept-loss rgmanager"`;
     if (fencing !== undefined)
       return fencing.mayStartWork ? undefined : 'it waits for fencing: see "chorale fence status"';
     const { nodes, hasServed } = cluster().state;
