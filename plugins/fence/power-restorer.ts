@@ -1,5 +1,5 @@
 import type { Timer } from 'chorale/sdk/engine';
-import { hasSeveralSupplies, powerCycleOf, restorePower } from './agents/power-cycle.js';
+import { hasSeveralSupplies, leavesPowerOff, powerCycleOf, restorePower } from './agents/power-cycle.js';
 import type { PowerCycle } from './agents/power-cycle.js';
 import type { AgentWork } from './agents/agents.js';
 import type { ConfiguredNode } from './configuration/types.js';
@@ -90,6 +90,10 @@ export class PowerRestorer {
     const { clock, contact } = this.dependencies;
     const ageMs = clock.now() - failedAt;
     if (ageMs > 2 * RETRY_FOR_MS || (cycles === undefined && state.stateOf(node.nodeId) === 'fenced')) return true;
+    // The node has run and was stopped since, so an operator may have switched it off.
+    const hasRun = cycles?.every(({ hasPowerAgain }) => hasPowerAgain) ?? true;
+    const record = state.records.get(node.nodeId);
+    if (hasRun && record?.state === 'outside' && record.hasStopped) return true;
     // The ring keeps a node for a while after its power is cut, and a machine also runs on one of two supplies.
     const isRunning = members.includes(node.nodeId) && ageMs > 2 * contact.timeoutMs;
     return isRunning && !(cycles ?? this.cyclesOf(node)).some(hasSeveralSupplies);
@@ -98,6 +102,8 @@ export class PowerRestorer {
   /** No executor runs a method without evidence, and its plug may be that of another machine. */
   private cyclesOf(node: ConfiguredNode): PowerCycle[] {
     const { inventory } = this.dependencies;
+    // The lost executor may have used that method, and two devices can report the same power.
+    if (node.methods.some((method) => leavesPowerOff(method, node, inventory))) return [];
     return node.methods
       .filter((method) => !['none', 'pending'].includes(verdictOf(method, node, inventory).evidence))
       .flatMap((method) => powerCycleOf(method, node, inventory) ?? []);

@@ -90,6 +90,48 @@ describe('fence: the power of the victims', () => {
     expect(words()).to.deep.equal(['power reboot 3', 'power on 3']);
   });
 
+  it('leaves the victim of a crashed executor off if one of its methods would', async () => {
+    const fence = (id: number) => [
+      methods([device('power', { port: `${id}`, action: 'off' })], [device('power', { port: `${id}` })]),
+    ];
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence });
+    world.behaviour = ({ action }) => (action === 'off' ? 'late' : 'works');
+    world.freeze(3);
+    await world.until(() => !world.up.has(3), 'the power cut');
+    world.powerOff(1);
+    await world.cluster.run(20_000);
+    expect(words()).to.deep.equal(['power off 3']);
+  });
+
+  it('leaves a victim off that has been shut down before its crashed executor returns', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING, nodes: 5 });
+    world.behaviour = ({ action }) => (action === 'reboot' ? 'late' : 'works');
+    world.freeze(3);
+    await world.until(() => !world.up.has(3), 'the power cut');
+    world.powerOff(1);
+    world.behaviour = () => 'works';
+    await world.cluster.run(8000);
+    world.start(3);
+    await world.cluster.run(3000);
+    await world.shutDown(3);
+    world.start(1);
+    await world.cluster.run(3000);
+    expect(world.engine(1).handoverStep).not.to.contain('power cycle of n3');
+  });
+
+  it('repeats no "on" without quorum once a supply is back, because others may be fencing the machine again', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING, fence: dual });
+    world.behaviour = ({ action, device: name }) => (action === 'on' && name === 'backup' ? 'fails' : 'works');
+    world.freeze(3);
+    await reaches(3, 'fenced');
+    world.powerOff(2);
+    await world.cluster.run(3000);
+    world.behaviour = ({ action }) => (action === 'status' ? 'fails' : 'works');
+    const before = words();
+    await world.cluster.run(12_000);
+    expect(words()).to.deep.equal(before);
+  });
+
   it('gives the first supply back if the second device fails, and spares it until that answers', async () => {
     world = await FenceCluster.started({ parameters: QUICK_RING, fence: dual });
     await world.cluster.run(3000);

@@ -82,8 +82,10 @@ function* switchAll(
       isUrgent: true,
       ...((isOff || isOn) && { cycleStarted }),
     };
-    if (isOn && exitCode === 0 && !hasStayedOff(output) && ++onCount === cycle.on.length)
-      progress.unfinished.delete(cycle);
+    if (isOn && exitCode === 0 && !hasStayedOff(output)) {
+      cycle.hasPowerAgain = true;
+      if (++onCount === cycle.on.length) progress.unfinished.delete(cycle);
+    }
     if (use === cycle?.on.at(-1)) progress.cycleEnded();
     // The machine has lost its power, so a repetition would gain nothing, and the other supply must still come on.
     if (isOn && hasCutPower(cycle) && exitCode !== 0) progress.powerOnErrors.push(text);

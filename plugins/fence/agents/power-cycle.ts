@@ -17,6 +17,8 @@ export interface PowerCycle {
   readonly on: readonly DeviceUse[];
   /** The number of `off` lines that have succeeded. */
   offCount: number;
+  /** The machine may have booted since, so `offCount` no longer shows that it is off. */
+  hasPowerAgain?: true;
 }
 
 export const hasCutPower = ({ off, offCount }: PowerCycle): boolean => offCount === off.length;
@@ -34,6 +36,15 @@ export function powerCycleOf({ uses }: Method, node: ConfiguredNode, inventory: 
     on.some(({ device }) => device === use.device) || !isFabric(use, node, inventory.knownMetadata(use.device));
   const off = switching.slice(0, switching.indexOf(on.at(-1)!) + 1).filter((use) => switchesOff(use) && isPower(use));
   return off.length === 0 ? undefined : { off, on, offCount: 0 };
+}
+
+/** The method cuts the power for good. An agent without `status`, such as fence_kdump, may switch nothing and does not count. */
+export function leavesPowerOff(method: Method, node: ConfiguredNode, inventory: Inventory): boolean {
+  const cutsPower = (use: DeviceUse): boolean => {
+    const metadata = inventory.knownMetadata(use.device);
+    return switchesOff(use) && hasStatus(metadata) && metadata?.kind !== 'heuristic' && !isFabric(use, node, metadata);
+  };
+  return method.uses.some(cutsPower) && powerCycleOf(method, node, inventory) === undefined;
 }
 
 /** The cycle has several `off` lines before its `on` lines, so it can end with only some of them off. */
@@ -138,7 +149,8 @@ export function* restorePower(
     if (states.at(-1) === undefined) statusError ??= result?.text;
   }
   if (states.every((state) => state === 'on')) return undefined;
-  const hasLostPower = states.every((state) => state === 'off' || (state === undefined && hasCutPower(cycle)));
+  const isKnownOff = hasCutPower(cycle) && !cycle.hasPowerAgain;
+  const hasLostPower = states.every((state) => state === 'off' || (state === undefined && isKnownOff));
   if (!hasLostPower && statusError !== undefined && !states.includes('off')) return statusError;
   if (!hasLostPower && hasSeveralSupplies(cycle) && !isExclusive)
     return statusError ?? 'a single supply is not switched on while another node may be fencing the machine';
@@ -146,6 +158,7 @@ export function* restorePower(
   for (const use of cycle.on) {
     const action = onActionOf(use, inventory);
     if (action !== undefined) results.push(yield { use, nodeName, action, isUrgent });
+    if (results.at(-1)?.exitCode === 0) cycle.hasPowerAgain = true;
   }
   const error = results.find(({ exitCode }) => exitCode !== 0)?.text;
   if (error === undefined && results.length > 0) switched();
