@@ -1,6 +1,5 @@
 import { basename } from 'node:path';
 import type { ProgramState } from '../../base/processes.js';
-import { isLocal, wordsOf } from './process-scan.js';
 import type { ProcessScan } from './process-scan.js';
 import { isSubreaper, processTable } from './process-table.js';
 import type { ProcessEntry } from './process-table.js';
@@ -16,7 +15,7 @@ const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP'];
 /** A job can end itself with these. */
 const OWN_SIGNALS = ['SIGPIPE', 'SIGALRM'];
 const ACTION = /^(start|stop|[a-z-]*re(start|load))$/;
-const MAX_PAUSE_MS = { running: 60_000, missing: 2000, dead: 2000, ended: 10_000, none: 0 };
+const MAX_PAUSE_MS = { running: 65_536, missing: 2048, dead: 2048, ended: 8192, none: 0 };
 /** The limit of the processes that are inspected, and of the command lines that are remembered. */
 const MAX_PROCESSES = 32;
 
@@ -86,7 +85,7 @@ export class FollowedProgram {
     }
     if (state.kind === 'running') await this.remember(scan);
     this.kind = state.kind;
-    this.scanAt = now + Math.min((now - this.changedAt) / 2, MAX_PAUSE_MS[state.kind]);
+    this.scanAt = nextScanAt(now, Math.min((now - this.changedAt) / 2, MAX_PAUSE_MS[state.kind]));
     return state;
   }
 
@@ -107,7 +106,7 @@ export class FollowedProgram {
     const latest = scan.all.reduce((time, { startTime }) => Math.max(time, startTime), 0);
     this.horizons = [...this.horizons.slice(-1), latest];
     for (const one of this.main) {
-      const line = commandLineOf(await wordsOf(one));
+      const line = commandLineOf(await scan.wordsOf(one));
       if (line !== '' && this.commandLines.size < MAX_PROCESSES) this.commandLines.add(line);
     }
   }
@@ -116,12 +115,12 @@ export class FollowedProgram {
   private async successorsIn(scan: ProcessScan, now: number): Promise<ProcessEntry[]> {
     const successors: ProcessEntry[] = [];
     for (const one of scan.all) {
-      if (one.startTime < (this.horizons[0] ?? Infinity) || !(await isLocal(one))) continue;
+      if (one.startTime < (this.horizons[0] ?? Infinity) || !(await scan.isLocal(one))) continue;
       if (this.pidFiles.size > 0 && this.pidFiles.has(await scan.pidFileOf(one))) return [one];
       const parent = scan.parentOf(one);
       // Chorale has started that one, perhaps for another resource with the same command.
       if (parent !== undefined && isSubreaper(parent)) continue;
-      const words = await wordsOf(one);
+      const words = await scan.wordsOf(one);
       // A script waits for the commands in its process group, so those are not in the background.
       const isBackground = parent?.group !== one.group || parent.pid === 1;
       if (isBackground && this.commandLines.has(commandLineOf(words))) successors.push(one);
@@ -155,6 +154,12 @@ export class FollowedProgram {
     const isDead = now >= busyUntil + RESTART_MS[hasCrashed ? 'crashed' : 'stopped'];
     return isDead ? { kind: 'dead', text, hasCrashed } : { kind: 'missing', text };
   }
+}
+
+/** The result is a multiple of a power of two, so that programs of different ages share their scans. */
+function nextScanAt(now: number, maxPauseMs: number): number {
+  const stepMs = 2 ** Math.floor(Math.log2(Math.max(1, maxPauseMs)));
+  return now - (now % stepMs) + stepMs;
 }
 
 /** A subshell in the background has the command line of its script, whose action differs in a restart. */

@@ -13,22 +13,30 @@ const LISTENING = '0A';
 
 /**
  * The machine's processes at one moment. Their details are read asynchronously, because that can block on a process that waits for a
- * disk, and the helper must stay able to kill its programs.
+ * disk, and the helper must stay able to kill its programs. Each detail is read once, however many programs share the scan.
  */
 export class ProcessScan {
   readonly all = processTable().filter(({ isZombie }) => !isZombie);
+  readonly wordsOf = cached(wordsOf);
+  readonly isLocal = cached(isLocal);
+  private readonly byPid = new Map(this.all.map((one) => [one.pid, one]));
+  private readonly children = new Map(this.all.map(({ pid }) => [pid, [] as ProcessEntry[]]));
   private sockets: Promise<Set<string>> | undefined;
   private pidFiles: Promise<Map<number, string>> | undefined;
+
+  constructor() {
+    for (const one of this.all) this.children.get(one.parent)?.push(one);
+  }
 
   /** The `roots` that still run, followed by their descendants. */
   treeOf(roots: readonly ProcessEntry[]): ProcessEntry[] {
     const tree = new Set(this.all.filter((one) => roots.some(({ identity }) => identity === one.identity)));
-    for (const { pid } of tree) for (const one of this.all) if (one.parent === pid) tree.add(one);
+    for (const { pid } of tree) for (const one of this.children.get(pid)!) tree.add(one);
     return [...tree];
   }
 
   parentOf({ parent }: ProcessEntry): ProcessEntry | undefined {
-    return this.all.find(({ pid }) => pid === parent);
+    return this.byPid.get(parent);
   }
 
   async pidFileOf({ pid }: ProcessEntry): Promise<string | undefined> {
@@ -46,13 +54,21 @@ export class ProcessScan {
   }
 }
 
+function cached<T>(read: (entry: ProcessEntry) => Promise<T>): typeof read {
+  const results = new Map<number, Promise<T>>();
+  return (entry) => {
+    if (!results.has(entry.pid)) results.set(entry.pid, read(entry));
+    return results.get(entry.pid)!;
+  };
+}
+
 /** The words of its command line, without their directories. */
-export async function wordsOf({ pid }: ProcessEntry): Promise<string[]> {
+async function wordsOf({ pid }: ProcessEntry): Promise<string[]> {
   return (await headOf(`/proc/${pid}/cmdline`)).match(/[^\0\s;]+/g)?.map((word) => basename(word)) ?? [];
 }
 
 /** Another container may run the same program. A process that may not be inspected counts as local. */
-export async function isLocal({ pid }: ProcessEntry): Promise<boolean> {
+async function isLocal({ pid }: ProcessEntry): Promise<boolean> {
   const namespace = await linkOf(`/proc/${pid}/ns/net`);
   return namespace === undefined || namespace === (await linkOf('/proc/self/ns/net'));
 }
