@@ -19,30 +19,45 @@ export const Kind = {
 
 type Of<Name extends keyof typeof Kind, Fields = object> = Readonly<{ kind: (typeof Kind)[Name] } & Fields>;
 
-/** These need no content: the header of their datagram has the times from which the members learn their distances. */
+/**
+ * The members measure their round trips to choose a leader. The datagram's header has the times, so these need no content. A `PONG`
+ * answers a `PING`, and also goes to all members when its sender first knows how long it needs to reach a quorum.
+ */
 type Probe = Of<'PING' | 'PONG'>;
 /** A proposer asks the leader to append an entry. `waiter` is the node whose client waits for its commit. */
 type Forward = Of<'FORWARD', { term: number; waiter: number; entry: Uint8Array }>;
 /** The leader has appended an entry. A link keeps its order, so the entry takes the receiver's next index. */
 type Append = Of<'APPEND', { term: number; waiter: number; entry: Uint8Array }>;
-/** The leader has appended the oldest entry that came by the ring. All members get that entry there, so it is not repeated. */
+/**
+ * The oldest message from the ring that waits for its place in the log comes next: an entry, or a request to compare the copies. All
+ * members get that message from the ring, so the leader does not repeat it.
+ */
 type Take = Of<'TAKE', { term: number }>;
 /** The sender's disk has the log up to this index. */
 type Stored = Of<'STORED', { index: number }>;
 /** The leader knows that a quorum has stored the log up to this index. */
 type Committed = Of<'COMMITTED', { index: number }>;
-/** A reader asks a voter whether it is still in the epoch. A repeated question `isReliable`: its answer must not be lost. */
+/**
+ * Before a linearizable read, a member asks a voter whether it is still in the epoch, and what it has stored. `question` is a sequence
+ * number. The first attempt and its answer may be lost; a repetition `isReliable`, and the link then retransmits both.
+ */
 type Question = Of<'QUESTION', { question: number; isReliable: boolean }>;
-/** The voter is still in the epoch. A commit counts only reported indexes, so its last one limits what can have been committed. */
+/**
+ * The voter is still in the epoch, which answers this question and all earlier ones. `storedIndex` is the last index that it has
+ * reported as stored. No commit beyond that has counted this voter, so the answers bound the index that the read has to wait for.
+ */
 type Answer = Of<'ANSWER', { question: number; storedIndex: number }>;
-/** A volatile operation for the receiver alone. It may depend on the commits that its sender knew, so it names them. */
+/** An operation that is not logged, for the receiver alone. It may depend on its sender's commits, which end at `committedIndex`. */
 type Operation = Of<'OPERATION', { committedIndex: number; operation: Uint8Array }>;
-/** The sender had seen this frame of the ring before its next messages. `positions` has the logs that advanced since its last stamp. */
+/**
+ * The sender had seen this frame of the ring before each `CausalMessage` that follows, so those wait until the receiver has the frame.
+ * `positions` has the other services' logs that have advanced since the last stamp on this link.
+ */
 export type StampMessage = Of<'STAMP', { frame: number; positions: Uint8Array }>;
 
 /** The leader's choice of the next entry. */
 export type Decision = Append | Take;
-/** These take effect only after all that their sender had seen: see stamped-links.ts. */
+/** These wait for the frame of their sender's stamp, and an entry is applied only after its positions: see stamped-links.ts. */
 export type CausalMessage = Forward | Decision | Operation;
 export type Message = Probe | CausalMessage | StampMessage | Stored | Committed | Question | Answer;
 
