@@ -92,6 +92,20 @@ describe('the verdict on the processes that a start has left', function () {
     expect([await stateAt(1), await stateAt(100)]).to.deep.equal(['missing', 'missing']);
   });
 
+  it('follows the pid file to a process that has long run beside the old one, as after a reload of HAProxy', async () => {
+    await start('setsid', '');
+    const stateWith = async (owner: number, seconds: number): Promise<string> => {
+      const scan = new ProcessScan();
+      scan.pidFileOf = (one) => Promise.resolve(one.pid === owner ? '/run/server.pid' : undefined);
+      return (await followed.review(scan, seconds * 1000)).kind;
+    };
+    await stateWith(pid, 1);
+    await end('SIGTERM');
+    expect([await stateWith(process.pid, 600), await stateWith(process.pid, 610)].join(' ')).to.equal(
+      'running running',
+    );
+  });
+
   it('waits for a slow restart from outside, and then follows the new process', async () => {
     await start('setsid', '');
     const restart = spawn(script, ['restart'], { stdio: ['pipe', 'ignore', 'ignore'] });

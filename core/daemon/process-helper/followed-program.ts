@@ -48,7 +48,7 @@ export class FollowedProgram {
   private scriptSeenAt = -Infinity;
   private readonly commandLines = new Set<string>();
   private readonly pidFiles = new Set<string | undefined>();
-  /** The machine's latest start time at the last two scans of the running program. An older process has not replaced it. */
+  /** The machine's latest start time at the last two scans of the running program. An older process with its command line is another one. */
   private horizons: number[] = [];
   private readonly scripts: string[];
 
@@ -111,12 +111,13 @@ export class FollowedProgram {
     }
   }
 
-  /** The new processes that have the program's pid file or command line. It also notes a script that is restarting the program. */
+  /** The owner of the program's pid file, or the new processes with its command line. It also notes a script that is restarting it. */
   private async successorsIn(scan: ProcessScan, now: number): Promise<ProcessEntry[]> {
     const successors: ProcessEntry[] = [];
     for (const one of scan.all) {
-      if (one.startTime < (this.horizons[0] ?? Infinity) || !(await scan.isLocal(one))) continue;
+      // After a graceful reload the old process may serve its connections for hours, so the pid file's owner can have any age.
       if (this.pidFiles.size > 0 && this.pidFiles.has(await scan.pidFileOf(one))) return [one];
+      if (one.startTime < (this.horizons[0] ?? Infinity) || !(await scan.isLocal(one))) continue;
       const parent = scan.parentOf(one);
       // Chorale has started that one, perhaps for another resource with the same command.
       if (parent !== undefined && isSubreaper(parent)) continue;
