@@ -220,8 +220,8 @@ export class Executor {
     else if (one?.id !== caseId) this.contest = undefined;
     else if (members.includes(nodeId) && !race.isOver) {
       race.end();
-      // A node that returns is spared, unless an attempt is running.
-      if (race.isWaiting) this.attempts.cancelAll('it is back on the ring');
+      // A node that returns is spared, unless an agent may be switching it.
+      if (!this.attempts.isSwitching) this.attempts.cancelAll('it is back on the ring');
     }
   }
 

@@ -50,6 +50,10 @@ export class OwnAttempts {
     return this.running.size === 0 && this.restorer.nodes.length === 0;
   }
 
+  get isSwitching(): boolean {
+    return [...this.running.values()].some(({ progress }) => !progress.isPreparing);
+  }
+
   /** The machines that this node may have to switch on. */
   get awaitingPower(): ConfiguredNode[] {
     const cycling = [...this.running.values()].filter(

@@ -23,8 +23,6 @@ type Slot = readonly [fromMs: number, toMs: number];
  * - With separate devices, that answer says nothing about the preferred node's device, so that node asks its own first.
  */
 export class Race {
-  /** No agent of this node is switching. */
-  isWaiting = false;
   private readonly isPreferred: boolean;
   private readonly hasSeparateDevices: boolean;
   private readonly gapMs: number;
@@ -75,7 +73,6 @@ export class Race {
   /** A `MethodGate`. */
   *awaitTurn(method: Method, nodeName: string): AgentWork<string | undefined> {
     const { clock, inventory } = this.dependencies;
-    this.isWaiting = true;
     for (const { device } of method.uses) yield* inventory.metadataOf(device);
     this.startedAt ??= clock.now();
     const delayMs = delayMsOf(method.uses[0]!) - this.baseDelayMs;
@@ -86,7 +83,6 @@ export class Race {
       if (this.hasSeparateDevices) error = yield* this.probe(method, nodeName);
       if (error === undefined) yield* this.awaitSlot(this.preferredSlot, delayMs);
     } else error = yield* this.giveWay(method, nodeName, delayMs);
-    this.isWaiting = false;
     return error;
   }
 

@@ -40,10 +40,12 @@ function* runMethod(
   progress: AttemptProgress,
   gate?: MethodGate,
 ): AgentWork<string | undefined> {
+  progress.isPreparing = true;
   for (const { device } of method.uses) yield* inventory.metadataOf(device);
   const cycle = powerCycleOf(method, node, inventory);
   let error = cycle && progress.followsFailure ? yield* checkSupplies(cycle, node.name, inventory) : undefined;
   error ??= yield* admitMethod(method, node, inventory, gate);
+  progress.isPreparing = false;
   error ??= yield* switchAll(method, cycle, node, inventory, progress);
   progress.cycleEnded();
   // The domain grants one attempt at a time, so no other node is between its `off` lines until this one is cancelled.

@@ -56,6 +56,8 @@ export function hasSeveralSupplies({ off, on }: PowerCycle): boolean {
 export class AttemptProgress {
   /** The attempt must end with its present power cycle. */
   isEnding = false;
+  /** The present method still asks its devices or waits for its turn, and has switched nothing. */
+  isPreparing = true;
   /** An earlier attempt against this victim has failed. */
   followsFailure = false;
   /** The cycles that have begun, and are not known to have switched all supplies on. */
