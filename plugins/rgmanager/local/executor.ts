@@ -16,6 +16,7 @@ import { Orphans } from './orphans.js';
 import { ProbeRules } from './probe-rules.js';
 
 const NO_DEFINITION = 'the node has no valid definition';
+const BARRED = 'fencing allows the node no work: see "chorale fence status" there';
 
 export interface ExecutorDependencies {
   readonly context: PluginContext;
@@ -188,6 +189,12 @@ export class Executor {
     return this.port === 'closed' || this.port === 'fenced';
   }
 
+  /** Fencing holds back only this node, perhaps for good. A start that waited here would keep the service from the others. */
+  private get isBarred(): boolean {
+    const fencing = this.dependencies.fencing();
+    return fencing?.mayTakeOver === true && !fencing.mayStartWork && this.port !== 'checking';
+  }
+
   private definitionOf(name: string): Service | undefined {
     return this.holdings.definitionOf(name) ?? this.dependencies.configurations.definitionOf(name);
   }
@@ -195,6 +202,7 @@ export class Executor {
   private mustWait(cluster: Cluster, record: ServiceRecord, { kind }: Task, mayStart: boolean): boolean {
     const { name } = record.policy;
     if (this.orphans.isStopping(name)) return true;
+    if (kind === 'start' && this.isBarred) return false;
     if (kind === 'start' && !this.takeovers.allows(name)) return true;
     if (kind === 'probe') {
       // Behind a closed port, a leftover must not count as a copy.
@@ -254,7 +262,7 @@ export class Executor {
     const { name } = service;
     this.rules.settled(name);
     // The cluster may have chosen this node before it learnt of the obstacle.
-    const obstacle = this.dependencies.obstacleTo(name);
+    const obstacle = this.isBarred ? BARRED : this.dependencies.obstacleTo(name);
     if (obstacle !== undefined) return job.refuse(obstacle);
     const instance: Instance = { isUp: false };
     this.instances.set(name, instance);
@@ -278,7 +286,9 @@ export class Executor {
     });
     // The writes end in any order, and the starts must keep theirs.
     job.repeat((_record, mayStart) => {
-      if (this.saving > 0 || !mayStart) return false;
+      if (this.saving > 0) return false;
+      if (this.isBarred && this.unstarted.has(service.name)) failure ??= BARRED;
+      else if (!mayStart) return false;
       if (failure === undefined) start();
       else job.refuse(failure);
       return true;
