@@ -31,11 +31,14 @@ export class FenceDevice {
     const processes = new SimulatedProcesses();
     const inner = processes.capability(user);
     let exempt: readonly string[] = [];
+    // A crash kills the agents. The dead daemon must not hear of that, or it would start the next in its queue.
+    let hasEnded = false;
+    user.onEnd(() => (hasEnded = true));
     return {
       ...inner,
       exemptFromLease: (names) => void (exempt = names),
       start: (command, listener) => {
-        inner.start(command, listener);
+        inner.start(command, (event) => hasEnded || listener(event));
         const agent = processes.started.at(-1)!;
         const hadLease = host.isQuorate && host.ring.length > 1 && this.world.setting.hasLeases;
         let isKilled = false;

@@ -148,6 +148,22 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'a service moves after a failed stop if its node leaves just after its fabric fencing',
     history: 'majority 4 fabric rgmanager 20 201: jam 1 1751, power 2 2669, stop 1 215, start 2 settle',
   },
+  {
+    name: 'a service moves on from a node that cannot ask for its fabric port before the start',
+    history: 'ffsplit 4 fabric rgmanager 20 1033: break 2 1361, outage 1 settle',
+  },
+  ...[
+    'disk 2 dual rgmanager 5000 1525: kill 1 6, start 1 1655, stop 2 4085, hang 1 14270, thaw 1 1750, start 2 272, cut 1 15361, heal 1 settle',
+    'cman_pair 2 dual rgmanager 20 1582: break 1 5, cut 1 10000, heal 1 5, break 1 10000',
+    'two_node 2 dual rgmanager 5000 1500: break 1 5, cut 1 10000, heal 1 5, break 1 10000',
+  ].map((history) => ({
+    name: `a node is spared that returns while a retry asks for its second supply: ${history.split(' ')[0]}`,
+    history,
+  })),
+  {
+    name: 'an executor that loses its power starts no queued agent',
+    history: 'lms 3 reboot amf 20 784: cut 3 3443, kill 2 4, outage 3 2858, hang 1 10000',
+  },
 ];
 
 /** These need a built release. */
