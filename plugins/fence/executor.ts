@@ -36,6 +36,8 @@ export class Executor {
   private readonly started = new Set<number>();
   /** By member of this ring: the time at which an attempt against it was seen to end; Infinity while one runs. */
   private readonly attemptEnds = new Map<number, number>();
+  /** By member: the last time at which the ring changed during an attempt against it. */
+  private readonly interruptions = new Map<number, number>();
   /** In a cluster of two, from this node's first attempt until the other node is fenced or back. */
   private contest: { readonly nodeId: number; readonly caseId: string; readonly race: Race } | undefined;
   private ringAt = 0;
@@ -56,6 +58,7 @@ export class Executor {
     this.ringAt = this.dependencies.clock.now();
     this.isConfirming = false;
     this.asked.clear();
+    for (const [nodeId, end] of this.attemptEnds) if (end === Infinity) this.interruptions.set(nodeId, this.ringAt);
     this.attemptEnds.clear();
   }
 
@@ -170,6 +173,9 @@ export class Executor {
     const isBeingFenced = (nodeId: number): boolean => {
       const record = this.domain!.state.records.get(nodeId);
       if (record?.case?.attempt !== undefined) return record.case.attempt.id < attemptId;
+      // The domain drops the attempt of a lost executor, but the device may still carry out its command.
+      const isInterrupted = clock.now() < (this.interruptions.get(nodeId) ?? -Infinity) + contact.timeoutMs;
+      if (isInterrupted && record?.state === 'victim' && attemptId === Infinity) return true;
       // The ring keeps a node for a while after its power is cut.
       const goneAt = (this.attemptEnds.get(nodeId) ?? -Infinity) + contact.timeoutMs;
       return (record?.state === 'fenced' && clock.now() < goneAt) || this.attempts.victims.includes(nodeId);

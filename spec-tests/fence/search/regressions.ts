@@ -164,6 +164,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'an executor that loses its power starts no queued agent',
     history: 'lms 3 reboot amf 20 784: cut 3 3443, kill 2 4, outage 3 2858, hang 1 10000',
   },
+  {
+    name: 'the vote of a victim does not fence its executor, which has crashed in the attempt',
+    history: 'majority 3 reboot rgmanager 5000 2065 leases init: fence 2 362, kill 1 10000',
+  },
 ];
 
 /** These need a built release. */
