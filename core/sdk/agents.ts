@@ -5,7 +5,6 @@
  */
 
 export type { RecordDisk, RecordRequest, RecordResult, StoredRecord } from '../base/record-disk.js';
-export { AbsenceRecord } from '../supervision/absence-record.js';
 export { CarrierWatch } from '../supervision/carrier.js';
 export type { CarrierReport, Reachable } from '../supervision/carrier.js';
 export { countFailure, faultOn, forgetFault, noteInability, noteSuccess, penaltyOf } from '../supervision/faults.js';
@@ -13,10 +12,6 @@ export type { Failure, FaultRecord } from '../supervision/faults.js';
 export { History } from '../supervision/history.js';
 export { deadLinkOf, floatingAddressOf, readLinks } from '../supervision/links.js';
 export type { FloatingAddress } from '../supervision/links.js';
-export { FailureAges } from '../supervision/failure-ages.js';
-export { doubtOf } from '../supervision/program-doubt.js';
-export type { ProgramDoubt } from '../supervision/program-doubt.js';
-export type { ProgramState } from '../base/processes.js';
 export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
 export type { Supervised } from '../supervision/warnings.js';
 export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervision/recovery.js';

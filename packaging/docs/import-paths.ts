@@ -7,9 +7,11 @@ const { exports } = JSON.parse(readFileSync(join(CHECKOUT, 'package.json'), 'utf
   readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
 };
 
-/** Each import path, such as `chorale/cpg`, with the declarations that the build writes for it. */
+/** Each public import path, such as `chorale/cpg`, with the declarations that the build writes for it. */
 export const IMPORT_PATHS: ReadonlyMap<string, string> = new Map(
   Object.entries(exports).flatMap(([path, target]) =>
-    typeof target === 'string' ? [] : [[`chorale${path.slice(1)}`, join(CHECKOUT, target.types)] as const],
+    typeof target === 'string' || path === './sdk/internal'
+      ? []
+      : [[`chorale${path.slice(1)}`, join(CHECKOUT, target.types)] as const],
   ),
 );

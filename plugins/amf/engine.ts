@@ -7,11 +7,11 @@ import {
   assertFromNode,
   assertPrivileged,
   turnsOf,
-  oneStep,
   finishSteps,
   latestGeneration,
   rulesOf,
 } from 'chorale/sdk/engine';
+import { oneStep } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
 import type {

@@ -1,4 +1,4 @@
-import { clearanceOf } from 'chorale/sdk/agents';
+import { clearanceOf } from 'chorale/sdk/internal';
 import type { Clock, Fencing, QuorumView, Timer } from 'chorale/sdk/engine';
 
 const POLL_MS = 10;

@@ -1,4 +1,4 @@
-import type { ProgramDoubt } from 'chorale/sdk/agents';
+import type { ProgramDoubt } from 'chorale/sdk/internal';
 import type { Workload } from 'chorale/sdk/engine';
 import type { Application, Component, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';

@@ -1,11 +1,5 @@
-import {
-  AgentRunner,
-  OcfCode,
-  hasSucceeded,
-  parseResourceAgent,
-  readAgentMetadata,
-  resourceStateOf,
-} from 'chorale/sdk/agents';
+import { AgentRunner, OcfCode, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
+import { readAgentMetadata } from 'chorale/sdk/internal';
 import type { ActionResult, AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
 import type { Clock, Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';

@@ -1,4 +1,4 @@
-import { StopFailureFencing } from 'chorale/sdk/agents';
+import { StopFailureFencing } from 'chorale/sdk/internal';
 import { SERVICE_IDS } from 'chorale/sdk/library';
 import type { Activation, Branch, Fencing } from 'chorale/sdk/engine';
 import { FenceWatch } from './fence-watch.js';

@@ -1,4 +1,4 @@
-import { forgetFault } from 'chorale/sdk/agents';
+import { forgetFault } from 'chorale/sdk/internal';
 import type { Steps } from 'chorale/sdk/engine';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Leftovers } from './leftovers.js';

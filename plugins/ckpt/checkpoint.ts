@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, nodeOfOwner } from 'chorale/sdk/engine';
+import { nodeOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { SA_TIME_END, SaError, SaErrorCode, invalid } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';

@@ -1,5 +1,4 @@
 import {
-  AgreedLimits,
   LATER,
   ReplicatedEngine,
   first,
@@ -11,6 +10,7 @@ import {
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
+import { AgreedLimits } from 'chorale/sdk/internal';
 import { SaError, SaErrorCode, attempt, invalid, isTime, keyBytes, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -19,12 +19,12 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
-  RejoinRules,
   ReplyTo,
   SnapshotRecord,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
 import { failureOf, idKey } from './checkpoint.js';

@@ -1,6 +1,7 @@
-import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { BELOW_WRAP, SaError, nextNumber } from 'chorale/sdk/library';
-import type { OwnerId, ServiceCapacity, Steps } from 'chorale/sdk/engine';
+import type { OwnerId, Steps } from 'chorale/sdk/engine';
+import type { ServiceCapacity } from 'chorale/sdk/internal';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';
 import { PART_BYTES } from './operations.js';

@@ -1,5 +1,6 @@
 import { openKey } from 'chorale/sdk/engine';
-import type { Expiries, RejoinRules } from 'chorale/sdk/engine';
+import type { Expiries } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt, nameKey } from 'chorale/sdk/library';
 import type { Open } from './checkpoint.js';
 import { Operations } from './operations.js';

@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, defaultCapacity, finishSteps, openKey } from 'chorale/sdk/engine';
+import { finishSteps, openKey } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { Expiries, OwnerId, Steps } from 'chorale/sdk/engine';
 import type { SaTime } from 'chorale/sdk/library';

@@ -1,5 +1,4 @@
 import {
-  AgreedLimits,
   ReplicatedEngine,
   collectRecords,
   first,
@@ -9,17 +8,10 @@ import {
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
+import { AgreedLimits } from 'chorale/sdk/internal';
 import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
-import type {
-  Activation,
-  Branch,
-  OwnerId,
-  PluginContext,
-  RejoinRules,
-  Steps,
-  Turns,
-  OrderedContext,
-} from 'chorale/sdk/engine';
+import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import type { Nothing } from 'chorale/sdk/library';
 import { EventSpace } from './event-space.js';
 import type { RetentionEffects } from './event-space.js';

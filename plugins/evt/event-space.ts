@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, defaultCapacity, finishSteps, openKey, runOfOwner } from 'chorale/sdk/engine';
+import { finishSteps, openKey, runOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { Channel, bytesOf, eachInSteps } from './channel.js';

@@ -1,4 +1,4 @@
-import type { RejoinRules } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt } from 'chorale/sdk/library';
 import type { Channel } from './channel.js';
 import type { EventSpace } from './event-space.js';

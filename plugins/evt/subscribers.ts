@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, openKey } from 'chorale/sdk/engine';
+import { openKey } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
 import { EVENTS_PER_STEP, eachInSteps, sameRetained } from './channel.js';
 import type { Channel, Retained } from './channel.js';

@@ -1,4 +1,4 @@
-import { KNOWN_GROUPS } from 'chorale/sdk/engine';
+import { KNOWN_GROUPS } from 'chorale/sdk/internal';
 import type { PluginContext, Timer } from 'chorale/sdk/engine';
 import type { Dependencies } from './dependencies.js';
 import { nodesIn } from './other-fencers.js';

@@ -13,7 +13,6 @@ import type {
   Configuration,
   Departure,
   DepartureAnswer,
-  FabricPort,
   FenceState,
   Fencing,
   Machine,
@@ -21,6 +20,7 @@ import type {
   PluginContext,
   ReplyTo,
 } from 'chorale/sdk/engine';
+import type { FabricPort } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import { basisOf, quorumObstacle } from './quorum-guard.js';
 import type { ConfigurationSource } from './configuration/types.js';

@@ -1,4 +1,4 @@
-import { KNOWN_GROUPS } from 'chorale/sdk/engine';
+import { KNOWN_GROUPS } from 'chorale/sdk/internal';
 import type { Files, Machine, PluginContext } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { FenceStatus } from './status.js';

@@ -1,4 +1,4 @@
-import type { FabricPort } from 'chorale/sdk/engine';
+import type { FabricPort } from 'chorale/sdk/internal';
 import type { OwnPortStatus } from './agents/fabric.js';
 import type { Continuity } from './continuity.js';
 

@@ -1,5 +1,6 @@
-import { overlapOf, runtimeOverlapOf, voterCountOf } from 'chorale/sdk/engine';
-import type { Condition, LiveVoting, Overlap, PluginContext, Voting } from 'chorale/sdk/engine';
+import { overlapOf, runtimeOverlapOf, voterCountOf } from 'chorale/sdk/internal';
+import type { Condition, PluginContext } from 'chorale/sdk/engine';
+import type { LiveVoting, Overlap, Voting } from 'chorale/sdk/internal';
 import { fencingUsesOf } from './agents/arguments.js';
 import { isFabric } from './agents/fabric.js';
 import type { Inventory } from './agents/inventory.js';

@@ -1,4 +1,5 @@
-import type { FabricPort, FenceState, Timer } from 'chorale/sdk/engine';
+import type { FenceState, Timer } from 'chorale/sdk/engine';
+import type { FabricPort } from 'chorale/sdk/internal';
 import { unfenceNode } from './agents/actions.js';
 import type { Outcome } from './agents/actions.js';
 import type { AgentWork } from './agents/agents.js';

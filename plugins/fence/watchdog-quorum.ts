@@ -1,5 +1,6 @@
-import { basisOf, hasNodeMajority, overlapOf } from 'chorale/sdk/engine';
-import type { LiveVoting, PluginContext, QuorumBasis, VotingDevice } from 'chorale/sdk/engine';
+import { basisOf, hasNodeMajority, overlapOf } from 'chorale/sdk/internal';
+import type { PluginContext } from 'chorale/sdk/engine';
+import type { LiveVoting, QuorumBasis, VotingDevice } from 'chorale/sdk/internal';
 import type { Domain } from './domain.js';
 import { overlapText } from './quorum-warnings.js';
 

@@ -1,5 +1,4 @@
 import {
-  AgreedLimits,
   LATER,
   ReplicatedEngine,
   collectRecords,
@@ -11,6 +10,7 @@ import {
   turnsOf,
   finishSteps,
 } from 'chorale/sdk/engine';
+import { AgreedLimits } from 'chorale/sdk/internal';
 import { CsError, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -19,11 +19,11 @@ import type {
   Configuration,
   OwnerId,
   PluginContext,
-  RejoinRules,
   RingId,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import { LeaseTimes } from './lease-times.js';
 import { LocalLeases } from './local-leases.js';
 import { LockSpace } from './lock-space.js';

@@ -1,4 +1,5 @@
-import { MARGIN, NOTICE_MS, holderLeaseMs, ringExtension } from 'chorale/sdk/engine';
+import { ringExtension } from 'chorale/sdk/engine';
+import { MARGIN, NOTICE_MS, holderLeaseMs } from 'chorale/sdk/internal';
 import type { Participant, PluginContext, RingContact } from 'chorale/sdk/engine';
 
 /** A satellite keeps a link that is silent for up to four heartbeats, however quickly the ring detects failures. */

@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, defaultCapacity, openKey } from 'chorale/sdk/engine';
+import { openKey } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';

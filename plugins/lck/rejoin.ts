@@ -1,4 +1,4 @@
-import type { RejoinRules } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt, keyBytes } from 'chorale/sdk/library';
 import type { LockSpace } from './lock-space.js';
 import type { OpenRequest } from './messages.proto.js';

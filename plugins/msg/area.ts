@@ -1,4 +1,4 @@
-import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import type { Steps } from 'chorale/sdk/engine';
 import { Block, MAX_PACKED_DATA, hashOf } from './block.js';
 import type { Message } from './block.js';

@@ -1,5 +1,4 @@
 import {
-  AgreedLimits,
   LATER,
   ReplicatedEngine,
   collectRecords,
@@ -8,8 +7,8 @@ import {
   nodeOfOwner,
   rulesOf,
   turnsOf,
-  oneStep,
 } from 'chorale/sdk/engine';
+import { AgreedLimits, oneStep } from 'chorale/sdk/internal';
 import { CsError, SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
 import type {
   Activation,
@@ -19,10 +18,10 @@ import type {
   OrderedContext,
   OwnerId,
   PluginContext,
-  RejoinRules,
   Steps,
   Turns,
 } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import type { Nothing, Operation } from 'chorale/sdk/library';
 import { GroupTrackers } from './trackers.js';
 import { Eras } from './eras.js';

@@ -1,4 +1,5 @@
-import { OVERHEAD_BYTES, nodeOfOwner } from 'chorale/sdk/engine';
+import { nodeOfOwner } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import type { Content } from './messages.proto.js';
 import { GroupPolicy } from './operations.js';

@@ -1,4 +1,4 @@
-import { OVERHEAD_BYTES } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { SA_TIME_ONE_MILLISECOND, keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { Area, MESSAGES_PER_STEP } from './area.js';

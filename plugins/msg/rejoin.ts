@@ -1,4 +1,4 @@
-import type { RejoinRules } from 'chorale/sdk/engine';
+import type { RejoinRules } from 'chorale/sdk/internal';
 import { Operations } from './operations.js';
 import type { MsgEffects, MsgSpace } from './space.js';
 

@@ -1,4 +1,4 @@
-import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/engine';
+import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
 import type { SaErrorName, SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';

@@ -1,5 +1,5 @@
-import { FailureAges, History, StopFailureFencing } from 'chorale/sdk/agents';
-import type { CarrierReport } from 'chorale/sdk/agents';
+import { FailureAges, History, StopFailureFencing } from 'chorale/sdk/internal';
+import type { CarrierReport } from 'chorale/sdk/internal';
 import {
   LATER,
   LeasedQuorum,

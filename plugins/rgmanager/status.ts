@@ -1,4 +1,4 @@
-import type { FailureAges } from 'chorale/sdk/agents';
+import type { FailureAges } from 'chorale/sdk/internal';
 import type { Condition, WorkloadOutage } from 'chorale/sdk/engine';
 import { withWarnings } from 'chorale/sdk/engine';
 import { changesOf } from './configuration/diff.js';

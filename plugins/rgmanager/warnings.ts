@@ -1,5 +1,5 @@
-import { faultOn, supervisionWarnings } from 'chorale/sdk/agents';
-import type { FailureAges, Supervised } from 'chorale/sdk/agents';
+import { faultOn, supervisionWarnings } from 'chorale/sdk/internal';
+import type { FailureAges, Supervised } from 'chorale/sdk/internal';
 import type { Condition } from 'chorale/sdk/engine';
 import { RGMANAGER } from './conditions.js';
 import type { Cluster } from './model/cluster.js';

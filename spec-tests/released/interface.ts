@@ -35,13 +35,15 @@ export function readExports(root: string, hidesInternal = false): Record<string,
   );
 }
 
-/** Each exported module of the package, with its source file. */
+/** Each public module of the package, with its source file. */
 export function entryPoints(root: string): [string, string][] {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     exports: Record<string, string | { types: string }>;
   };
   return Object.entries(exports).flatMap(([path, target]): [string, string][] =>
-    typeof target === 'string' ? [] : [[path, join(root, target.types.replace('./dist/', '').replace('.d.ts', '.ts'))]],
+    typeof target === 'string' || path === './sdk/internal'
+      ? []
+      : [[path, join(root, target.types.replace('./dist/', '').replace('.d.ts', '.ts'))]],
   );
 }
 

@@ -144,17 +144,6 @@ export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services
 /** @internal */
 export type { LiveVoting, Voting, VotingDevice } from '../../base/voting.js';
 /** @internal */
-export {
-  basisOf,
-  hasNodeMajority,
-  indispensableNodesOf,
-  overlapOf,
-  runtimeOverlapOf,
-  voterCountOf,
-} from '../../base/quorum-overlap.js';
-/** @internal */
-export type { Overlap, QuorumBasis } from '../../base/quorum-overlap.js';
-/** @internal */
 export { configuredVoting } from '../../services/votequorum/voting.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
 export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';

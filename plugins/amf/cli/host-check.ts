@@ -1,5 +1,5 @@
 import type { HostCheck } from 'chorale/sdk/cli';
-import { configuredVoting, listsService, overlapOf } from 'chorale/sdk/engine';
+import { configuredVoting, listsService, overlapOf } from 'chorale/sdk/internal';
 import type { DirectivePath } from 'chorale/sdk/engine';
 import { runsOnBothSides } from './both-sides.js';
 

@@ -1,5 +1,5 @@
 import { parseResourceAgent } from 'chorale/sdk/agents';
-import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import { digestOf } from './text.js';
 import type { Entry } from './tree.js';
 import { AGENT_TIMEOUTS } from './types.js';

@@ -1,4 +1,4 @@
-import { forgetFault } from 'chorale/sdk/agents';
+import { forgetFault } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState, Presence } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';

@@ -1,4 +1,4 @@
-import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import type { Steps } from 'chorale/sdk/engine';
 import { BATCH_SIZE, forEachInBatches } from '../batches.js';
 import type {

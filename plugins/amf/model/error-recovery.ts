@@ -1,4 +1,4 @@
-import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/agents';
+import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/internal';
 import { asksForEscalation } from '../configuration/escalation.js';
 import type { Recovery as Reaction } from '../configuration/types.js';
 import { HaState, Presence } from '../states.js';

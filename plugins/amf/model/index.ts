@@ -1,4 +1,4 @@
-import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import { finishSteps } from 'chorale/sdk/engine';
 import type { Steps } from 'chorale/sdk/engine';
 import { forEachInBatches } from '../batches.js';

@@ -1,5 +1,5 @@
-import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf } from 'chorale/sdk/agents';
-import type { Failure } from 'chorale/sdk/agents';
+import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf } from 'chorale/sdk/internal';
+import type { Failure } from 'chorale/sdk/internal';
 import { Presence } from '../states.js';
 import { keptApart } from './apart.js';
 import type { Effects } from './effects.js';

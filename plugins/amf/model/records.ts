@@ -1,4 +1,4 @@
-import type { AdvisedTimeouts, FaultRecord } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts, FaultRecord } from 'chorale/sdk/internal';
 import type { AdminState, CsiFlags, HaState, Presence, Transition } from '../states.js';
 
 /** A life-cycle action for the component's node, which reports the result by id. */

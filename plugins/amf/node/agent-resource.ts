@@ -1,14 +1,7 @@
-import { doubtOf, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
-import type {
-  ActionResult,
-  AgentAdvice,
-  AgentRunner,
-  ProgramDoubt,
-  ProgramState,
-  ResourceAction,
-  RunningAction,
-  StopGuard,
-} from 'chorale/sdk/agents';
+import { hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
+import { doubtOf } from 'chorale/sdk/internal';
+import type { ActionResult, AgentRunner, ResourceAction, RunningAction, StopGuard } from 'chorale/sdk/agents';
+import type { AgentAdvice, ProgramDoubt, ProgramState } from 'chorale/sdk/internal';
 import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
 import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';

@@ -1,4 +1,4 @@
-import { TakeoverGate } from 'chorale/sdk/agents';
+import { TakeoverGate } from 'chorale/sdk/internal';
 import type { RecordDisk } from 'chorale/sdk/agents';
 import { QuorumGate, turnsOf } from 'chorale/sdk/engine';
 import type {

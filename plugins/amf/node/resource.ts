@@ -1,4 +1,4 @@
-import type { AdvisedTimeouts } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import type { ActionDone, Clock, Timer } from 'chorale/sdk/engine';
 import type { ComponentConfiguration } from '../configuration/types.js';
 import type { Component } from '../model/entities.js';

@@ -1,5 +1,7 @@
-import { AgentAdvice, AgentRunner, StartRecords } from 'chorale/sdk/agents';
-import type { AdvisedTimeouts, ProgramDoubt, RecordDisk } from 'chorale/sdk/agents';
+import { AgentRunner, StartRecords } from 'chorale/sdk/agents';
+import { AgentAdvice } from 'chorale/sdk/internal';
+import type { RecordDisk } from 'chorale/sdk/agents';
+import type { AdvisedTimeouts, ProgramDoubt } from 'chorale/sdk/internal';
 import { ProgramSupervisor } from 'chorale/sdk/engine';
 import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';

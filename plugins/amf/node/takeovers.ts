@@ -1,4 +1,4 @@
-import type { TakeoverGate } from 'chorale/sdk/agents';
+import type { TakeoverGate } from 'chorale/sdk/internal';
 import type { Application, Component } from '../model/entities.js';
 import { HaState, Presence } from '../states.js';
 

@@ -1,4 +1,4 @@
-import { AbsenceRecord } from 'chorale/sdk/agents';
+import { AbsenceRecord } from 'chorale/sdk/internal';
 import type { Availability, PluginContext, Timer } from 'chorale/sdk/engine';
 
 const POLL_MS = 100;

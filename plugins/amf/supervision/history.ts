@@ -1,4 +1,4 @@
-import { History } from 'chorale/sdk/agents';
+import { History } from 'chorale/sdk/internal';
 import type { Application, Component, Unit } from '../model/entities.js';
 import { workersOf } from '../model/work-state.js';
 import { nodelistOf } from '../nodelist.js';

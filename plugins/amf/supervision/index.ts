@@ -1,5 +1,5 @@
-import { FailureAges, supervisionWarnings } from 'chorale/sdk/agents';
-import type { CarrierReport } from 'chorale/sdk/agents';
+import { FailureAges, supervisionWarnings } from 'chorale/sdk/internal';
+import type { CarrierReport } from 'chorale/sdk/internal';
 import { LATER } from 'chorale/sdk/engine';
 import type { Condition, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';

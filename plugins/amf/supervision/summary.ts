@@ -1,5 +1,5 @@
-import { supervisionWarnings } from 'chorale/sdk/agents';
-import type { FailureAges, Supervised } from 'chorale/sdk/agents';
+import { supervisionWarnings } from 'chorale/sdk/internal';
+import type { FailureAges, Supervised } from 'chorale/sdk/internal';
 import { doubtsAbout, workloadOf } from '../health.js';
 import type { Application } from '../model/entities.js';
 import { faultOf } from '../model/policy.js';

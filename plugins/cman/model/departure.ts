@@ -1,4 +1,4 @@
-import { stays } from 'chorale/sdk/engine';
+import { stays } from 'chorale/sdk/internal';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { Membership } from './membership.js';
 import type { CmanNode } from './node-table.js';

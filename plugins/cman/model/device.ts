@@ -1,4 +1,5 @@
-import type { Clock, DeviceVote, LiveVoting, Timer, VotingDevice } from 'chorale/sdk/engine';
+import type { Clock, DeviceVote, Timer } from 'chorale/sdk/engine';
+import type { LiveVoting, VotingDevice } from 'chorale/sdk/internal';
 import { NodeState } from '../libcman/protocol.js';
 
 /**

@@ -1,4 +1,4 @@
-import { configuredVoting, indispensableNodesOf, overlapOf } from 'chorale/sdk/engine';
+import { configuredVoting, indispensableNodesOf, overlapOf } from 'chorale/sdk/internal';
 import type { ConfigurationView } from 'chorale/sdk/engine';
 import type { FenceConfiguration } from '../configuration/types.js';
 import { overlapText, quorumWarningsOf } from '../quorum-warnings.js';

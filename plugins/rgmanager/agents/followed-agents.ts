@@ -1,5 +1,6 @@
-import { OcfCode, doubtOf, hasSucceeded } from 'chorale/sdk/agents';
-import type { ProgramDoubt, ProgramState } from 'chorale/sdk/agents';
+import { OcfCode, hasSucceeded } from 'chorale/sdk/agents';
+import { doubtOf } from 'chorale/sdk/internal';
+import type { ProgramDoubt, ProgramState } from 'chorale/sdk/internal';
 import type { Processes } from 'chorale/sdk/engine';
 import { outlastsStop } from '../configuration/resource-type.js';
 import type { Resource } from '../configuration/types.js';

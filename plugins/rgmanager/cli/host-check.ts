@@ -1,5 +1,5 @@
 import type { HostCheck } from 'chorale/sdk/cli';
-import { listsService } from 'chorale/sdk/engine';
+import { listsService } from 'chorale/sdk/internal';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
 import { documentOf, mayRun } from '../configuration/source.js';
 import { problemText, waivesFencing } from '../configuration/types.js';

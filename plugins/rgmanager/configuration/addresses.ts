@@ -1,5 +1,5 @@
-import { floatingAddressOf } from 'chorale/sdk/agents';
-import type { FloatingAddress } from 'chorale/sdk/agents';
+import { floatingAddressOf } from 'chorale/sdk/internal';
+import type { FloatingAddress } from 'chorale/sdk/internal';
 import { flagOf } from './findings.js';
 import type { Resource, Service } from './types.js';
 

@@ -1,4 +1,4 @@
-import { SYSTEMD_TIMEOUTS } from 'chorale/sdk/agents';
+import { SYSTEMD_TIMEOUTS } from 'chorale/sdk/internal';
 import { OCF_ROOT } from 'chorale/sdk/agents';
 import { POLICY_ATTRIBUTES } from './resource-type.js';
 import type { ChildRule, Parameter, ResourceType } from './resource-type.js';

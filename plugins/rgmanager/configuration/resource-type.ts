@@ -1,6 +1,7 @@
 import { childrenOf } from 'chorale/sdk/engine';
 import type { ClusterElement } from 'chorale/sdk/engine';
-import { advisedTimeoutOf, parseAgentMetadata } from 'chorale/sdk/agents';
+import { parseAgentMetadata } from 'chorale/sdk/agents';
+import { advisedTimeoutOf } from 'chorale/sdk/internal';
 import { flagOf, millisecondsOf } from './findings.js';
 import type { Action, Agent, Resource } from './types.js';
 

@@ -1,4 +1,4 @@
-import { AbsenceRecord } from 'chorale/sdk/agents';
+import { AbsenceRecord } from 'chorale/sdk/internal';
 import type { PluginContext } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
 

@@ -1,5 +1,6 @@
-import { TakeoverGate } from 'chorale/sdk/agents';
-import type { FabricPort, Fencing, PluginContext } from 'chorale/sdk/engine';
+import { TakeoverGate } from 'chorale/sdk/internal';
+import type { Fencing, PluginContext } from 'chorale/sdk/engine';
+import type { FabricPort } from 'chorale/sdk/internal';
 import type { Resource, Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
 import { nodesIn } from '../model/state.js';

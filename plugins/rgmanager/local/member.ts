@@ -1,4 +1,4 @@
-import { clearanceOf } from 'chorale/sdk/agents';
+import { clearanceOf } from 'chorale/sdk/internal';
 import { turnsOf } from 'chorale/sdk/engine';
 import type { Fencing, LeasedQuorum, LocalWork, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
 import { waivesFencing } from '../configuration/types.js';

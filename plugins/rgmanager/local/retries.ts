@@ -1,4 +1,4 @@
-import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/agents';
+import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/internal';
 import type { Clock, Timer } from 'chorale/sdk/engine';
 import type { ServiceRecord } from '../model/state.js';
 

@@ -1,4 +1,4 @@
-import type { CarrierReport } from 'chorale/sdk/agents';
+import type { CarrierReport } from 'chorale/sdk/internal';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';
 import { remove } from './state.js';

@@ -1,4 +1,4 @@
-import { penaltyOf } from 'chorale/sdk/agents';
+import { penaltyOf } from 'chorale/sdk/internal';
 import type { FailoverDomain } from '../configuration/types.js';
 import type { ResultCode } from '../types.js';
 import type { Cluster } from './cluster.js';

@@ -1,5 +1,5 @@
-import { faultOn, frozenObstacle } from 'chorale/sdk/agents';
-import { stays } from 'chorale/sdk/engine';
+import { faultOn, frozenObstacle } from 'chorale/sdk/internal';
+import { stays } from 'chorale/sdk/internal';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';

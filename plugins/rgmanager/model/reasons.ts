@@ -1,4 +1,4 @@
-import { isReleasedFailure } from 'chorale/sdk/engine';
+import { isReleasedFailure } from 'chorale/sdk/internal';
 import type { ServiceRecord } from './state.js';
 
 export function setReason(record: ServiceRecord, reason: string, isFailure = false): void {

@@ -1,4 +1,4 @@
-import { noteSuccess } from 'chorale/sdk/agents';
+import { noteSuccess } from 'chorale/sdk/internal';
 import type { Cluster } from './cluster.js';
 import { Placement, isUp } from './placement.js';
 import { setReason } from './reasons.js';

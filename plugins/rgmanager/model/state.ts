@@ -1,4 +1,4 @@
-import type { FaultRecord } from 'chorale/sdk/agents';
+import type { FaultRecord } from 'chorale/sdk/internal';
 import type { ManagerRequest, RequestResult, ServiceState } from '../types.js';
 import { NO_POLICY } from './policy.js';
 import type { Policy, ServicePolicy } from './policy.js';

@@ -1,4 +1,4 @@
-import { countFailure, noteInability, noteSuccess } from 'chorale/sdk/agents';
+import { countFailure, noteInability, noteSuccess } from 'chorale/sdk/internal';
 import type { ManagerEvent } from '../types.js';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';

@@ -1,4 +1,4 @@
-import type { ProgramDoubt } from 'chorale/sdk/agents';
+import type { ProgramDoubt } from 'chorale/sdk/internal';
 import { turnsOf } from 'chorale/sdk/engine';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { EMPTY_CONFIGURATION } from '../configuration/types.js';

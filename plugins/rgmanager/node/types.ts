@@ -1,4 +1,5 @@
-import type { ProgramDoubt, ResultCode } from 'chorale/sdk/agents';
+import type { ResultCode } from 'chorale/sdk/agents';
+import type { ProgramDoubt } from 'chorale/sdk/internal';
 import type { Resource } from '../configuration/types.js';
 
 /** One action of one resource. */

@@ -1,0 +1,44 @@
+/**
+ * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it. The other parts of
+ * the SDK keep the internal names that they were released with, and get no new ones.
+ */
+export { OVERHEAD_BYTES } from '../base/ais-limits.js';
+export { listsService } from '../base/configuration.js';
+export type { FabricPort } from '../base/fencing.js';
+export { KNOWN_GROUPS } from '../base/known-groups.js';
+export type { ProgramState } from '../base/processes.js';
+export {
+  basisOf,
+  hasNodeMajority,
+  indispensableNodesOf,
+  overlapOf,
+  runtimeOverlapOf,
+  voterCountOf,
+} from '../base/quorum-overlap.js';
+export type { Overlap, QuorumBasis } from '../base/quorum-overlap.js';
+export { oneStep } from '../base/turns.js';
+export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
+export { stays } from '../host/departure.js';
+export { isReleasedFailure } from '../protocol/released-texts.js';
+export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
+export type { ServiceCapacity } from '../replication/agreed-limits.js';
+export { MARGIN, NOTICE_MS, holderLeaseMs } from '../replication/durable/epoch-lease.js';
+export type { RejoinRules } from '../replication/quorum/rejoin.js';
+export { configuredVoting } from '../services/votequorum/voting.js';
+export { AbsenceRecord } from '../supervision/absence-record.js';
+export { AgentAdvice, SYSTEMD_TIMEOUTS, advisedTimeoutOf, readAgentMetadata } from '../supervision/agents/advice.js';
+export type { AdvisedTimeouts } from '../supervision/agents/advice.js';
+export { CarrierWatch } from '../supervision/carrier.js';
+export type { CarrierReport, Reachable } from '../supervision/carrier.js';
+export { FailureAges } from '../supervision/failure-ages.js';
+export { countFailure, faultOn, forgetFault, noteInability, noteSuccess, penaltyOf } from '../supervision/faults.js';
+export type { Failure, FaultRecord } from '../supervision/faults.js';
+export { History } from '../supervision/history.js';
+export { deadLinkOf, floatingAddressOf, readLinks } from '../supervision/links.js';
+export type { FloatingAddress } from '../supervision/links.js';
+export { doubtOf } from '../supervision/program-doubt.js';
+export type { ProgramDoubt } from '../supervision/program-doubt.js';
+export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervision/recovery.js';
+export { TakeoverGate, clearanceOf } from '../supervision/takeover.js';
+export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
+export type { Supervised } from '../supervision/warnings.js';
