@@ -32,7 +32,6 @@ const ringAndHost = {
 const buildingBlocks = {
   replication: ['base', 'sync', 'host', 'protocol'],
   supervision: ['base'],
-  relay: ['base'],
   services: ['base', 'sync', 'host', 'protocol', 'replication'],
 };
 
@@ -57,7 +56,7 @@ const features = {
   rings: [],
   coordination: ['rings/wide'],
   management: [],
-  compat: ['coordination/engine', 'coordination/protocol'],
+  'cluster-map': ['coordination/engine', 'coordination/protocol'],
 };
 
 /** The folders of a feature that are not its engine. */

@@ -7,8 +7,8 @@ export const MAX_BUNDLE_BYTES = 8 * 2 ** 20;
 /** A bundle is uploaded, logged and stored in chunks of this size, so that no step with it takes long. */
 export const CHUNK_BYTES = 128 * 1024;
 
-/** One version of a service's code. */
-export interface Release {
+/** One version of a service's code. Stored records, messages and the commands' JSON have it in fields named `release`. */
+export interface DeployedBundle {
   /** Random. The bundle is stored under it. */
   readonly id: number;
   /** The bundle's SHA-256, in hexadecimal. */
@@ -21,7 +21,7 @@ export interface Release {
 }
 
 export type Change =
-  | { readonly kind: 'deploy'; readonly release: Release; readonly chunks: readonly Uint8Array[] }
+  | { readonly kind: 'deploy'; readonly release: DeployedBundle; readonly chunks: readonly Uint8Array[] }
   | { readonly kind: 'rollback' | 'remove'; readonly service: string };
 
 /** The daemon's calls of its node, as a flight recorder stores them. */
@@ -49,20 +49,20 @@ export interface DeploymentReply {
 export interface ChangeResult {
   readonly service: string;
   /** Missing after a removal. */
-  readonly release?: ReleaseView;
+  readonly release?: BundleView;
   /** The members on which it serves, or which have deleted it. */
   readonly nodes: readonly number[];
   readonly notes: readonly string[];
 }
 
-export interface ReleaseView extends Pick<Release, 'hash' | 'bytes' | 'timeMs'> {
+export interface BundleView extends Pick<DeployedBundle, 'hash' | 'bytes' | 'timeMs'> {
   readonly version: number;
 }
 
-export interface DeploymentView extends ReleaseView {
+export interface DeploymentView extends BundleView {
   readonly service: string;
   /** The target of a rollback. */
-  readonly previous?: ReleaseView;
+  readonly previous?: BundleView;
   readonly members: readonly MemberView[];
 }
 
@@ -73,6 +73,6 @@ export interface MemberView {
   readonly text?: string;
 }
 
-export function describeRelease({ version, hash }: Pick<ReleaseView, 'version' | 'hash'>): string {
+export function describeBundle({ version, hash }: Pick<BundleView, 'version' | 'hash'>): string {
   return `version ${version} (${hash.slice(0, 12)})`;
 }

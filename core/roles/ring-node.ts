@@ -1,5 +1,5 @@
 import { discoversNodes } from '../config/nodes.js';
-import { clusterMapServices } from '../compat/daemon/services.js';
+import { clusterMapServices } from '../cluster-map/daemon/services.js';
 import { coordinationServices } from '../coordination/daemon/services.js';
 import { httpApiPart } from '../coordination/daemon/http/part.js';
 import { deploymentPart } from '../coordination/daemon/deployment/part.js';
@@ -38,7 +38,7 @@ import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { confdbPart } from '../daemon/parts/confdb.js';
-import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { actionsPart, nodePart } from '../daemon/parts/services.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import { storedServicesPart, storedStatesPart } from '../daemon/parts/stored-services.js';
 import { validationPart } from '../daemon/parts/validation.js';
@@ -74,7 +74,7 @@ export const ringNode: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
     ...[
-      effectsPart,
+      actionsPart,
       portsPart,
       cmapPart,
       ringServicesPart,
@@ -109,20 +109,20 @@ export const ringNode: Role = {
 
 export function ringServices(daemon: Composition, zeroCopy?: ZeroCopyMemory): Part {
   const { publishRing, network, service } = daemon.get(cmapPart);
-  const { effects } = daemon.get(effectsPart);
+  const { actions } = daemon.get(actionsPart);
   const { provider } = daemon.config.quorum;
   const coordinating = coordinationServices(daemon);
   publishRing(daemon.config);
   return {
     services: [
       service(false),
-      cfgPlugin(effects, network),
+      cfgPlugin(actions, network),
       cpgPlugin(zeroCopy),
       quorumPlugin(provider !== 'none'),
       ...(provider === 'corosync_votequorum' ? [votequorumPlugin()] : []),
       ploadPlugin((result) => {
         daemon.log.log('notice', result);
-        effects.shutdown(PLOAD_DONE, 'the pload run has finished, which stops every participating daemon');
+        actions.shutdown(PLOAD_DONE, 'the pload run has finished, which stops every participating daemon');
       }),
       monPlugin(),
       wdPlugin(),

@@ -11,7 +11,7 @@ import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
 import { cmapPart } from '../daemon/parts/cmap.js';
 import { confdbPart } from '../daemon/parts/confdb.js';
-import { effectsPart, nodePart } from '../daemon/parts/services.js';
+import { actionsPart, nodePart } from '../daemon/parts/services.js';
 import { streamPart } from '../daemon/parts/stream.js';
 import type { Role } from '../daemon/parts/role.js';
 
@@ -21,7 +21,7 @@ export const isSatellite = (config: ClusterConfig): boolean => config.satellite 
 export const satellite: Role = {
   parts: [
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, reloadPart, peersPart],
-    ...[effectsPart, portsPart, satellitePart, cmapPart, confdbPart, helperPart, capabilitiesPart],
+    ...[actionsPart, portsPart, satellitePart, cmapPart, confdbPart, helperPart, capabilitiesPart],
     ...[callSamplerPart, accessPart, controlPart, streamPart, ipcPart, nodePart],
     ...[httpApiPart, httpPart],
   ],

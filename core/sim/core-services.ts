@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
 import { provided } from '../host/load-order.js';
 import type { Plugin } from '../host/plugin.js';
-import { clusterMapPlugin } from '../compat/clustermap/index.js';
+import { clusterMapPlugin } from '../cluster-map/engine/index.js';
 import { Icmap, StatisticsMap, cmapPlugin } from '../services/cmap/index.js';
 import type { ConfigurationEntry } from '../services/cmap/index.js';
 import { coordinationPlugin } from '../coordination/engine/index.js';

@@ -1,6 +1,6 @@
 import type { DefinedEngine } from '../coordination/defined/engine.js';
 import { outlineOf } from '../coordination/defined/outline.js';
-import type { DeploymentEffects } from '../coordination/deployment/contract.js';
+import type { DeploymentActions } from '../coordination/deployment/contract.js';
 import type { DeploymentEngine } from '../coordination/deployment/engine.js';
 import { deploymentPlugin } from '../coordination/deployment/plugin.js';
 import type { Plugin, PluginContext } from '../host/plugin.js';
@@ -62,7 +62,7 @@ export class SimulatedDeployments {
     });
   }
 
-  private effectsOf({ nodeId, clock }: PluginContext): DeploymentEffects {
+  private effectsOf({ nodeId, clock }: PluginContext): DeploymentActions {
     return {
       codeOf: ({ hash }) => ({ ...this.codes.get(hash)!.byNode.get(nodeId)!, source: hash }),
       tryImport: (_release, _chunks, done) => clock.timer(() => done()).start(IMPORT_MS),

@@ -82,7 +82,7 @@ export class Configurator {
       for (const component of state.model.cluster.components.values()) this.crashLoops.reset(component);
       return;
     }
-    state.configure(configuration, this.replica.effects());
+    state.configure(configuration, this.replica.listener());
     state.definition.applyLocks(state.model!.cluster);
     state.model!.start();
     if (this.replica.rules.has('probesAfterLoad')) this.lostNodes.expectReports();
@@ -103,7 +103,7 @@ export class Configurator {
     const judged = definition.trials.find(({ id }) => id === verdict?.id);
     if (judged !== undefined && verdict?.failure !== undefined)
       this.replica
-        .effects()
+        .listener()
         .log('warning', undefined, `the change of ${judged.application} is rolled back: ${verdict.failure}`);
     const trials = trialsAfter(definition.trials, proposal, configuration);
     definition.annotate(trials, this.unprobedIn(configuration, proposal, trials.some(isOpen)));
@@ -176,7 +176,7 @@ export class Configurator {
       candidates: () => this.candidates.nodes.join(),
       ownDigest: () => this.storage.ownFile.current?.digest ?? '',
       announce: (checked) => this.replica.command(Operations.checked, checked),
-      prepare: (configuration) => this.replica.state().prepare(configuration, this.replica.effects()),
+      prepare: (configuration) => this.replica.state().prepare(configuration, this.replica.listener()),
       configure: ({ configuration, section }, proposal) => {
         if (this.replica.rules.has('storedDefinition'))
           this.define({ ...proposal, text: section ?? proposal.text }, configuration);

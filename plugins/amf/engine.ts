@@ -42,7 +42,7 @@ import type { ApplicationHealth } from './health.js';
 import type { FailedLeftovers } from './leftovers.js';
 import { LostNodes, hasDiverged } from './lost-nodes.js';
 import { Callback, ConfigurationText } from './messages.proto.js';
-import type { Effects } from './model/effects.js';
+import type { ModelListener } from './model/listener.js';
 import type { AmfNode, Unit } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { treeOf } from './model/tree.js';
@@ -328,7 +328,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   protected override load(stage: AmfState, record: Uint8Array): void {
     const whole = stage.records.add(record);
     // The activation waits for the last step.
-    if (whole !== undefined) this.turns.inOrder(stage.load(whole, this.effectsOf(stage)));
+    if (whole !== undefined) this.turns.inOrder(stage.load(whole, this.listenerOf(stage)));
   }
 
   /** The quorate partition's state wins. Nodes of the other partitions have killed their components, and join as new. */
@@ -500,10 +500,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
 
   private *settleInSteps(): Steps {
     const { state } = this;
-    const effects = this.effectsOf(state);
+    const listener = this.listenerOf(state);
     let changed = state.model === undefined ? [] : yield* state.model.settleInSteps();
     const before = state.model;
-    while (yield* state.reconfigure(effects)) {
+    while (yield* state.reconfigure(listener)) {
       if (state.model !== before && this.rules.has('probesAfterLoad')) this.lostNodes.expectReports();
       state.model!.members(this.servingNodes, () => false);
       changed = yield* state.model!.settleInSteps();
@@ -534,7 +534,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     return {
       ...{ context, ring, turns, rules },
       state: () => this.state,
-      effects: () => this.effectsOf(this.state),
+      listener: () => this.listenerOf(this.state),
       ringId: () => this.ringId,
       participants: () => this.participants,
       hosts: () => this.hosts,
@@ -585,9 +585,9 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
   }
 
-  private effectsOf(state: AmfState): Effects {
+  private listenerOf(state: AmfState): ModelListener {
     return {
-      ...this.supervision.effects,
+      ...this.supervision.listener,
       rules: this.rules,
       usesFencing: () => this.lostNodes.usesFencing(this.participants.keys()),
       isDeparting: (member) => state.departing.has(member),

@@ -108,7 +108,7 @@ export class OutsideProbes {
       group.state.probes = { digest, results: { ...probeResultsOf(group), [node]: finding } };
       model!.reconsider();
       if (finding === '') continue;
-      this.replica.effects().log('warning', undefined, `${name} does not start: ${finding}`);
+      this.replica.listener().log('warning', undefined, `${name} does not start: ${finding}`);
       for (const unit of group.units) failTrial(unit, finding);
     }
   }

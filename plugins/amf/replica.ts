@@ -9,7 +9,7 @@ import type {
   Turns,
 } from 'chorale/sdk/engine';
 import type { Nothing, Operation, SaError } from 'chorale/sdk/library';
-import type { Effects } from './model/effects.js';
+import type { ModelListener } from './model/listener.js';
 import type { Unit } from './model/entities.js';
 import type { AmfState } from './replicated-state.js';
 import type { AmfRules } from './rules.js';
@@ -21,7 +21,7 @@ export interface Replica {
   readonly turns: Turns;
   readonly rules: AmfRules;
   state(): AmfState;
-  effects(): Effects;
+  listener(): ModelListener;
   /** The ring id as of the last synchronization. */
   ringId(): string;
   participants(): ReadonlyMap<number, Participant>;

@@ -3,7 +3,7 @@ import type { Steps } from 'chorale/sdk/engine';
 import type { ClusterConfiguration } from './configuration/types.js';
 import { Leftovers } from './leftovers.js';
 import type { Proposal } from './loader.js';
-import type { Effects } from './model/effects.js';
+import type { ModelListener } from './model/listener.js';
 import { AmfModel } from './model/index.js';
 import { Reconfiguration, isSameInSteps, markAdded, updateWaits } from './reconfiguration.js';
 import { RecordReader } from './state-records.js';
@@ -42,25 +42,25 @@ export class AmfState {
   private prepared: AmfModel | undefined;
 
   /** Builds the model of a first configuration ahead of `configure`. Changes nothing that is replicated. */
-  *prepare(configuration: ClusterConfiguration, effects: Effects): Steps {
-    if (this.model === undefined) this.prepared = yield* AmfModel.build(configuration, effects);
+  *prepare(configuration: ClusterConfiguration, listener: ModelListener): Steps {
+    if (this.model === undefined) this.prepared = yield* AmfModel.build(configuration, listener);
   }
 
   /** Sets the first configuration. */
-  configure(configuration: ClusterConfiguration, effects: Effects): void {
+  configure(configuration: ClusterConfiguration, listener: ModelListener): void {
     this.configuration = configuration;
     const isPrepared = this.prepared?.cluster.configuration === configuration;
-    this.model = isPrepared ? this.prepared! : new AmfModel(configuration, effects);
+    this.model = isPrepared ? this.prepared! : new AmfModel(configuration, listener);
     this.prepared = undefined;
   }
 
   /** Applies as much of the next configuration as is possible now. Returns whether anything changed. */
-  *reconfigure(effects: Effects): Steps<boolean> {
+  *reconfigure(listener: ModelListener): Steps<boolean> {
     if (this.next === undefined || this.model === undefined) return false;
     const { configuration, leaving, renewed, releasing } = yield* new Reconfiguration(this.model, this.next).step();
     const isOther = !(yield* isSameInSteps(configuration, this.configuration));
     if (isOther) {
-      const model = yield* AmfModel.build(configuration, effects);
+      const model = yield* AmfModel.build(configuration, listener);
       yield* model.inherit(this.model);
       this.definition.applyLocks(model.cluster);
       if (model.cluster.rules.has('probesAfterLoad')) yield* markAdded(model.cluster, this.model.cluster);
@@ -80,7 +80,7 @@ export class AmfState {
     }
     if (leaving.size === 0 && (yield* isSameInSteps(configuration, this.next))) {
       this.next = undefined;
-      effects.log('notice', undefined, 'the new configuration is in use');
+      listener.log('notice', undefined, 'the new configuration is in use');
     }
     return changed;
   }
@@ -106,7 +106,7 @@ export class AmfState {
   }
 
   /** Loads the output of another node's `toJSON`. */
-  *load(loaded: ReturnType<AmfState['toJSON']>, effects: Effects): Steps {
+  *load(loaded: ReturnType<AmfState['toJSON']>, listener: ModelListener): Steps {
     const { configuration, next, proposals = [], serving, leftovers, lastId, states } = loaded;
     this.serving = new Map(serving);
     this.leftovers = new Leftovers(leftovers);
@@ -117,8 +117,8 @@ export class AmfState {
     this.proposals = proposals;
     if (configuration === undefined) return;
     yield;
-    yield* this.prepare(configuration, effects);
-    this.configure(configuration, effects);
+    yield* this.prepare(configuration, listener);
+    this.configure(configuration, listener);
     yield* this.model!.restore(states ?? {});
   }
 }

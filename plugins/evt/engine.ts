@@ -14,7 +14,7 @@ import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedC
 import type { RejoinRules } from 'chorale/sdk/internal';
 import type { Nothing } from 'chorale/sdk/library';
 import { EventSpace } from './event-space.js';
-import type { RetentionEffects } from './event-space.js';
+import type { RetentionListener } from './event-space.js';
 import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
 import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';
@@ -34,7 +34,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
   readonly limits: AgreedLimits<'evt'>;
   readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
-  private readonly effects: RetentionEffects = {
+  private readonly listener: RetentionListener = {
     retained: (id, milliseconds) => this.expiries.start(String(id), milliseconds, STAMP),
     released: (id, channel) => {
       this.expiries.stop(String(id));
@@ -56,7 +56,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
     super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new EventSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'evt', () => this.participants);
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     this.serve(Operations.open, (request, { owner }) => {
       this.state.open(owner, request);
       return {};
@@ -130,7 +130,7 @@ export class EvtEngine extends ReplicatedEngine<EventSpace> {
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.limits = this.limits;
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     this.turns.inOrder(this.state.ownersGone(isGone));
   }
 

@@ -9,7 +9,7 @@ import type { OpenRequest, PublishRequest } from './messages.proto.js';
 import { ChannelOpenFlags, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
 
 /** Lets the engine run the retention timers. */
-export interface RetentionEffects {
+export interface RetentionListener {
   /** The event expires after `milliseconds`; Infinity means never. */
   retained(id: bigint, milliseconds: number): void;
   /** The event is no longer retained. */
@@ -18,7 +18,7 @@ export interface RetentionEffects {
 
 /** The replicated state: all event channels, their open handles and their retained events. */
 export class EventSpace {
-  effects: RetentionEffects | undefined;
+  listener: RetentionListener | undefined;
   limits = defaultCapacity('evt');
   readonly ids = new EventIds();
   /** Including unlinked channels. */
@@ -101,7 +101,7 @@ export class EventSpace {
     const event = { id, time, patterns, priority, retention, publisher, data };
     if (retention > 0n) {
       this.retain(channel, event);
-      this.effects?.retained(id, toMilliseconds(retention));
+      this.listener?.retained(id, toMilliseconds(retention));
     } else channel.noteUnretained(id);
     return event;
   }
@@ -198,7 +198,7 @@ export class EventSpace {
     channel.retained.delete(id);
     channel.noteUnretained(id);
     this.events.delete(id);
-    this.effects?.released(id, channel);
+    this.listener?.released(id, channel);
   }
 
   private *closeHandle(channel: Channel, key: string): Steps {

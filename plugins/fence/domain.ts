@@ -17,7 +17,7 @@ export interface Cause {
   readonly timeMs: number;
 }
 
-export interface DomainEffects {
+export interface DomainListener {
   event(event: FenceEvent): void;
   /** `error` is undefined if the node is fenced. */
   answer(to: ReplyTo, error?: string): void;
@@ -43,7 +43,7 @@ export class Domain {
     readonly ringId: RingId,
     readonly members: readonly number[],
     readonly nodes: Map<number, DomainNode>,
-    private readonly effects: DomainEffects,
+    private readonly listener: DomainListener,
     readonly rules: FenceRules,
   ) {
     this.ring = formatRingId(ringId);
@@ -176,12 +176,12 @@ export class Domain {
       one.failures++;
       one.lastError = text;
       this.publish({ ...cause, nodeId, kind: 'failed', text });
-      for (const waiter of one.waiters.splice(0)) this.effects.answer(waiter, text);
+      for (const waiter of one.waiters.splice(0)) this.listener.answer(waiter, text);
       // Nothing waits for a node that has not failed, and it must not be switched off long after the caller was refused.
       if (one.reason === 'requested') this.withdraw(nodeId, record!, cause);
     } else if (hasRebooted && this.rules.has('reportsVoidReboots')) {
       Object.assign(one, { wasRebooted: true, delay: 'join', delayStamp: one.delayStamp + 1, failures: 0 });
-      for (const waiter of one.waiters.splice(0)) this.effects.answer(waiter, VOID_REBOOT);
+      for (const waiter of one.waiters.splice(0)) this.listener.answer(waiter, VOID_REBOOT);
       if (one.reason === 'requested') this.withdraw(nodeId, record!, cause);
     }
     this.reconcile(cause);
@@ -218,7 +218,7 @@ export class Domain {
     record.lastFence = { ...cause, how };
     delete record.lastRejoin;
     this.publish({ ...cause, nodeId, kind: 'fenced', how, text });
-    for (const waiter of waiters) this.effects.answer(waiter);
+    for (const waiter of waiters) this.listener.answer(waiter);
     this.reconcile(cause);
   }
 
@@ -338,7 +338,7 @@ export class Domain {
     this.admit(nodeId);
     record.lastRejoin = cause;
     const refusal = isClean ? 'it has restarted and rejoined before it was fenced' : 'no other node could fence it';
-    for (const waiter of one.waiters) this.effects.answer(waiter, refusal);
+    for (const waiter of one.waiters) this.listener.answer(waiter, refusal);
     if (!one.isConfirmed) return;
     const text = isClean ? 'it has rejoined cleanly' : 'it is back on the ring';
     this.publish({ ...cause, nodeId, kind: 'averted', ...(isClean && { isClean }), text });
@@ -385,7 +385,7 @@ export class Domain {
   }
 
   private publish(event: FenceEvent): void {
-    this.effects.event(this.state.remember(event));
+    this.listener.event(this.state.remember(event));
   }
 }
 

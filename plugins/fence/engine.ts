@@ -28,7 +28,7 @@ import { checkFencing, obstacleToUnload } from './departure.js';
 import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
 import { Domain } from './domain.js';
-import type { Cause, DomainEffects } from './domain.js';
+import type { Cause, DomainListener } from './domain.js';
 import { mergeStartup } from './earlier-releases.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
@@ -348,12 +348,12 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
     const { members } = this.ringChange!;
     // Each side of a merge sees other nodes join, so the states decide.
     const hasJoins = members.some((nodeId) => this.state.records.get(nodeId)?.run !== (nodes.get(nodeId)?.run ?? 0));
-    const effects: DomainEffects = {
+    const listener: DomainListener = {
       event: (happened) => this.publish(happened),
       answer: (to, error) =>
         error === undefined ? this.reply(to, Operations.fence, {}) : this.refuse(to, 'ERR_FAILED_OPERATION', error),
     };
-    const domain = new Domain(this.state, ringId, members, nodes, effects, this.rules);
+    const domain = new Domain(this.state, ringId, members, nodes, listener, this.rules);
     for (const to of this.dropped.splice(0)) this.refuse(to, 'ERR_TRY_AGAIN', 'this node has lost quorum; ask again');
     this.demanded.clear();
     // A restart ends that state, but has not opened the node's fabric port.

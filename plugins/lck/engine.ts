@@ -27,7 +27,7 @@ import type { RejoinRules } from 'chorale/sdk/internal';
 import { LeaseTimes } from './lease-times.js';
 import { LocalLeases } from './local-leases.js';
 import { LockSpace } from './lock-space.js';
-import type { LockEffects } from './lock-space.js';
+import type { LockListener } from './lock-space.js';
 import { mergeSpaces } from './merge.js';
 import type { MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
@@ -52,7 +52,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
   readonly limits: AgreedLimits<'lck'>;
   private readonly rules = rulesOf(SINCE, () => this.generation);
   private readonly turns: Turns;
-  private readonly effects: LockEffects = {
+  private readonly listener: LockListener = {
     decided: (request, status) => {
       if (status === LockStatus.GRANTED) this.leases.granted(request.owner);
       this.reply(request, Operations.lock, { status });
@@ -95,7 +95,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       send: (owner, body) =>
         this.notifyAtOnce(owner, lease, this.servesOnlyWithQuorum ? { ...body, guardsWrites: true } : body),
     });
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     this.serveLocal(Operations.acknowledge, ({ clockMs, expired }, { owner }) => {
       if (expired) this.endLease(owner);
       else this.leases.acknowledged(owner, clockMs);
@@ -120,7 +120,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
         patient === request.patient ? request : { ...request, patient },
         this.rules.has('freesOrphanNumbers'),
       );
-      if (status !== undefined) this.effects.decided(to, status);
+      if (status !== undefined) this.listener.decided(to, status);
       return LATER;
     });
     this.serve(Operations.unlock, ({ lock }, { owner }) => {
@@ -232,7 +232,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.state.limits = this.limits;
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     this.turns.inOrder(this.dropOwners(isGone));
   }
 

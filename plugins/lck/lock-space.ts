@@ -12,7 +12,7 @@ import type { Lock, Open, Place } from './resource.js';
 const MAX_PROCESS_LENGTH = 64;
 
 /** Events that the lock space reports to the engine. */
-export interface LockEffects {
+export interface LockListener {
   /** A pending request has its final status. */
   decided(request: ReplyTo, status: LockStatus): void;
   /** A pending request was unlocked or, if `closed`, its resource handle was closed. */
@@ -43,7 +43,7 @@ export class LockSpace {
   /** The pending requests among them. */
   private readonly waits = new Map<string, Set<Place>>();
 
-  constructor(public effects?: LockEffects) {}
+  constructor(public listener?: LockListener) {}
 
   /** Throws ERR_NOT_EXIST if the resource does not exist and `create` is false. */
   open(owner: OwnerId, { resource: handle, name, create, process, opener }: OpenRequest): void {
@@ -97,7 +97,7 @@ export class LockSpace {
     if (first === undefined && (resource.queue.size === 0 || this.shares(resource, process))) {
       resource.granted.add(request);
       this.enter({ resource, lock: request });
-      if (resource.queue.size > 0) this.effects?.waiting([request], resource.queue);
+      if (resource.queue.size > 0) this.listener?.waiting([request], resource.queue);
       return LockStatus.GRANTED;
     }
     if ((flags & LockFlags.NO_QUEUE) !== 0) return LockStatus.NOT_QUEUED;
@@ -107,7 +107,7 @@ export class LockSpace {
     if (mayClose && closesCycle(place, (other) => this.waitsOf(other))) return LockStatus.DEADLOCK;
     resource.queue.add(request);
     this.enter(place);
-    this.effects?.waiting(blocking, [request]);
+    this.listener?.waiting(blocking, [request]);
     return undefined;
   }
 
@@ -118,7 +118,7 @@ export class LockSpace {
     const { resource, lock } = place;
     const isWaiting = resource.queue.has(lock);
     this.drop(resource, lock);
-    if (isWaiting) this.effects?.cancelled(lock, false);
+    if (isWaiting) this.listener?.cancelled(lock, false);
     this.settle(resource);
   }
 
@@ -213,7 +213,7 @@ export class LockSpace {
         }
         hasEnded = true;
         this.drop(resource, request);
-        this.effects?.decided(request, LockStatus.DEADLOCK);
+        this.listener?.decided(request, LockStatus.DEADLOCK);
         this.settle(resource);
       }
     }
@@ -250,7 +250,7 @@ export class LockSpace {
     for (const request of resource.queue) {
       if (!isOf(request)) continue;
       this.drop(resource, request);
-      this.effects?.cancelled(request, true);
+      this.listener?.cancelled(request, true);
     }
     let orphan: Lock | undefined;
     for (const lock of resource.granted) {
@@ -265,7 +265,7 @@ export class LockSpace {
     for (const request of resource.queue) {
       if (!mayBeOrphan(request) || !conflict(orphan.mode, request.mode)) continue;
       this.drop(resource, request);
-      this.effects?.decided(request, LockStatus.ORPHANED);
+      this.listener?.decided(request, LockStatus.ORPHANED);
     }
   }
 
@@ -279,9 +279,9 @@ export class LockSpace {
       granted.push(next);
       unindex(this.waits, this.locks.get(lockKey(next))!);
     }
-    for (const lock of granted) this.effects?.decided(lock, LockStatus.GRANTED);
+    for (const lock of granted) this.listener?.decided(lock, LockStatus.GRANTED);
     // New holders are notified of the requests that are already queued.
-    if (granted.length > 0) this.effects?.waiting(granted, resource.queue);
+    if (granted.length > 0) this.listener?.waiting(granted, resource.queue);
     if (resource.unused) this.resources.delete(resource.name);
   }
 

@@ -40,7 +40,7 @@ import { recordListsOf } from './records.js';
 import { rejoinRules } from './rejoin.js';
 import { SINCE } from './rules.js';
 import { MsgSpace, checkedMessage } from './space.js';
-import type { MsgEffects } from './space.js';
+import type { MsgListener } from './space.js';
 
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const CONFIRMATION_DELAY_MS = 10;
@@ -89,7 +89,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
   /** The members of the transitional configuration, until the following synchronization completes. */
   private survivors: readonly number[] | undefined;
 
-  private readonly effects: MsgEffects = {
+  private readonly listener: MsgListener = {
     arrived: (queue) => this.readers.offer(queue),
     waits: ({ id, stamp }, milliseconds) => this.expiries.start(id, milliseconds, stamp),
     opened: ({ id }) => this.expiries.stop(id),
@@ -103,7 +103,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
     super(context, { ...SERVICE, generation: latestGeneration(SINCE), requireQuorum: 'configured' }, new MsgSpace());
     this.turns = turnsOf(context);
     this.limits = new AgreedLimits(context, 'msg', () => this.participants);
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     this.serveInSteps(Operations.open, (request, to) => this.open(request, to));
     this.serveInSteps(Operations.close, ({ queue }, to) => this.flushAfter(this.state.close(to, queue)));
     this.serveCommand(Operations.retentionSet, ({ queue, retention }, { owner }) => {
@@ -321,7 +321,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   /** @internal */
   protected override createRejoinRules(): RejoinRules<MsgSpace> {
-    return rejoinRules(this.effects, (owner, id) => nodeOfOwner(owner) === this.nodeId && this.readers.closed({ id }));
+    return rejoinRules(this.listener, (owner, id) => nodeOfOwner(owner) === this.nodeId && this.readers.closed({ id }));
   }
 
   protected override ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
@@ -330,7 +330,7 @@ export class MsgEngine extends ReplicatedEngine<MsgSpace> {
 
   private *dropOwners(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
     this.state.limits = this.limits;
-    this.state.effects = this.effects;
+    this.state.listener = this.listener;
     yield* this.state.conformTo(this.rules);
     yield* this.state.ownersGone(isGone, outOfReach && this.rules.has('keepsTaken'));
     yield* this.flush();

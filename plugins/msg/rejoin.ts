@@ -1,6 +1,6 @@
 import type { RejoinRules } from 'chorale/sdk/internal';
 import { Operations } from './operations.js';
-import type { MsgEffects, MsgSpace } from './space.js';
+import type { MsgListener, MsgSpace } from './space.js';
 
 /** The client has unconfirmed messages or awaits a reply, and the others have settled those without it. */
 const IS_BUSY = 1;
@@ -9,7 +9,7 @@ const IS_BUSY = 1;
  * An idle reader's handle outlasts its node's state, unless the queue is deleted or has another reader.
  * @param lost the reader of the queue with this id is disconnected
  */
-export function rejoinRules(effects: MsgEffects, lost: (owner: string, id: string) => void): RejoinRules<MsgSpace> {
+export function rejoinRules(listener: MsgListener, lost: (owner: string, id: string) => void): RejoinRules<MsgSpace> {
   const { take, deliver, giveBack, close } = Operations;
   return {
     harmless: new Map([Operations.closedNow, Operations.giveUp].map(({ id }) => [id, true])),
@@ -29,7 +29,7 @@ export function rejoinRules(effects: MsgEffects, lost: (owner: string, id: strin
       const queue = space.queues.get(object)!;
       if (queue.isOpen) return;
       if (queue.doubt?.owner === owner) queue.doubt = undefined;
-      space.effects = effects;
+      space.listener = listener;
       space.setReader(queue, owner, handle);
     },
     discard: ({ owner, object }) => lost(owner, object),

@@ -33,7 +33,7 @@ const MAX_WITH_RETURNED = 2 ** 25;
 const TAKEN_WINDOWS = 4;
 
 /** Events that the space reports to the engine. */
-export interface MsgEffects {
+export interface MsgListener {
   /** A message was added to the queue. */
   arrived(queue: Queue): void;
   /** The queue's retention time starts. */
@@ -68,7 +68,7 @@ export class MsgSpace {
   private bytes = 0;
   private readonly overhead = new OverheadTotal();
 
-  constructor(public effects?: MsgEffects) {}
+  constructor(public listener?: MsgListener) {}
 
   /** Throws ERR_NOT_EXIST, ERR_EXIST, ERR_BUSY, ERR_NO_RESOURCES. */
   *open({ owner, sequence }: OrderedContext, { queue: handle, name, create, flags }: OpenRequest): Steps {
@@ -98,7 +98,7 @@ export class MsgSpace {
   setReader(queue: Queue, owner: OwnerId, handle: number): void {
     Object.assign(queue, { owner, handle, closeTime: 0n });
     this.addHandle(queue);
-    this.effects?.opened(queue);
+    this.listener?.opened(queue);
   }
 
   *close({ owner, time }: OrderedContext, handle: number): Steps {
@@ -145,7 +145,7 @@ export class MsgSpace {
     for (const queue of queues) {
       queue.areas[content.priority]!.push(message);
       this.overhead.update(queue);
-      this.effects?.arrived(queue);
+      this.listener?.arrived(queue);
     }
     return senderId;
   }
@@ -171,10 +171,10 @@ export class MsgSpace {
     if (request === undefined) throw new SaError('ERR_NOT_EXIST', 'no sender is waiting for this reply');
     this.requests.delete(senderId);
     if (content.data.length > (request.capacity ?? Infinity)) {
-      this.effects?.answered(request, { time, needed: content.data.length });
+      this.listener?.answered(request, { time, needed: content.data.length });
       throw new SaError('ERR_NO_SPACE', 'the reply is larger than the buffer of the waiting sender');
     }
-    this.effects?.answered(request, { time, content });
+    this.listener?.answered(request, { time, content });
   }
 
   /** Dequeues the first message. The queue retains it until confirmed, if the reader sends confirmations. */
@@ -214,7 +214,7 @@ export class MsgSpace {
     if (kept?.read === true) return;
     if (kept === undefined && !(queue.takesBack(whole.content) && queue.count < this.maxWithReturned)) throw full();
     if (kept === undefined) this.checkOverhead(0, 'ERR_QUEUE_FULL');
-    if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.effects?.arrived(queue);
+    if (queue.areas[whole.content.priority]!.insert([kept?.message ?? whole])) this.listener?.arrived(queue);
     this.overhead.update(queue);
   }
 
@@ -277,7 +277,7 @@ export class MsgSpace {
     const group = this.group(name);
     this.groups.delete(group.name);
     this.overhead.remove(group);
-    this.effects?.changed(group.name);
+    this.listener?.changed(group.name);
   }
 
   group(name: Uint8Array): Group {
@@ -338,7 +338,7 @@ export class MsgSpace {
 
   private groupChanged(group: Group): void {
     this.overhead.update(group);
-    this.effects?.changed(group.name);
+    this.listener?.changed(group.name);
   }
 
   private underRules(message: Message): Message {
@@ -396,7 +396,7 @@ export class MsgSpace {
   private closeQueue(queue: Queue, time: bigint): boolean {
     const handles = this.handles.get(queue.owner);
     if (handles?.delete(queue.handle) === true && handles.size === 0) this.handles.delete(queue.owner);
-    this.effects?.closed(queue);
+    this.listener?.closed(queue);
     queue.takeBack();
     this.overhead.update(queue);
     Object.assign(queue, { owner: '', handle: 0, closeTime: time, stamp: ++this.stamps });
@@ -405,7 +405,7 @@ export class MsgSpace {
       this.drop(queue);
       return true;
     }
-    if (retentionMs !== Infinity) this.effects?.waits(queue, retentionMs);
+    if (retentionMs !== Infinity) this.listener?.waits(queue, retentionMs);
     return false;
   }
 
@@ -413,7 +413,7 @@ export class MsgSpace {
     this.queues.delete(queue.id);
     this.overhead.remove(queue);
     this.bytes -= queue.capacity;
-    this.effects?.removed(queue);
+    this.listener?.removed(queue);
   }
 
   /** Frees the queues' names and removes them from all groups. */

@@ -41,7 +41,7 @@ import { Member } from './local/member.js';
 import { Retries } from './local/retries.js';
 import { applyCarrier } from './model/carrier.js';
 import { Cluster } from './model/cluster.js';
-import type { Effects } from './model/cluster.js';
+import type { ModelListener } from './model/cluster.js';
 import { install, introduce, mergeStates, release } from './model/membership.js';
 import type { Introduction } from './model/membership.js';
 import { Readiness } from './model/readiness.js';
@@ -113,7 +113,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
   private readonly failureAges = new FailureAges(this.clock, this.machine);
   private readonly callers = new Map<number, (result: RequestResult) => void>();
   private lastCall = 0;
-  private cluster = new Cluster(this.state, this.effects);
+  private cluster = new Cluster(this.state, this.listener);
   private ringId = '';
   private members: readonly number[] = [];
   /** Reports wait here while earlier ones are on their way, so that a burst takes few messages. */
@@ -330,7 +330,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.ringId = formatRingId(ringId);
     const { generation } = this;
     const rules = rulesOf(SINCE, () => generation);
-    this.cluster = new Cluster(this.state, this.effects, rules);
+    this.cluster = new Cluster(this.state, this.listener, rules);
     if (rules.has('commonPolicy')) this.past.exchange();
     else this.cluster.dropCommonPolicy();
     this.installParticipants();
@@ -494,7 +494,7 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     this.command(NodeOperations.report, { json: JSON.stringify(this.reports.splice(0, MAX_REPORTS)) });
   }
 
-  private get effects(): Effects {
+  private get listener(): ModelListener {
     return {
       changed: (record, severity) => {
         if (record.faults !== undefined) this.failureAges.delivered(this.cluster.timeMs);

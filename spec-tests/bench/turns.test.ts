@@ -16,7 +16,7 @@ import { Requests } from '../../core/protocol/sessions.js';
 import { RingsRequest } from '../../core/rings/protocol/rings.js';
 import { SatelliteRequest } from '../../core/satellites/protocol/satellites.js';
 import { cfgPlugin } from '../../core/services/cfg/index.js';
-import type { CfgEffects, CfgNetwork } from '../../core/services/cfg/index.js';
+import type { CfgActions, CfgNetwork } from '../../core/services/cfg/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 
 const PLUGINS = new URL('../../plugins/', import.meta.url);
@@ -34,7 +34,7 @@ async function tables(): Promise<Record<string, object>> {
     found[name] = { ...exported.Operations, ...exported.NodeOperations };
   }
   // The other requests have only numbers.
-  const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [cfgPlugin({} as CfgEffects, {} as CfgNetwork)] });
+  const cluster = new SimulatedCluster({ nodes: [1], plugins: () => [cfgPlugin({} as CfgActions, {} as CfgNetwork)] });
   cluster.start();
   for (const { name, engine } of cluster.node(1).host.services)
     if (name !== 'coordination') found[name] ??= engine.requests ?? [];

@@ -1,5 +1,5 @@
 import type { ConditionDefinition } from '../../core/base/conditions.js';
-import { CLUSTER_MAP } from '../../core/compat/clustermap/conditions.js';
+import { CLUSTER_MAP } from '../../core/cluster-map/engine/conditions.js';
 import { DEFINED } from '../../core/coordination/defined/conditions.js';
 import { MANAGEMENT } from '../../core/management/engine/conditions.js';
 import { MEMBERSHIP, NETWORK, NODE, WORKLOADS } from '../../core/protocol/node-conditions.js';

@@ -7,7 +7,7 @@ import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { outcome, programOf } from '../access/granted.js';
-import { clusterMapPlugins } from '../compat/cluster-map-plugins.js';
+import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
 import { ClusterRun, QUICK_RING } from '../sim/mutations/cluster-run.js';
 import type { ServiceRunResult } from '../sim/mutations/cluster-run.js';

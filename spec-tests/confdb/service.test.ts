@@ -9,13 +9,13 @@ import { stringValue } from '../../core/protocol/cmap.js';
 import { Cursor, HandleRequest, PAGE_NAMES, ROOT_HANDLE, readFields, writeFields } from '../../core/protocol/confdb.js';
 import type { Fields } from '../../core/protocol/confdb.js';
 import { cfgPlugin } from '../../core/services/cfg/index.js';
-import type { CfgEffects } from '../../core/services/cfg/index.js';
+import type { CfgActions } from '../../core/services/cfg/index.js';
 import { ValueType } from '../../core/services/cmap/index.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
 import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { outcome, programOf, rule } from '../access/granted.js';
-import { clusterMapPlugins } from '../compat/cluster-map-plugins.js';
+import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
 
 const NODES = [1, 2, 3];
@@ -51,10 +51,10 @@ describe('the confdb service', () => {
 
   function scenario(title: string, run: () => Promise<void>, { hasService = true, isDurable = true } = {}): void {
     it(title, async () => {
-      const reload: CfgEffects['reload'] = (progress) => progress.finished(file ? load() : ERR_INVALID_PARAM);
+      const reload: CfgActions['reload'] = (progress) => progress.finished(file ? load() : ERR_INVALID_PARAM);
       const plugins = (node: number) => [
         ...clusterMapPlugins(node, NODES, true, isDurable),
-        cfgPlugin({ reload } as CfgEffects, {} as never),
+        cfgPlugin({ reload } as CfgActions, {} as never),
         ...(hasService
           ? [confdbPlugin(() => ({ keys: {}, environment: ['started', { BINDPWD: 'sesame' }, []] }))]
           : []),

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { ClusterConfig } from '../../core/config/model.js';
-import type { Effects } from '../../core/daemon/parts/dependencies.js';
+import type { DaemonActions } from '../../core/daemon/parts/dependencies.js';
 import { Composition, definePart } from '../../core/daemon/parts/part.js';
 import type { Part } from '../../core/daemon/parts/part.js';
 import { NO_RECORDER, recorderPart } from '../../core/daemon/parts/recorder.js';
 import { reloadParts } from '../../core/daemon/parts/reload.js';
-import { effectsPart } from '../../core/daemon/parts/services.js';
+import { actionsPart } from '../../core/daemon/parts/services.js';
 import { ringNode } from '../../core/roles/ring-node.js';
 import type { Plugin } from '../../core/host/plugin.js';
 import { silentLogger } from '../../core/base/logger.js';
@@ -19,7 +19,7 @@ async function servicesOf(config: ClusterConfig, others: Plugin[] = []): Promise
   const configured = others.map((plugin) => ({ plugin: { service: plugin.name, place: '' }, request: { plugin } }));
   const daemon = new Composition(config, () => ({ enabled: () => true, log: (_, text) => log.push(text) }), configured);
   daemon.bind(recorderPart, { ...NO_RECORDER, clock: new FakeClock() });
-  daemon.bind(effectsPart, { effects: {} as Effects });
+  daemon.bind(actionsPart, { actions: {} as DaemonActions });
   const { plugins } = await daemon.build(ringNode.parts, 'replay');
   return { names: plugins.map(({ plugin }) => plugin.service.name), log };
 }

@@ -3,8 +3,8 @@ import type { Cluster } from 'chorale';
 import { defineService } from 'chorale/sdk';
 import type { Service } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { DEPLOYMENT_EFFECTS } from '../../core/coordination/deployment/contract.js';
-import type { DeploymentEffects, DeploymentNode } from '../../core/coordination/deployment/contract.js';
+import { DEPLOYMENT_ACTIONS } from '../../core/coordination/deployment/contract.js';
+import type { DeploymentActions, DeploymentNode } from '../../core/coordination/deployment/contract.js';
 import { DeploymentEngine } from '../../core/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../core/coordination/deployment/plugin.js';
 import type { Capabilities, CapabilityUser } from '../../core/host/capabilities.js';
@@ -71,7 +71,7 @@ export class Deployer {
   }
 
   capabilitiesOf(nodeId: number): Capabilities {
-    return { [DEPLOYMENT_EFFECTS]: (user) => this.effectsOf(nodeId, user) };
+    return { [DEPLOYMENT_ACTIONS]: (user) => this.actionsOf(nodeId, user) };
   }
 
   engine(nodeId: number): DeploymentEngine {
@@ -111,7 +111,7 @@ export class Deployer {
     return [...this.sim.disk(nodeId).volume.contents().keys()].filter((path) => path.startsWith(`${service}/`));
   }
 
-  private effectsOf(nodeId: number, user: CapabilityUser): DeploymentEffects {
+  private actionsOf(nodeId: number, user: CapabilityUser): DeploymentActions {
     const sourceOf = (chunks: readonly Uint8Array[]): Source => JSON.parse(Buffer.concat(chunks).toString());
     const later = (ms: number, done: () => void): void => this.engine(nodeId).context.clock.timer(done).start(ms);
     return {

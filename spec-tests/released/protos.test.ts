@@ -13,7 +13,8 @@ const MOVED = [
   ['core/backbone/', 'core/rings/backbone/'],
   ['core/protocol/coordination/', 'core/coordination/protocol/'],
   ['core/protocol/satellites', 'core/satellites/protocol/satellites'],
-  ['core/services/clustermap/', 'core/compat/clustermap/'],
+  ['core/services/clustermap/', 'core/cluster-map/engine/'],
+  ['core/compat/clustermap/', 'core/cluster-map/engine/'],
   ['core/services/management/', 'core/management/engine/'],
   ['core/services/wide/', 'core/rings/wide/'],
 ] as const;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { OrderChunk } from '../../core/relay/order-log.js';
+import type { OrderChunk } from '../../core/replication/order-log/order-log.js';
 import { EntryType } from '../../core/satellites/link/entries.js';
 import { OrderTap } from '../../core/satellites/engine/order-tap.js';
 import { Scheduler } from '../../core/sim/scheduler.js';

@@ -5,7 +5,7 @@ import { CsErrorCode } from '../../core/base/errors.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
 import { Wish, encryptHello } from '../../core/satellites/link/handshake.js';
-import { NOWHERE } from '../../core/relay/place.js';
+import { NOWHERE } from '../../core/replication/order-log/place.js';
 import { MASTER, PORT, RULES, World, hostOf, word } from './world.js';
 import type { TestParent } from './world.js';
 

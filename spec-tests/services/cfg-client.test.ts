@@ -94,7 +94,7 @@ describe('cfg client', () => {
     const reloads: number[] = [];
     let reopened = 0;
     const bench = new ClientBench([1, 2, 3], (id) => ({
-      effects: {
+      actions: {
         reload: (progress) => {
           reloads.push(id);
           progress.finished(id === 3 ? 7 : 1);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import { silentLogger } from '../../core/base/logger.js';
-import type { ReloadProgress } from '../../core/services/cfg/effects.js';
+import type { ReloadProgress } from '../../core/services/cfg/actions.js';
 import { killNodeBody, shutdownBody } from '../../core/protocol/cfg.js';
 import { request } from '../../core/protocol/packet.js';
 import { Outbox } from '../../core/host/outbox.js';
@@ -116,7 +116,7 @@ describe('cfg', () => {
   it('reloads everywhere, one reload after another, and answers who asked when its node is done', () => {
     const running: ReloadProgress[] = [];
     const [fake, services] = ready((id) =>
-      id === 1 ? { effects: { reload: (progress) => running.push(progress) } } : {},
+      id === 1 ? { actions: { reload: (progress) => running.push(progress) } } : {},
     );
     const [one, two] = services as [ServiceNode, ServiceNode, ServiceNode];
     const asker = new FakeClient(one.cfg, 9);

@@ -3,7 +3,7 @@ import type { Logger } from '../../core/base/logger.js';
 import { silentLogger } from '../../core/base/logger.js';
 import type { Store } from '../../core/base/store.js';
 import { CfgEngine } from '../../core/services/cfg/engine.js';
-import type { CfgEffects, CfgNetwork } from '../../core/services/cfg/effects.js';
+import type { CfgActions, CfgNetwork } from '../../core/services/cfg/actions.js';
 import { markReadOnlyKeys } from '../../core/services/cmap/configuration.js';
 import { CmapEngine } from '../../core/services/cmap/engine.js';
 import { Icmap } from '../../core/services/cmap/icmap.js';
@@ -36,7 +36,7 @@ export interface ServiceNodeOptions {
   readonly store?: Store;
   readonly clock?: Clock;
   readonly logger?: Logger;
-  readonly effects?: Partial<CfgEffects>;
+  readonly actions?: Partial<CfgActions>;
 }
 
 /** All the core's services on one node of a fake cluster. */
@@ -70,11 +70,11 @@ export class ServiceNode {
     }
     markReadOnlyKeys(map);
     const shutdown = (code: number, reason: string): void => void this.shutdowns.push({ code, reason });
-    const effects: CfgEffects = {
+    const actions: CfgActions = {
       shutdown,
       reload: (progress) => progress.finished(1),
       reopenLogs: () => 1,
-      ...options.effects,
+      ...options.actions,
     };
     const addressOf = (nodeId: number): string => `10.78.0.${nodeId}`;
     const network: CfgNetwork = {
@@ -97,7 +97,7 @@ export class ServiceNode {
         shutdown: (reason) => shutdown(0, reason),
       }),
     );
-    this.cfg = node.add(new CfgEngine({ ring: node.ringOf(1), logger, clock: this.clock, map, network, effects }));
+    this.cfg = node.add(new CfgEngine({ ring: node.ringOf(1), logger, clock: this.clock, map, network, actions }));
     this.cpg = node.add(new CpgEngine({ clock: new FakeClock(), ring: node.ringOf(2), logger }));
     this.quorum = node.add(new QuorumEngine({ logger, provided: true }));
     this.votequorum = node.add(

@@ -11,7 +11,7 @@ import { CommandError, answerWithin, followService, timeoutOf } from '../../comm
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
-import { CHUNK_BYTES, describeRelease } from '../../protocol/deployment.js';
+import { CHUNK_BYTES, describeBundle } from '../../protocol/deployment.js';
 import type { ChangeResult, DeploymentReply, DeploymentRequest } from '../../protocol/deployment.js';
 import { bundleService, checkSize } from './bundle.js';
 import type { Bundle } from './bundle.js';
@@ -97,7 +97,7 @@ function unknownIfLost(error: unknown): never {
 
 function report({ io }: Context, options: JsonOption, { service, release, nodes, notes }: ChangeResult): void {
   const text = release
-    ? `Service ${service} serves ${describeRelease(release)} on ${nodeList(nodes)}.`
+    ? `Service ${service} serves ${describeBundle(release)} on ${nodeList(nodes)}.`
     : `Service ${service} and its state are deleted on ${nodeList(nodes)}.`;
   if (options.json) for (const note of notes) if (note.startsWith('Warning: ')) io.err(note);
   done(io, options, [text, ...notes].join('\n'), { service, ...release, nodes });

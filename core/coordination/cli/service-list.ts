@@ -7,7 +7,7 @@ import { withControl } from '../../command/context.js';
 import { show, withJson } from '../../command/options.js';
 import type { JsonOption } from '../../command/options.js';
 import { right, tableOf } from '../../command/table.js';
-import { describeRelease } from '../../protocol/deployment.js';
+import { describeBundle } from '../../protocol/deployment.js';
 import type { DeploymentView, MemberView } from '../../protocol/deployment.js';
 import { isDefined } from './with-service.js';
 
@@ -46,7 +46,7 @@ export function addList(service: Command, { io, daemon }: CommandContext): void 
           [right('Version'), ({ version }) => version],
           ['Code', ({ hash }) => hash?.slice(0, 12) ?? 'from a file'],
           ['Deployed', ({ timeMs }) => (timeMs === undefined ? '' : new Date(timeMs).toISOString().slice(0, 19) + 'Z')],
-          ['Previous', ({ previous }) => (previous ? describeRelease(previous) : '')],
+          ['Previous', ({ previous }) => (previous ? describeBundle(previous) : '')],
           [
             'State',
             ({ members, source }) =>

@@ -12,7 +12,7 @@ import { hasFailed } from '../protocol/defined.js';
 import { Effects, Invocation } from '../protocol/defined.proto.js';
 import type { Piece, Write } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
-import { StagedEffects } from './staged-effects.js';
+import { StagedWrites } from './staged-writes.js';
 import type { DefinedState } from './state.js';
 import { TIMER_PREFIX } from './timers.js';
 
@@ -21,7 +21,7 @@ const TIMER_LOG_MS = 500;
 
 /** Applies committed pieces to the keys, the timers and the sessions. It needs none of the service's code. */
 export class Applier {
-  private staged: StagedEffects | undefined;
+  private staged: StagedWrites | undefined;
   private timerLoggedAt = -Infinity;
 
   constructor(
@@ -37,9 +37,9 @@ export class Applier {
       if (piece.first) this.dropPieces();
       header.pieces.push(piece.bytes);
       if (!piece.last && piece.bytes.length > 0 && this.host.isMigrating)
-        this.staged ??= new StagedEffects(this.host.current);
+        this.staged ??= new StagedWrites(this.host.current);
       this.staged?.advance(header.pieces);
-      if (piece.last) isApplied = this.applyEffects(piece, ordering);
+      if (piece.last) isApplied = this.applyWrites(piece, ordering);
     }
     if (isApplied) header.head = piece.id;
     return isApplied;
@@ -55,7 +55,7 @@ export class Applier {
   }
 
   /** Returns false if the session or the agreed version has changed since the handlers ran. */
-  private applyEffects({ id, owner }: Piece, ordering: OrderedContext): boolean {
+  private applyWrites({ id, owner }: Piece, ordering: OrderedContext): boolean {
     const { staged } = this;
     const { current } = this.host;
     const { header, agreedVersion } = current;

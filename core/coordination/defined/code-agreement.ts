@@ -87,7 +87,7 @@ export class CodeAgreement {
     const offers = announced.flatMap(({ offer }) => offer ?? []);
     const expected = announced.some(({ lacksCharter }) => lacksCharter) ? listed : [];
     // An absent node counts too, because it may have to apply this epoch's entries when it returns.
-    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedReleases, expected)?.length === 0;
+    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedBundles, expected)?.length === 0;
     setOffers(this.host.current, isKnownToAll ? offers : []);
     // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
     if (header.releases === undefined) header.failure = '';

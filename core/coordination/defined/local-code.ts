@@ -3,11 +3,11 @@ import { DEFINITION } from '../../protocol/sessions.js';
 import type { NodeCode, Offer } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { effectNames } from './effects/definition.js';
-import { activeRelease } from './releases.js';
+import { activeBundle } from './releases.js';
 import type { DefinedState } from './state.js';
 import type { Code } from './thread.js';
 
-export interface LocalRelease {
+export interface LocalBundle {
   /** 0 for the code of a file. */
   readonly id: number;
   readonly code: Code;
@@ -22,7 +22,7 @@ export class LocalCode {
    * @param revision that of the deployment, or 0
    */
   constructor(
-    readonly releases: readonly LocalRelease[],
+    readonly releases: readonly LocalBundle[],
     readonly revision = 0,
   ) {}
 
@@ -35,13 +35,13 @@ export class LocalCode {
     return new LocalCode([installed, ...earlier].map((code) => ({ id: 0, code, loads: true })));
   }
 
-  get latest(): LocalRelease {
+  get latest(): LocalBundle {
     return this.releases[0]!;
   }
 
   /** The release that has to run on this state, if this node has it. */
-  activeIn(state: DefinedState): LocalRelease | undefined {
-    const active = activeRelease(state);
+  activeIn(state: DefinedState): LocalBundle | undefined {
+    const active = activeBundle(state);
     if (active !== 0) return this.releases.find(({ id }) => id === active);
     if (state.header.version === this.latest.code.version) return this.latest;
     return this.earlier.find(({ code }) => code.version === state.agreedVersion) ?? this.latest;
@@ -72,7 +72,7 @@ export class LocalCode {
     return { node, revision, release: latest.id, version, loaded: ids(true), untried: ids(undefined) };
   }
 
-  private get earlier(): LocalRelease[] {
+  private get earlier(): LocalBundle[] {
     return this.releases.filter(({ code, loads }) => code.version < this.latest.code.version && loads !== false);
   }
 }

@@ -36,7 +36,7 @@ export function adoptOffer({ header }: DefinedState, isMember: (node: number) =>
 }
 
 /** The release whose handlers or migration have to run now; 0 if the state names none. */
-export function activeRelease({ header: { releases, version }, agreedVersion }: DefinedState): number {
+export function activeBundle({ header: { releases, version }, agreedVersion }: DefinedState): number {
   return (version < agreedVersion ? releases?.release : releases?.serving) ?? 0;
 }
 

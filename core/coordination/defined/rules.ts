@@ -1,7 +1,7 @@
 /** The first generation of each replicated rule of a defined service. */
 export const SINCE = {
   /** The state names the deployed release that serves: see releases.ts. */
-  loggedReleases: 1,
+  loggedBundles: 1,
   /** An idle executor stays through a new epoch. */
   lastingExecutor: 1,
 } as const;

@@ -4,7 +4,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
 import { EFFECT_PREFIX } from '../protocol/timer-call.js';
-import { activeRelease, nodesWith } from './releases.js';
+import { activeBundle, nodesWith } from './releases.js';
 import type { DefinedState } from './state.js';
 
 export function nodesText(voters: readonly NodeCode[]): string {
@@ -36,7 +36,7 @@ function upgradeCommand(service: string, voters: readonly NodeCode[]): string {
 /** The nodes among these whose code fits the state. */
 export function candidatesOf(state: DefinedState, has: (node: number) => boolean): number[] {
   const { header, agreedVersion } = state;
-  const active = activeRelease(state);
+  const active = activeBundle(state);
   if (active !== 0)
     return nodesWith(
       active,

@@ -1,16 +1,16 @@
 import type { PluginHost } from '../../host/plugin-host.js';
-import type { MemberView, Release } from '../../protocol/deployment.js';
+import type { MemberView, DeployedBundle } from '../../protocol/deployment.js';
 import type { Code } from '../defined/thread.js';
 
-/** The capability that provides `DeploymentEffects`. */
-export const DEPLOYMENT_EFFECTS = 'deploymentEffects';
+/** The capability that provides `DeploymentActions`. */
+export const DEPLOYMENT_ACTIONS = 'deploymentEffects';
 
 /** The deployment service's use of the machine. No `done` is called from within a method. */
-export interface DeploymentEffects {
+export interface DeploymentActions {
   /** Imports the bundle once, and ends that thread. */
-  tryImport(release: Release, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
+  tryImport(release: DeployedBundle, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
   /** It imports nothing before a handler has to run. */
-  codeOf(release: Release, chunks: readonly Uint8Array[]): Code;
+  codeOf(release: DeployedBundle, chunks: readonly Uint8Array[]): Code;
   /** Durably deletes the files of a service that is not loaded. */
   deleteState(service: string, done: (problem?: string) => void): void;
 }

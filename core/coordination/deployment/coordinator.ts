@@ -1,6 +1,6 @@
 import { nodeList } from '../../base/node-list.js';
-import { describeRelease } from '../../protocol/deployment.js';
-import type { Change, ChangeResult, Release } from '../../protocol/deployment.js';
+import { describeBundle } from '../../protocol/deployment.js';
+import type { Change, ChangeResult, DeployedBundle } from '../../protocol/deployment.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
 import { notDeployed, viewOf } from './state.js';
@@ -227,6 +227,6 @@ function byText(nodes: readonly number[], textOf: (node: number) => string | und
   return Array.from(groups, ([text, group]) => `on ${nodeList(group)}: ${text}`).join('; ');
 }
 
-function describe(release: Release): string {
-  return `${describeRelease(viewOf(release))} of service ${release.outline.name}`;
+function describe(release: DeployedBundle): string {
+  return `${describeBundle(viewOf(release))} of service ${release.outline.name}`;
 }

@@ -1,4 +1,4 @@
-import type { DeploymentEffects, Report } from './contract.js';
+import type { DeploymentActions, Report } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
 
@@ -14,7 +14,7 @@ export class Deletions {
 
   constructor(
     private readonly engine: DeploymentEngine,
-    private readonly effects: DeploymentEffects,
+    private readonly actions: DeploymentActions,
   ) {}
 
   get problems(): Report['undeleted'] {
@@ -57,7 +57,7 @@ export class Deletions {
     if (running.has(name) || announced.has(name)) return;
     if (clock.now() - (failed.get(name)?.at ?? -Infinity) < RETRY_MS) return;
     running.add(name);
-    this.effects.deleteState(name, (problem) => {
+    this.actions.deleteState(name, (problem) => {
       running.delete(name);
       if (problem !== undefined) {
         failed.set(name, { problem: `its files cannot be deleted: ${problem}`, at: clock.now() });

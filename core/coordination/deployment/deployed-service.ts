@@ -1,8 +1,8 @@
 import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { Plugin } from '../../host/plugin.js';
-import { describeRelease } from '../../protocol/deployment.js';
-import type { Release } from '../../protocol/deployment.js';
+import { describeBundle } from '../../protocol/deployment.js';
+import type { DeployedBundle } from '../../protocol/deployment.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import type { LocalCharter } from '../../replication/durable/charter.js';
 import { DURABLE } from '../../replication/durable/mode.js';
@@ -10,12 +10,12 @@ import { isQuorum } from '../../replication/durable/voters.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { DefinedEngine } from '../defined/engine.js';
 import { LocalCode } from '../defined/local-code.js';
-import type { LocalRelease } from '../defined/local-code.js';
+import type { LocalBundle } from '../defined/local-code.js';
 import { pluginOf } from '../defined/plugin.js';
-import type { DeploymentEffects, ServiceReport } from './contract.js';
+import type { DeploymentActions, ServiceReport } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
-import { releasesOf, viewOf } from './state.js';
+import { bundlesOf, viewOf } from './state.js';
 import type { Deployment } from './state.js';
 
 /** If a member has not loaded a new service within this time, a new ring shows who runs it. */
@@ -39,7 +39,7 @@ export class DeployedService {
   constructor(
     private readonly name: string,
     private readonly deployments: DeploymentEngine,
-    private readonly effects: DeploymentEffects,
+    private readonly actions: DeploymentActions,
   ) {}
 
   /** Whether the current release serves. Undefined until the service's log has decided that. */
@@ -170,24 +170,24 @@ export class DeployedService {
   private readCode(): LocalCode {
     const { name, deployment, code: before } = this;
     const { current, imports, context } = this.deployments;
-    const localOf = (release: Release): LocalRelease => ({
+    const localOf = (release: DeployedBundle): LocalBundle => ({
       id: release.id,
       loads: imports.loads(release),
       code: before?.releases.find(({ id }) => id === release.id)?.code ?? {
-        ...this.effects.codeOf(release, current.chunksOf(release)),
+        ...this.actions.codeOf(release, current.chunksOf(release)),
         id: SHARED_SERVICE_ID,
         isDeployed: true,
       },
     });
     if (before?.revision !== deployment.revision) {
-      const release = describeRelease(viewOf(deployment.current));
+      const release = describeBundle(viewOf(deployment.current));
       context.log.log('notice', `Node ${context.nodeId} has loaded ${release} of the deployed service ${name}`);
     }
-    return (this.code = new LocalCode([...releasesOf(deployment).map(localOf), ...this.fileCode], deployment.revision));
+    return (this.code = new LocalCode([...bundlesOf(deployment).map(localOf), ...this.fileCode], deployment.revision));
   }
 
   /** The code of a replaced file stays until the state is migrated, because it has to serve if that fails. */
-  private get fileCode(): LocalRelease[] {
+  private get fileCode(): LocalBundle[] {
     const engine = this.deployments.loader.definedEngine(this.name);
     if (engine === undefined || engine.current.header.releases?.serving) return [];
     const { version } = this.deployment.current.outline;

@@ -13,8 +13,8 @@ import { DISKS_FAIL } from '../../replication/durable/requests.js';
 import { LATER } from '../../replication/replicated-engine.js';
 import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
 import { latestGeneration, rulesOf } from '../../replication/rules.js';
-import { DEPLOYMENT_EFFECTS } from './contract.js';
-import type { DeploymentEffects, DeploymentNode, Report, ServiceReport } from './contract.js';
+import { DEPLOYMENT_ACTIONS } from './contract.js';
+import type { DeploymentActions, DeploymentNode, Report, ServiceReport } from './contract.js';
 import { Coordinator } from './coordinator.js';
 import { Deletions } from './deletions.js';
 import { ExpectedNames } from './expected-names.js';
@@ -55,11 +55,11 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
       { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS, generation: latestGeneration(SINCE), logLimits },
       new DeploymentState(),
     );
-    const effects = context.capability<DeploymentEffects>(DEPLOYMENT_EFFECTS);
+    const actions = context.capability<DeploymentActions>(DEPLOYMENT_ACTIONS);
     this.coordinator = new Coordinator(this);
-    this.imports = new Imports(this, effects);
-    this.loader = new Loader(this, effects);
-    this.deletions = new Deletions(this, effects);
+    this.imports = new Imports(this, actions);
+    this.loader = new Loader(this, actions);
+    this.deletions = new Deletions(this, actions);
     this.timer = this.clock.timer(() => this.proceed());
     this.replica.refuseDowngradeWhile(() => this.state.reusesName);
     const { coordinator } = this;

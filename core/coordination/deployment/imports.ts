@@ -1,7 +1,7 @@
-import type { Release } from '../../protocol/deployment.js';
-import type { DeploymentEffects, Report } from './contract.js';
+import type { DeployedBundle } from '../../protocol/deployment.js';
+import type { DeploymentActions, Report } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
-import { releasesOf } from './state.js';
+import { bundlesOf } from './state.js';
 
 /** The interval at which a stored bundle that does not load is tried again. */
 const RETRY_MS = 60_000;
@@ -16,7 +16,7 @@ export class Imports {
 
   constructor(
     private readonly engine: DeploymentEngine,
-    private readonly effects: DeploymentEffects,
+    private readonly actions: DeploymentActions,
   ) {}
 
   get trials(): Report['trials'] {
@@ -27,17 +27,17 @@ export class Imports {
   }
 
   /** Undefined also while it is unknown. */
-  problemOf({ id }: Release): string | undefined {
+  problemOf({ id }: DeployedBundle): string | undefined {
     return this.releases.get(id)?.problem;
   }
 
   /** Undefined until it is tried. */
-  loads(release: Release): boolean | undefined {
+  loads(release: DeployedBundle): boolean | undefined {
     return this.releases.has(release.id) ? this.problemOf(release) === undefined : undefined;
   }
 
   /** The release of a proposal has loaded. */
-  passed(proposal: number, release: Release): void {
+  passed(proposal: number, release: DeployedBundle): void {
     this.proposals.set(proposal, undefined);
     this.releases.set(release.id, { problem: undefined, at: 0 });
   }
@@ -45,7 +45,7 @@ export class Imports {
   proceed(): void {
     const { current, context, loader } = this.engine;
     const proposals = [...current.proposals.values()];
-    const stored = [...current.services.values()].flatMap(releasesOf);
+    const stored = [...current.services.values()].flatMap(bundlesOf);
     for (const id of this.proposals.keys()) if (!proposals.some((one) => one.id === id)) this.proposals.delete(id);
     const used = new Set([...stored, ...proposals.map(({ release }) => release)].map(({ id }) => id));
     for (const id of this.releases.keys()) if (!used.has(id)) this.releases.delete(id);
@@ -58,19 +58,19 @@ export class Imports {
         else this.proposals.set(proposal.id, `its bundle does not load: ${problem}`);
       });
     }
-    const isDue = (one: Release): boolean =>
+    const isDue = (one: DeployedBundle): boolean =>
       this.problemOf(one) !== undefined && context.clock.now() - this.releases.get(one.id)!.at >= RETRY_MS;
     const needed = [...current.services].flatMap(([name, deployment]) =>
-      loader.service(name)?.serves === false ? releasesOf(deployment) : deployment.current,
+      loader.service(name)?.serves === false ? bundlesOf(deployment) : deployment.current,
     );
     const release = needed.find(({ id }) => !this.releases.has(id)) ?? needed.find(isDue);
     if (release !== undefined)
       this.attempt(release, (problem) => this.releases.set(release.id, { problem, at: context.clock.now() }));
   }
 
-  private attempt(release: Release, done: (problem?: string) => void): void {
+  private attempt(release: DeployedBundle, done: (problem?: string) => void): void {
     this.isTrying = true;
-    this.effects.tryImport(release, this.engine.current.chunksOf(release), (problem) => {
+    this.actions.tryImport(release, this.engine.current.chunksOf(release), (problem) => {
       this.isTrying = false;
       done(problem);
       this.engine.wake();

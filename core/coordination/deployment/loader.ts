@@ -2,11 +2,11 @@ import type { Condition } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { PluginHost } from '../../host/plugin-host.js';
-import type { Release } from '../../protocol/deployment.js';
+import type { DeployedBundle } from '../../protocol/deployment.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import { DEFINED } from '../defined/conditions.js';
 import type { DefinedEngine } from '../defined/engine.js';
-import type { DeploymentEffects, ServiceReport } from './contract.js';
+import type { DeploymentActions, ServiceReport } from './contract.js';
 import { DeployedService } from './deployed-service.js';
 import type { DeploymentEngine } from './engine.js';
 
@@ -22,7 +22,7 @@ export class Loader {
 
   constructor(
     private readonly engine: DeploymentEngine,
-    private readonly effects: DeploymentEffects,
+    private readonly actions: DeploymentActions,
   ) {}
 
   get reports(): ServiceReport[] {
@@ -68,7 +68,7 @@ export class Loader {
   }
 
   /** Why this release must not replace the service that has its name here. */
-  objectionTo({ outline: { name, version } }: Release): string | undefined {
+  objectionTo({ outline: { name, version } }: DeployedBundle): string | undefined {
     const hosted = this.host.service(name);
     if (hosted !== undefined && !(DEFINITION in hosted.plugin))
       return `plugin ${hosted.plugin.name} has a service of that name: choose another name`;
@@ -118,7 +118,7 @@ export class Loader {
 
   private load(name: string): void {
     const { current, context } = this.engine;
-    const service = new DeployedService(name, this.engine, this.effects);
+    const service = new DeployedService(name, this.engine, this.actions);
     try {
       // The replica also outlives a restart of the deployment service.
       if (!this.host.isDeployed(name)) service.load(this.definedEngine(name) !== undefined);

@@ -2,7 +2,7 @@ import { DEPLOYMENTS_SERVICE_ID } from '../../base/service-table.js';
 import { definePlugin } from '../../host/plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import { DEPLOYMENTS } from '../../protocol/deployment.js';
-import { DEPLOYMENT_EFFECTS } from './contract.js';
+import { DEPLOYMENT_ACTIONS } from './contract.js';
 import type { DeploymentNode } from './contract.js';
 import { DeploymentEngine } from './engine.js';
 
@@ -12,7 +12,7 @@ export function deploymentPlugin(node: DeploymentNode): Plugin {
     version: '1.0.0',
     sdk: 1,
     service: { id: DEPLOYMENTS_SERVICE_ID, name: DEPLOYMENTS },
-    requires: [DEPLOYMENT_EFFECTS],
+    requires: [DEPLOYMENT_ACTIONS],
     create: (context) => new DeploymentEngine(context, node),
     monitoring: {
       status: ({ current, loader }: DeploymentEngine) => ({

@@ -2,7 +2,7 @@ import { concat } from '../../base/bytes.js';
 import { nodeList } from '../../base/node-list.js';
 import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import { tagOf } from '../../host/router.js';
-import type { Release, ReleaseView } from '../../protocol/deployment.js';
+import type { DeployedBundle, BundleView } from '../../protocol/deployment.js';
 import { jsonCodec } from '../../protocol/operations.js';
 import { encodeEach } from '../../replication/records.js';
 import { Charters } from './charters.js';
@@ -15,14 +15,14 @@ export const MAX_STORED_BYTES = 256 * 2 ** 20;
 export interface Deployment {
   /** That of its last change. */
   readonly revision: number;
-  readonly current: Release;
-  readonly previous?: Release | undefined;
+  readonly current: DeployedBundle;
+  readonly previous?: DeployedBundle | undefined;
 }
 
 /** A release on its way to becoming the current one of its service. */
 export interface Proposal {
   readonly id: number;
-  readonly release: Release;
+  readonly release: DeployedBundle;
   /** The revision of the deployment that it replaces, or 0. */
   readonly base: number;
   /** The current release is dropped instead of the previous one. */
@@ -44,7 +44,7 @@ const StateRecord = jsonCodec<StateRecord>();
 /** The first byte of a chunk's record. The other records are JSON objects. */
 const CHUNK_MARK = Uint8Array.of(0);
 
-export function viewOf({ outline: { version }, hash, bytes, timeMs }: Release): ReleaseView {
+export function viewOf({ outline: { version }, hash, bytes, timeMs }: DeployedBundle): BundleView {
   return { version, hash, bytes, timeMs };
 }
 
@@ -61,11 +61,11 @@ export class DeploymentState {
   private listed: readonly number[] = [];
   private loading: Uint8Array[] = [];
 
-  chunksOf({ id }: Release): readonly Uint8Array[] {
+  chunksOf({ id }: DeployedBundle): readonly Uint8Array[] {
     return this.bundles.get(id) ?? [];
   }
 
-  isStored(release: Release): boolean {
+  isStored(release: DeployedBundle): boolean {
     return this.chunksOf(release).reduce((bytes, { length }) => bytes + length, 0) === release.bytes;
   }
 
@@ -91,7 +91,7 @@ export class DeploymentState {
     const sameTag = others.find((other) => tagOf(SHARED_SERVICE_ID, other) === tagOf(SHARED_SERVICE_ID, name));
     if (sameTag !== undefined) return `the names ${name} and ${sameTag} have the same hash: choose another name`;
     // The release replaces one of its own service's, so that a full store still accepts a smaller one.
-    const kept = others.flatMap((other) => releasesOf(this.services.get(other)!));
+    const kept = others.flatMap((other) => bundlesOf(this.services.get(other)!));
     const bytes = kept.reduce(
       (sum, one) => sum + one.bytes,
       release.bytes + (this.services.get(name)?.current.bytes ?? 0),
@@ -190,7 +190,7 @@ export class DeploymentState {
 
   private dropUnusedBundles(): void {
     const proposed = Array.from(this.proposals.values(), ({ release }) => release);
-    const used = new Set([...[...this.services.values()].flatMap(releasesOf), ...proposed].map(({ id }) => id));
+    const used = new Set([...[...this.services.values()].flatMap(bundlesOf), ...proposed].map(({ id }) => id));
     for (const id of this.bundles.keys()) if (!used.has(id)) this.bundles.delete(id);
   }
 }
@@ -199,6 +199,6 @@ export function notDeployed(name: string): string {
   return `no service "${name}" is deployed: see "chorale service list"`;
 }
 
-export function releasesOf({ current, previous }: Deployment): Release[] {
+export function bundlesOf({ current, previous }: Deployment): DeployedBundle[] {
   return previous === undefined ? [current] : [current, previous];
 }

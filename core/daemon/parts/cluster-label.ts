@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
 import { definePurePart } from './part.js';
 import type { Composition, Part } from './part.js';
-import { effectsPart } from './services.js';
+import { actionsPart } from './services.js';
 
 type ClusterLabel = Pick<ClusterIdentity, 'name' | 'configuration'>;
 
@@ -17,7 +17,7 @@ export const clusterLabelPart = definePurePart('cluster label', (daemon) =>
 );
 
 export function clusterLabel(daemon: Composition, stateDir: string): Part {
-  const { keys } = daemon.get(effectsPart).effects;
+  const { keys } = daemon.get(actionsPart).actions;
   let last: { config: ClusterConfig; key: string | undefined; label: ClusterLabel } | undefined;
   const current = (): ClusterLabel => {
     const [{ config }, key] = [daemon, keys?.wanted];

@@ -17,12 +17,12 @@ import { storedLinks, storedMachine } from '../machine/machine-store.js';
 import { NetworkView } from '../network-view.js';
 import { definePurePart } from './part.js';
 import { recorderPart } from './recorder.js';
-import { effectsPart } from './services.js';
+import { actionsPart } from './services.js';
 
 /** The cmap service, with the keys that the daemon itself fills: the values in use, its services, and all statistics. */
 export const cmapPart = definePurePart('cmap', (daemon) => {
   const { map, log } = daemon;
-  const { effects } = daemon.get(effectsPart);
+  const { actions } = daemon.get(actionsPart);
   const { clock } = daemon.get(recorderPart);
   // Both read through the node's store, which exists once the service is created.
   let machine: Machine;
@@ -55,7 +55,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
           links = storedLinks(store);
           schedmiss.start({ clock, log, epochMs: () => machine.epochMs(), tokenMs: () => daemon.config.totem.tokenMs });
         },
-        shutdown: (reason) => effects.shutdown(0, reason),
+        shutdown: (reason) => actions.shutdown(0, reason),
       }),
     /** Publishes the ring parameters and links that are in use. */
     publishRing: (config: ClusterConfig): void => {
@@ -66,9 +66,9 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
       publishServices(map, node.host);
       resets.totem = publishRingStatistics(statistics, node, clock);
       resets.ipc = publishClients(statistics, node, (pid) => machine.processName(pid));
-      publishTriggers(map, effects);
+      publishTriggers(map, actions);
       trackTunables(daemon, (next) => {
-        effects.retune(next);
+        actions.retune(next);
         setEntries(map, runtimeEntries(next));
       });
     },

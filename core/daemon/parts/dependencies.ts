@@ -5,7 +5,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import type { Invocation } from '../../config/validation/validator-process.js';
 import type { Logging } from '../../log/logging.js';
 import type { RecentLines } from '../../log/recent-lines.js';
-import type { CfgEffects } from '../../services/cfg/index.js';
+import type { CfgActions } from '../../services/cfg/index.js';
 import type { StateLock } from '../../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
@@ -38,7 +38,7 @@ export interface DaemonOptions {
 }
 
 /** Daemon actions that services can trigger. */
-export interface Effects extends CfgEffects, Triggers {
+export interface DaemonActions extends CfgActions, Triggers {
   /** Switches to this configuration, which differs from the one in use only in Totem's parameters. */
   retune(config: ClusterConfig): void;
 }

@@ -5,7 +5,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
 import { NODE } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
-import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
+import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
 import { withoutKey } from '../flight-recorder.js';
 import type { DaemonCommands } from '../flight-recorder.js';
 import { NodePlugins } from '../node-plugins.js';
@@ -74,7 +74,7 @@ export class Reloader implements Part {
   }
 
   /** Reads and checks the configuration for a service. Calls are answered in order. */
-  readonly readNext: NonNullable<CfgEffects['readNext']> = (done) => {
+  readonly readNext: NonNullable<CfgActions['readNext']> = (done) => {
     this.reading = this.reading.then(async () => {
       const read = await this.check();
       const recorded = { ...read, ...(read.config && { config: withoutKey(read.config) }) };

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { FlightData } from '../../monitoring/overview/flight-data.js';
 import { stateLines } from '../process/state-dump.js';
 import { dependencies } from './dependencies.js';
-import type { Effects } from './dependencies.js';
+import type { DaemonActions } from './dependencies.js';
 import { networkPart } from './network.js';
 import { definePart } from './part.js';
 import type { Part } from './part.js';
@@ -11,7 +11,7 @@ import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
 
 /** Daemon actions that the built-in services trigger. A replay binds its own. */
-export const effectsPart = definePart('effects', (daemon): Part & { readonly effects: Effects } => {
+export const actionsPart = definePart('actions', (daemon): Part & { readonly actions: DaemonActions } => {
   const { log } = daemon;
   const { logging, recent } = daemon.get(dependencies.options);
   const { out } = daemon.get(recorderPart);
@@ -19,7 +19,7 @@ export const effectsPart = definePart('effects', (daemon): Part & { readonly eff
   const lines = () => (daemon.config.logging.blackbox ? (recent?.after(0) ?? []) : []);
   const flightData = new FlightData(daemon.config.system.stateDir, daemon.config.localNode.nodeId, lines, log);
   return {
-    effects: {
+    actions: {
       shutdown: (exitCode, reason) => out(() => daemon.get(dependencies.shutdown)(exitCode, reason)),
       reload: (progress, next?: ClusterConfig) => void reloader.run(progress, next),
       readNext: reloader.readNext,

@@ -25,7 +25,7 @@ import type { Part, PartFactory, PartHost } from './part.js';
 import { Parts, emptyState } from './parts.js';
 import type { SessionState } from './parts.js';
 import { SessionTable, checkAttach } from './table.js';
-import type { SessionEffects } from './table.js';
+import type { SessionListener } from './table.js';
 
 /** The operations on the ring. Only nodes send them. */
 const FIRST_ORDERED = 16;
@@ -81,7 +81,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this.#turns,
     () => this[DURABLE]!.readRoom,
   );
-  private readonly table = new SessionTable(this.effects());
+  private readonly table = new SessionTable(this.listener());
   private readonly pieces = new BroadcastPieces();
   /** Changes wait here for the log and not in the client's connection, where they would delay its queries. */
   private forwarded: Forwarded[] = [];
@@ -388,7 +388,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this.expiries.start(key, delayMs, ++this.state.counters.timers);
   }
 
-  private effects(): SessionEffects {
+  private listener(): SessionListener {
     return {
       sessions: () => this.state.sessions,
       apply: (operation, body, context) => this.#calls.change(operation, body, context),

@@ -58,7 +58,7 @@ export class Sessions {
 }
 
 /** The engine as the rules of sessions see it. Output for a client of another node is dropped. */
-export interface SessionEffects {
+export interface SessionListener {
   sessions(): Sessions;
   /** Applies a change and returns its encoded reply. */
   apply(operation: number, body: Uint8Array, context: ChangeContext): Uint8Array;
@@ -80,15 +80,15 @@ export interface SessionEffects {
  * the client acknowledges it, and answers a repeated change with that result.
  */
 export class SessionTable {
-  constructor(private readonly effects: SessionEffects) {}
+  constructor(private readonly listener: SessionListener) {}
 
   *attach(request: AttachRequest, owner: OwnerId, node: number): Steps {
-    const { effects } = this;
-    const { byId, byOwner } = effects.sessions();
+    const { listener } = this;
+    const { byId, byOwner } = listener.sessions();
     let session = byId.get(request.session);
     if (session !== undefined && request.attachment <= session.attachment) {
       if (request.attachment === session.attachment && session.owner === owner) this.confirm(session, owner);
-      else effects.notify(owner, Notices.detached, { attachment: request.attachment });
+      else listener.notify(owner, Notices.detached, { attachment: request.attachment });
       return;
     }
     for (const earlier of [session, byOwner.get(owner)])
@@ -111,10 +111,10 @@ export class SessionTable {
     invariant(!byOwner.has(owner), 'a connection has one session');
     byId.set(next.id, next);
     byOwner.set(owner, next);
-    effects.stopTimer(next.id);
+    listener.stopTimer(next.id);
     this.confirm(next, owner);
-    effects.attached(next);
-    yield* effects.rest() ?? [];
+    listener.attached(next);
+    yield* listener.rest() ?? [];
   }
 
   /** Applies a batch at once, with the results of its new calls, which one node has computed for all. */
@@ -128,15 +128,15 @@ export class SessionTable {
     { node, time }: CommandContext,
     results?: Iterator<Result, undefined>,
   ): Steps {
-    const { effects } = this;
-    const session = effects.sessions().byOwner.get(owner);
+    const { listener } = this;
+    const session = listener.sessions().byOwner.get(owner);
     if (session?.attachment !== batch.attachment) {
-      effects.notify(owner, Notices.detached, { attachment: batch.attachment });
+      listener.notify(owner, Notices.detached, { attachment: batch.attachment });
       return;
     }
     invariant(session.isAttached && !session.ended, 'only an attached session makes changes');
     // A membership change has dropped an earlier batch.
-    if (batch.first > lastNumber(session) + 1) return effects.resend(owner);
+    if (batch.first > lastNumber(session) + 1) return listener.resend(owner);
     this.forget(session, batch.acknowledged);
     const context = { session, node, time };
     let number = batch.first;
@@ -145,15 +145,15 @@ export class SessionTable {
       if (number > lastNumber(session)) {
         if (call.operation === SessionChange.END) {
           yield* this.exited(owner);
-          effects.result(owner, number, DONE);
+          listener.result(owner, number, DONE);
           return;
         }
-        const result = applyCall(call, session, effects.apply, context);
+        const result = applyCall(call, session, listener.apply, context);
         session.results.push(results?.next().value ?? result);
-        const rest = effects.rest();
+        const rest = listener.rest();
         if (rest !== undefined) yield* rest;
       }
-      if (number > session.forgotten) effects.result(owner, number, session.results[number - session.forgotten - 1]!);
+      if (number > session.forgotten) listener.result(owner, number, session.results[number - session.forgotten - 1]!);
       number++;
     }
     // Only a client that ignores the window gets here.
@@ -161,7 +161,7 @@ export class SessionTable {
   }
 
   *exited(owner: OwnerId): Steps {
-    const session = this.effects.sessions().byOwner.get(owner);
+    const session = this.listener.sessions().byOwner.get(owner);
     if (session === undefined) return;
     yield* this.detach(session, 'exited');
     yield* this.end(session);
@@ -169,24 +169,24 @@ export class SessionTable {
   }
 
   *ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Steps {
-    for (const [owner, session] of [...this.effects.sessions().byOwner]) {
+    for (const [owner, session] of [...this.listener.sessions().byOwner]) {
       if (!isGone(owner)) continue;
       yield* this.detach(session, outOfReach || session.satellite !== 0 ? 'unreachable' : 'disconnected');
-      this.effects.notify(owner, Notices.detached, { attachment: session.attachment });
+      this.listener.notify(owner, Notices.detached, { attachment: session.attachment });
     }
   }
 
   /** The timer of a detached session has expired: first the session ends, and later its results go. */
   *expired(id: string): Steps {
-    const session = this.effects.sessions().byId.get(id);
+    const session = this.listener.sessions().byId.get(id);
     if (session === undefined || session.isAttached) return;
     if (session.ended) return this.remove(session);
     yield* this.end(session);
-    this.effects.startTimer(id, RESULT_RETENTION_MS);
+    this.listener.startTimer(id, RESULT_RETENTION_MS);
   }
 
   private confirm({ attachment, incarnation, forgotten }: SessionEntry, owner: OwnerId): void {
-    this.effects.notify(owner, Notices.attached, { attachment, incarnation, forgotten });
+    this.listener.notify(owner, Notices.attached, { attachment, incarnation, forgotten });
   }
 
   private forget(session: SessionEntry, upTo: number): void {
@@ -198,27 +198,27 @@ export class SessionTable {
 
   private *detach(session: SessionEntry, cause: DetachCause): Steps {
     if (session.owner === undefined) return;
-    const { byOwner } = this.effects.sessions();
+    const { byOwner } = this.listener.sessions();
     invariant(byOwner.get(session.owner) === session, 'an attached session belongs to its connection');
     byOwner.delete(session.owner);
     delete session.owner;
     session.isAttached = false;
-    this.effects.startTimer(session.id, session.timeoutMs);
-    this.effects.detached(session, cause);
-    yield* this.effects.rest() ?? [];
+    this.listener.startTimer(session.id, session.timeoutMs);
+    this.listener.detached(session, cause);
+    yield* this.listener.rest() ?? [];
   }
 
   private *end(session: SessionEntry): Steps {
     if (session.ended) return;
     invariant(!session.isAttached, 'a session is detached before it ends');
     session.ended = true;
-    this.effects.ended(session);
-    yield* this.effects.rest() ?? [];
+    this.listener.ended(session);
+    yield* this.listener.rest() ?? [];
   }
 
   private remove({ id }: SessionEntry): void {
-    this.effects.stopTimer(id);
-    this.effects.sessions().byId.delete(id);
+    this.listener.stopTimer(id);
+    this.listener.sessions().byId.delete(id);
   }
 }
 

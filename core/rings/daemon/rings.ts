@@ -29,7 +29,7 @@ import type { ListHost } from '../wide/list.js';
 import { requireKey } from '../../daemon/node-transport.js';
 import { machinePart, portsPart } from '../../daemon/parts/machine.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
-import { effectsPart } from '../../daemon/parts/services.js';
+import { actionsPart } from '../../daemon/parts/services.js';
 import { AnnouncementSocket, isWildcard } from './announcement-socket.js';
 import { openBackboneLink } from './backbone-link.js';
 import { BackboneKeys, readRingsKeys } from './keys.js';
@@ -72,7 +72,7 @@ export function serviceOf(
       user.onEnd(() => (reloaded = undefined));
     },
     announce: (wide, acceptsOtherLists) => rings?.configure({ wide, acceptsOtherLists }),
-    reform: () => daemon.get(effectsPart).effects.reform(),
+    reform: () => daemon.get(actionsPart).actions.reform(),
   });
   const linksOf = (user: CapabilityUser): RingLinks => ({
     listen: (heard, backbone) => {

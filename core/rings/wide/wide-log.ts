@@ -1,7 +1,7 @@
 import { Fifo } from '../../base/fifo.js';
 import type { RingId } from '../../base/ring.js';
-import { OrderLog } from '../../relay/order-log.js';
-import type { OrderChunk } from '../../relay/order-log.js';
+import { OrderLog } from '../../replication/order-log/order-log.js';
+import type { OrderChunk } from '../../replication/order-log/order-log.js';
 import { BATCH_COST, LOG_BYTES, PIECE_BYTES } from './limits.js';
 import { POSITION_BYTES, mix, samePosition } from './wire.js';
 import type { WidePosition } from './wire.js';

@@ -1,7 +1,7 @@
 import { setU32, u32At as uncheckedU32At } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { sameRing } from '../../base/ring.js';
-import type { Place } from '../../relay/place.js';
+import type { Place } from '../../replication/order-log/place.js';
 import { Writer } from '../../base/writer.js';
 import { NO_MARK } from '../../services/cpg/outside.js';
 import type { DeliveredMessage, OutsideMark } from '../../services/cpg/outside.js';

@@ -10,7 +10,7 @@ import { RecordingError } from '../../recorder/recording.js';
 import type { Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
 import { KeyIds } from '../../services/cfg/index.js';
-import type { CfgEffects, ReloadProgress } from '../../services/cfg/index.js';
+import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { acceptLoss } from '../../daemon/accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
@@ -27,7 +27,7 @@ import { cfgOf } from '../../daemon/parts/network.js';
 import { Composition } from '../../daemon/parts/part.js';
 import { peerStatesPart } from '../../daemon/parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../../daemon/parts/recorder.js';
-import { effectsPart } from '../../daemon/parts/services.js';
+import { actionsPart } from '../../daemon/parts/services.js';
 import { roleOf } from '../index.js';
 import { recordedVersionKey } from '../ring-node.js';
 
@@ -53,7 +53,7 @@ export class ReplayedDaemon {
   private configured: ImportedServices = [];
   private progress: ReloadProgress | undefined;
   /** Pending `readNext` callbacks. */
-  private readonly readers: Parameters<NonNullable<CfgEffects['readNext']>>[0][] = [];
+  private readonly readers: Parameters<NonNullable<CfgActions['readNext']>>[0][] = [];
   /** The functions that cancel drains, by id. */
   private readonly drains = new Map<number, () => void>();
 
@@ -87,8 +87,8 @@ export class ReplayedDaemon {
     if (!hasMaintenance) daemon.bind(maintenancePart, {});
     if (!hasConfdb) daemon.bind(confdbPart, {});
     daemon.bind(recordedVersionKey, this.recording.header.version);
-    daemon.bind(effectsPart, {
-      effects: {
+    daemon.bind(actionsPart, {
+      actions: {
         shutdown: () => replay.out(),
         reload: (progress) => (this.progress = progress),
         readNext: (done) => void this.readers.push(done),

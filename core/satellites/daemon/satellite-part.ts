@@ -13,7 +13,7 @@ import { requireKey } from '../../daemon/node-transport.js';
 import { definePurePart } from '../../daemon/parts/part.js';
 import type { Part } from '../../daemon/parts/part.js';
 import { cmapPart } from '../../daemon/parts/cmap.js';
-import { effectsPart } from '../../daemon/parts/services.js';
+import { actionsPart } from '../../daemon/parts/services.js';
 import { ParentNetwork } from './parent-network.js';
 import { withSatellites } from './satellite-view.js';
 
@@ -37,7 +37,7 @@ export const satellitePart = definePurePart('satellite services', (daemon): Part
   return {
     services: [
       daemon.get(cmapPart).service(true),
-      cfgPlugin(daemon.get(effectsPart).effects, new ParentNetwork(daemon.map)),
+      cfgPlugin(daemon.get(actionsPart).actions, new ParentNetwork(daemon.map)),
       satelliteCpgPlugin(),
       quorumPlugin(true, true),
       votequorumObserverPlugin(),

@@ -1,6 +1,6 @@
 import type { ProxyRecord } from '../protocol/satellites.proto.js';
 import type { LinkName } from '../server/messages.js';
-import { isAfter } from '../../relay/place.js';
+import { isAfter } from '../../replication/order-log/place.js';
 
 /** A ring node that multicasts for satellites: its node id and the run of its engine. The field names are those on the wire. */
 export interface ProxyId {

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { RingId } from '../../base/ring.js';
 import type { KeyChange, QuorumState } from '../link/entries.js';
-import type { Place } from '../../relay/place.js';
+import type { Place } from '../../replication/order-log/place.js';
 import type { LinkTimes, ServerOrder } from '../server/messages.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import { ValueType } from '../../protocol/cmap.js';

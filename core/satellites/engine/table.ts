@@ -1,7 +1,7 @@
 import { isNewer } from '../server/messages.js';
 import type { LinkName } from '../server/messages.js';
 import type { SatelliteRecord, ProxyRecord } from '../protocol/satellites.proto.js';
-import { isAfter } from '../../relay/place.js';
+import { isAfter } from '../../replication/order-log/place.js';
 import type { Branch } from '../../replication/state-transfer.js';
 import { ProxyRecords } from './proxy-records.js';
 

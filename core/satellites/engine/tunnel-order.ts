@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { RingContact } from '../../base/ring.js';
-import { isAfter } from '../../relay/place.js';
+import { isAfter } from '../../replication/order-log/place.js';
 import { holderLeaseMs } from '../../replication/durable/epoch-lease.js';
 
 /** While a member fails, no message becomes safe. The tunnel also renews leases, so it waits only a part of one, and some round trips. */

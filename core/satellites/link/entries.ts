@@ -1,6 +1,6 @@
 import { MalformedMessage } from '../../base/message-view.js';
 import type { MessageView } from '../../base/message-view.js';
-import type { Place } from '../../relay/place.js';
+import type { Place } from '../../replication/order-log/place.js';
 import { Writer } from '../../base/writer.js';
 
 export const PLACE_BYTES = 16;

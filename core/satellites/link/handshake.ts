@@ -2,7 +2,7 @@ import { KEY_BYTES, TAG_BYTES } from '../../base/cipher.js';
 import type { Cipher, KeyPair } from '../../base/cipher.js';
 import { MessageView } from '../../base/message-view.js';
 import { PLACE_BYTES, readPlace, writePlace } from './entries.js';
-import type { Place } from '../../relay/place.js';
+import type { Place } from '../../replication/order-log/place.js';
 import type { ByteQueue } from './byte-queue.js';
 import { frameKey, helloKey, welcomeKey } from './keys.js';
 import { Writer } from '../../base/writer.js';

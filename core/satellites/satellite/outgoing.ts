@@ -1,7 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
-import { isAfter } from '../../relay/place.js';
+import { isAfter } from '../../replication/order-log/place.js';
 
 /** Limits of unconfirmed messages, beyond which programs wait. The last may have any length, or short ones would keep it out. */
 const MAX_MESSAGES = 64;

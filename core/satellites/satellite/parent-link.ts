@@ -10,8 +10,8 @@ import type { Entry } from '../link/entries.js';
 import { FrameReader, FrameEncryptor } from '../link/frames.js';
 import { isTaken, encryptHello, takeWelcome } from '../link/handshake.js';
 import type { Hello, LinkKeys, Welcome } from '../link/handshake.js';
-import { NOWHERE } from '../../relay/place.js';
-import type { Place } from '../../relay/place.js';
+import { NOWHERE } from '../../replication/order-log/place.js';
+import type { Place } from '../../replication/order-log/place.js';
 
 const CONNECT_MS = 1000;
 const HANDSHAKE_MS = 2000;

@@ -4,8 +4,8 @@ import type { RingId } from '../../base/ring.js';
 import type { KeyChange, QuorumState } from '../link/entries.js';
 import type { ParentInfo } from '../link/handshake.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
-import type { Place } from '../../relay/place.js';
-import type { OrderChunk } from '../../relay/order-log.js';
+import type { Place } from '../../replication/order-log/place.js';
+import type { OrderChunk } from '../../replication/order-log/order-log.js';
 
 /* Messages between a parent's engine and its satellite server. They are plain data, because the server may run on its own thread. */
 

@@ -3,7 +3,7 @@ import type { Writer } from '../../base/writer.js';
 import { ValueType } from '../../protocol/cmap.js';
 import { EntryType, EntryWriter, FRAME_BYTES, KEYS_FULL, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
 import type { KeyChange, MoveReason } from '../link/entries.js';
-import { beginOf } from '../../relay/place.js';
+import { beginOf } from '../../replication/order-log/place.js';
 import type { ClusterStatus, LinkTimes } from './messages.js';
 
 /** Entries for satellites that are applied atomically. A unit may span several frames. */

@@ -1,10 +1,10 @@
 import type { MessageView } from '../../base/message-view.js';
 import { nameText } from '../link/group-entries.js';
-import { isNowhere } from '../../relay/place.js';
+import { isNowhere } from '../../replication/order-log/place.js';
 import { PLACE_BYTES, readPlace } from '../link/entries.js';
 import { Batches } from './batches.js';
 import type { Feed } from './feed.js';
-import { OrderLog } from '../../relay/order-log.js';
+import { OrderLog } from '../../replication/order-log/order-log.js';
 import { OrderReader } from './order-reader.js';
 import type { LoggedChunk } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';

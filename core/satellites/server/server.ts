@@ -13,7 +13,7 @@ import { Answer, Wish } from '../link/handshake.js';
 import type { Hello, ParentInfo } from '../link/handshake.js';
 import { TUNNEL_WINDOW, readTunnel, weightOf, writeTunnel } from '../link/tunnel-entries.js';
 import type { TunnelEntry } from '../link/tunnel-entries.js';
-import { beginOf, isNowhere } from '../../relay/place.js';
+import { beginOf, isNowhere } from '../../replication/order-log/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Acceptor } from './acceptor.js';

@@ -10,7 +10,7 @@ import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { ConfigurationCheck, NextConfiguration, NodeControl, ReloadOrder } from './control.js';
-import type { CfgEffects, CfgNetwork, NextKeys } from './effects.js';
+import type { CfgActions, CfgNetwork, NextKeys } from './actions.js';
 import { KeyRotation } from './key-rotation.js';
 import { KeyIds } from './key-store.js';
 import { REASON_BYTES, RingFn, Size, keyPhaseBody, keyReportOf, shutdownBody } from '../../protocol/cfg.js';
@@ -24,7 +24,7 @@ export interface CfgDependencies {
   /** Provides the membership, and publishes the progress of a reload. */
   readonly map: Icmap;
   readonly network: CfgNetwork;
-  readonly effects: CfgEffects;
+  readonly actions: CfgActions;
 }
 
 /** The exit code of a node that another has killed. */
@@ -65,10 +65,10 @@ export class CfgEngine implements ServiceEngine, NodeControl {
     this.vote = new ShutdownVote(dependencies.clock, () => this.outbox.send(RingFn.SHUTDOWN, shutdownBody()));
     this.clients = new CfgRequests(dependencies, this.outbox, this.refusals, this.vote);
     this.requests = this.clients.handlers;
-    const { ring, logger, clock, effects } = dependencies;
+    const { ring, logger, clock, actions } = dependencies;
     this.keyRotation = new KeyRotation({
       nodeId: ring.nodeId,
-      keys: effects.keys ?? new KeyIds(),
+      keys: actions.keys ?? new KeyIds(),
       clock,
       log: logger,
       announce: (phase, report) => this.outbox.send(RingFn.CRYPTO_RECONFIGURE, keyPhaseBody(phase, report)),
@@ -114,20 +114,20 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   }
 
   private killed(message: MessageView, sender: number): void {
-    const { ring, logger, effects } = this.dependencies;
+    const { ring, logger, actions } = this.dependencies;
     const nodeId = message.u32(16);
     const reason = textAt(message, 32, Math.min(message.u16(24), REASON_BYTES));
     if (nodeId !== ring.nodeId) return;
     const text = `Killed by node ${sender} : ${reason}`;
     logger.log('notice', text);
-    effects.shutdown(KILLED, text);
+    actions.shutdown(KILLED, text);
   }
 
   private shutDown(sender: number): void {
-    const { ring, logger, effects } = this.dependencies;
+    const { ring, logger, actions } = this.dependencies;
     const text = `Node ${sender} was shut down by sysadmin`;
     logger.log('notice', text);
-    if (sender === ring.nodeId) effects.shutdown(0, text);
+    if (sender === ring.nodeId) actions.shutdown(0, text);
   }
 
   private reloadOrdered(message: MessageView, sender: number): void {
@@ -142,21 +142,21 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   }
 
   leave(reason: string): void {
-    this.dependencies.effects.shutdown(0, reason);
+    this.dependencies.actions.shutdown(0, reason);
   }
 
   end(reason: string): void {
-    this.dependencies.effects.shutdown(KILLED, reason);
+    this.dependencies.actions.shutdown(KILLED, reason);
   }
 
   readConfiguration(done: (next: NextConfiguration | string) => void): void {
-    const { effects } = this.dependencies;
-    if (effects.readNext === undefined) return done('this node has no configuration to reload');
+    const { actions } = this.dependencies;
+    if (actions.readNext === undefined) return done('this node has no configuration to reload');
     const examine = (next: NextConfiguration, [check, ...rest]: ConfigurationCheck[]): void => {
       if (check === undefined || next.refusal !== undefined) return done(next);
       check(next, (refusal) => examine(refusal === undefined ? next : { ...next, refusal }, rest));
     };
-    effects.readNext((next, problem) =>
+    actions.readNext((next, problem) =>
       next === undefined ? done(problem!) : examine(this.toBeUsed(next, problem), [...this.checks]),
     );
   }
@@ -196,7 +196,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
   }
 
   private beginReload(): void {
-    const { map, effects } = this.dependencies;
+    const { map, actions } = this.dependencies;
     this.reloadRunning = true;
     this.keyRotation.reloadStarted();
     if (map.get(RELOAD_ERROR) !== undefined) map.delete(RELOAD_ERROR);
@@ -206,7 +206,7 @@ export class CfgEngine implements ServiceEngine, NodeControl {
       parsed: () => map.setNumber('config.reload_in_progress', ValueType.U8, 1),
       finished: (error: number, problem?: string) => this.reloaded(error, problem),
     };
-    effects.reload(progress, this.reloads[0]!.next);
+    actions.reload(progress, this.reloads[0]!.next);
   }
 
   private reloaded(error: number, problem: string | undefined): void {

@@ -59,7 +59,7 @@ export class CfgRequests {
     refusals: Refusals,
     vote: ShutdownVote,
   ) {
-    const { effects, ring, map } = dependencies;
+    const { actions, ring, map } = dependencies;
     const timeoutMs = (): number => map.u32('cfg.shutdown_timeout') ?? DEFAULT_SHUTDOWN_TIMEOUT_MS;
     this.handlers = requestHandlers(refusals, [
       [16, ResponseId.RING_STATUS, () => this.ringStatus()],
@@ -70,7 +70,7 @@ export class CfgRequests {
       [24, ResponseId.NODE_ADDRESSES, (_client, request) => this.addresses(request.u32(16))],
       [16, ResponseId.LOCAL_GET, () => response(ResponseId.LOCAL_GET, OK, 32).u32(24, ring.nodeId).bytes],
       [16, ResponseId.RELOAD, (client) => this.reload(client)],
-      [16, ResponseId.REOPEN_LOGS, () => effects.reopenLogs()],
+      [16, ResponseId.REOPEN_LOGS, () => actions.reopenLogs()],
       [32, ResponseId.NODE_STATUS, (_client, request) => this.nodeStatus(request)],
       [24, ResponseId.TRACK_START, (client) => vote.track(client)],
       [16, ResponseId.TRACK_STOP, (client) => vote.untrack(client)],

@@ -19,7 +19,7 @@ import type { Part, PartDefinition } from '../../daemon/parts/part.js';
 import { peerStatesPart } from '../../daemon/parts/peer-states.js';
 import { NO_RECORDER, recorderPart } from '../../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../../daemon/parts/reload.js';
-import { effectsPart, nodePart } from '../../daemon/parts/services.js';
+import { actionsPart, nodePart } from '../../daemon/parts/services.js';
 import { storedStatesPart } from '../../daemon/parts/stored-services.js';
 import { Validation, validationPart } from '../../daemon/parts/validation.js';
 import { tuningLimitsOf } from '../../daemon/tuning-limits.js';
@@ -47,7 +47,7 @@ const REPLACED = new Map<PartDefinition, (daemon: SimDaemon) => Part | Promise<P
   [networkPart, network],
   [recorderPart, ({ process }) => ({ ...NO_RECORDER, clock: process.clock })],
   [peersPart, peers],
-  [effectsPart, effects],
+  [actionsPart, actions],
   [managementPart, management],
   [capabilitiesPart, capabilities],
   [serviceThreadsPart, serviceEnvironment],
@@ -106,10 +106,10 @@ function peers(daemon: SimDaemon): Part {
   return { commitReload: reconfigure, retune: reconfigure };
 }
 
-/** The daemon's own effects, except the two that would write into the real state directory. */
-function effects(daemon: SimDaemon): Part {
-  const part = effectsPart.create(daemon) as Awaited<ReturnType<typeof effectsPart.create>>;
-  part.effects.dumpState = part.effects.dumpFlightData = () => undefined;
+/** The daemon's own actions, except the two that would write into the real state directory. */
+function actions(daemon: SimDaemon): Part {
+  const part = actionsPart.create(daemon) as Awaited<ReturnType<typeof actionsPart.create>>;
+  part.actions.dumpState = part.actions.dumpFlightData = () => undefined;
   return part;
 }
 

@@ -2,7 +2,7 @@ import { forgetFault } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState, Presence } from '../states.js';
 import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Entity } from './entities.js';
 import { assertUnfrozen } from './freeze.js';
 import { faultOf } from './policy.js';
@@ -24,7 +24,7 @@ export class Administration {
     private readonly recovery: Recovery,
     /** Whether no operation is in progress in an SG. */
     private readonly isStable: (group: Group, isExempt?: (unit: Unit) => boolean) => boolean,
-    private readonly effects: Effects,
+    private readonly listener: ModelListener,
   ) {}
 
   begin(operation: AdminOperation, name: string): void {
@@ -34,7 +34,7 @@ export class Administration {
       assertUnfrozen(entity instanceof Instance ? [entity.group] : affected.map(({ group }) => group));
     }
     // An SG in a crash loop is never stable, and a lock is how an operator ends the loop.
-    const overtakesStarts = isLock(operation) && this.effects.rules.has('locksCancelStarts');
+    const overtakesStarts = isLock(operation) && this.listener.rules.has('locksCancelStarts');
     const isUnderWay = this.groupsOf(entity).some(
       (group) => !this.isStable(group) && !(overtakesStarts && group.units.some(isStarting)),
     );
@@ -110,7 +110,7 @@ export class Administration {
     const running = components.filter((one) => one.isRunning);
     if (entity instanceof Instance || running.length === 0) throw badOperation(entity.name, 'does not run');
     for (const component of running) {
-      this.effects.explain?.(component.unit, 'an operator has restarted it');
+      this.listener.explain?.(component.unit, 'an operator has restarted it');
       component.state.operator = true;
       this.lifeCycle.restart(component, true);
     }

@@ -1,5 +1,5 @@
 import { CsiFlags, HaState, Presence, Transition } from '../states.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Component, Duty, Unit, Work } from './entities.js';
 import { without } from './records.js';
 import type { AssignmentRecord, Call } from './records.js';
@@ -16,7 +16,7 @@ interface Change {
 
 /** Issues CSI callbacks, in dependency order, until each component has the assignments of its SU. */
 export class Calls {
-  constructor(private readonly effects: Effects) {}
+  constructor(private readonly listener: ModelListener) {}
 
   /** Issues an SU's next calls. Returns whether anything changed. */
   advance(unit: Unit): boolean {
@@ -27,7 +27,7 @@ export class Calls {
       const own = duties.get(component.configuration.name);
       const changes = own === undefined ? [] : changesOf(component, own);
       if (changes.length === 0) continue;
-      if (component.isStartedByWork && this.effects.rules.has('proxiedStarts')) {
+      if (component.isStartedByWork && this.listener.rules.has('proxiedStarts')) {
         if (!this.startOrEnd(component, changes)) continue;
       } else if (component.isAware) {
         if (!component.isRunning) continue;
@@ -63,7 +63,7 @@ export class Calls {
 
   private call(component: Component, changes: readonly Change[]): void {
     const { held, namedFor, owner } = component.state;
-    const isNamed = namedFor !== undefined && namedFor === owner && this.effects.rules.has('namedWork');
+    const isNamed = namedFor !== undefined && namedFor === owner && this.listener.rules.has('namedWork');
     const [{ ha }] = changes as [Change];
     const isForAll =
       !isNamed &&
@@ -75,7 +75,7 @@ export class Calls {
       const isNew = held[first.work.name] === undefined;
       const { ADD_ONE, TARGET_ONE, TARGET_ALL } = CsiFlags;
       component.state.calls.push({
-        id: this.effects.nextId(),
+        id: this.listener.nextId(),
         flags: isForAll ? TARGET_ALL : isNew ? ADD_ONE : TARGET_ONE,
         ha: first.ha,
         works: group.map(({ work }) => work.name),

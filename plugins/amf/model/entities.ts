@@ -15,7 +15,7 @@ import { outlastsProcesses, timeoutIn } from '../configuration/agents.js';
 import { asksForEscalation, hasOnlyAgents } from '../configuration/escalation.js';
 import { levelsInSteps } from '../configuration/levels.js';
 import { AdminState, HaState, Presence } from '../states.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type {
   AdminRecord,
   ApplicationRecord,
@@ -73,15 +73,15 @@ export class Cluster implements Administered {
 
   private constructor(
     readonly configuration: ClusterConfiguration,
-    private readonly effects: Effects,
+    private readonly listener: ModelListener,
   ) {
     this.name = `safAmfCluster=${configuration.name}`;
     this.nodes = configuration.nodes.map((node) => new AmfNode(this, node));
     this.nodesByName = new Map(this.nodes.map((node) => [node.configuration.name, node]));
   }
 
-  static *build(configuration: ClusterConfiguration, effects: Effects): Steps<Cluster> {
-    const cluster = new Cluster(configuration, effects);
+  static *build(configuration: ClusterConfiguration, listener: ModelListener): Steps<Cluster> {
+    const cluster = new Cluster(configuration, listener);
     for (const one of configuration.applications) {
       yield* cluster.add(yield* Application.build(cluster, one));
       yield;
@@ -112,7 +112,7 @@ export class Cluster implements Administered {
   }
 
   get rules(): AmfRules {
-    return this.effects.rules;
+    return this.listener.rules;
   }
 
   /** With fencing, nobody relies on the stops of a lost node. */
@@ -120,7 +120,7 @@ export class Cluster implements Administered {
     return (
       this.configuration.extendsTakeoverDelay === true &&
       this.rules.has('advisedTimeouts') &&
-      !this.effects.usesFencing?.()
+      !this.listener.usesFencing?.()
     );
   }
 
@@ -140,7 +140,7 @@ export class Cluster implements Administered {
   }
 
   isDeparting(member: number): boolean {
-    return this.effects.isDeparting?.(member) === true;
+    return this.listener.isDeparting?.(member) === true;
   }
 
   all(): readonly Entity[] {

@@ -2,7 +2,7 @@ import { RETRY_MEMORY_MS, retryPauseMs } from 'chorale/sdk/internal';
 import { asksForEscalation } from '../configuration/escalation.js';
 import type { Recovery as Reaction } from '../configuration/types.js';
 import { HaState, Presence } from '../states.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { AmfNode, Cluster, Component, Unit } from './entities.js';
 import type { LifeCycle } from './life-cycle.js';
 import { hasFailedToStop, isFailed, noteError } from './life-cycle.js';
@@ -15,7 +15,7 @@ export class Recovery {
 
   constructor(
     private readonly cluster: Cluster,
-    private readonly effects: Effects,
+    private readonly listener: ModelListener,
     private readonly lifeCycle: LifeCycle,
   ) {}
 
@@ -32,13 +32,13 @@ export class Recovery {
     const wanted = recommended === 'no_recommendation' ? configuration.recovery : recommended;
     const isDownAlready = state.order?.kind === 'cleanup' && state.presence === Presence.RESTARTING;
     if (isDownAlready && wanted === 'component_restart') return;
-    this.effects.log('warning', node, `${component.name} has failed: ${cause}`);
-    this.effects.failed?.(component);
+    this.listener.log('warning', node, `${component.name} has failed: ${cause}`);
+    this.listener.failed?.(component);
     noteError(component, cause);
-    this.effects.recordFailure?.(component, 'has failed', cause);
-    const keepsFailing = unit.group.isIndependent && hasFailedTooOften(component, cause, this.effects);
+    this.listener.recordFailure?.(component, 'has failed', cause);
+    const keepsFailing = unit.group.isIndependent && hasFailedTooOften(component, cause, this.listener);
     if (keepsFailing)
-      this.effects.explain?.(unit, `${configuration.name} keeps failing on ${node.configuration.name}: ${cause}`);
+      this.listener.explain?.(unit, `${configuration.name} keeps failing on ${node.configuration.name}: ${cause}`);
     switch (wanted) {
       case 'node_switchover':
         this.nodeRecoveries++;
@@ -76,7 +76,7 @@ export class Recovery {
   /** Kills all components on a node at once, and reassigns its SIs. */
   nodeFailover(node: AmfNode, sparesIndependent = false): void {
     const exception = sparesIndependent ? ', except independent applications' : '';
-    this.effects.log('error', node, `${node.name} fails over: all its components are terminated${exception}`);
+    this.listener.log('error', node, `${node.name} fails over: all its components are terminated${exception}`);
     this.nodeRecoveries++;
     this.disable(node, sparesIndependent);
     for (const { components } of disabledUnitsOf(node)) for (const component of components) this.end(component);
@@ -97,7 +97,7 @@ export class Recovery {
       for (const unit of disabledUnitsOf(node)) this.repaired(unit);
       delete node.state.disabled;
       node.state.failovers = 0;
-      this.effects.log('notice', node, `${node.name} is used again`);
+      this.listener.log('notice', node, `${node.name} is used again`);
       changed = true;
     }
     return changed;
@@ -119,7 +119,7 @@ export class Recovery {
     const { state, components } = unit;
     if (!state.pauses) return void delete state.retries;
     delete state.pauses;
-    this.effects.timer(`retry ${unit.name}`, RETRY_MEMORY_MS);
+    this.listener.timer(`retry ${unit.name}`, RETRY_MEMORY_MS);
     if (!unit.group.configuration.retry || unit.group.application.state.frozen === 'yes') return;
     const stuck = components.filter(hasFailedToStop);
     if (stuck.length === 0 && isEmpty(unit)) this.repaired(unit);
@@ -137,8 +137,8 @@ export class Recovery {
     const pauseMs = retryPauseMs(state.retries ?? 0);
     state.retries = (state.retries ?? 0) + 1;
     state.pauses = true;
-    this.effects.timer(`retry ${unit.name}`, pauseMs);
-    this.effects.log('notice', node, `${unit.name} is tried again in ${pauseMs / 1000} s`);
+    this.listener.timer(`retry ${unit.name}`, pauseMs);
+    this.listener.log('notice', node, `${unit.name} is tried again in ${pauseMs / 1000} s`);
   }
 
   /** Clears the failure state of an SU. */
@@ -167,7 +167,7 @@ export class Recovery {
     }
     if (unit.group.isIndependent) return this.lifeCycle.restart(component, true);
     if (unit.state.restarts < configuration.restartMax) {
-      if (unit.state.restarts++ === 0) this.effects.timer(`restarts ${unit.name}`, configuration.restartProbation);
+      if (unit.state.restarts++ === 0) this.listener.timer(`restarts ${unit.name}`, configuration.restartProbation);
       this.lifeCycle.restart(component, true);
       return;
     }
@@ -183,9 +183,9 @@ export class Recovery {
       this.unitFailover(component);
       return;
     }
-    if (unit.state.unitRestarts++ === 0) this.effects.timer(`unit ${unit.name}`, configuration.unitRestartProbation);
+    if (unit.state.unitRestarts++ === 0) this.listener.timer(`unit ${unit.name}`, configuration.unitRestartProbation);
     unit.state.restarts = 0;
-    this.effects.log('warning', unit.node, `${unit.name} is restarted: its components have failed too often`);
+    this.listener.log('warning', unit.node, `${unit.name} is restarted: its components have failed too often`);
     // The SU keeps its assignments.
     const started: readonly Presence[] = [Presence.INSTANTIATED, Presence.RESTARTING, Presence.INSTANTIATING];
     for (const one of unit.components) if (started.includes(one.state.presence)) this.lifeCycle.restart(one, true);
@@ -202,7 +202,7 @@ export class Recovery {
       this.nodeFailover(node, !isAsked && node.units.some(({ group }) => group.isIndependent));
       return;
     }
-    if (node.state.failovers++ === 0) this.effects.timer(`node ${node.name}`, failoverProbation);
+    if (node.state.failovers++ === 0) this.listener.timer(`node ${node.name}`, failoverProbation);
     unit.state.restarts = 0;
     unit.state.unitRestarts = 0;
     this.fail(component);
@@ -213,7 +213,7 @@ export class Recovery {
     unit.state.disabled = true;
     const ended = unit.configuration.failover ? unit.components : [component];
     for (const one of ended) this.end(one);
-    this.effects.log('warning', unit.node, `${unit.name} fails over`);
+    this.listener.log('warning', unit.node, `${unit.name} fails over`);
   }
 
   private end(component: Component): void {
@@ -224,7 +224,7 @@ export class Recovery {
   }
 
   private reboot(node: AmfNode): void {
-    this.effects.log('error', node, `${node.name} has to be restarted`);
+    this.listener.log('error', node, `${node.name} has to be restarted`);
     this.nodeRecoveries++;
     node.state.reboots = true;
   }

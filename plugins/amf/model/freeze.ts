@@ -1,7 +1,7 @@
 import { SaError } from 'chorale/sdk/library';
 import { hasOnlyAgents } from '../configuration/escalation.js';
 import { Presence } from '../states.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Application, Component, Group } from './entities.js';
 import { hasFailedToStop, isFailed } from './life-cycle.js';
 import { trialOf } from './trial.js';
@@ -37,11 +37,11 @@ export function unfreeze(application: Application): void {
 }
 
 /** Returns whether the probes have ended the freeze. */
-export function finishUnfreeze(application: Application, effects: Effects): boolean {
+export function finishUnfreeze(application: Application, listener: ModelListener): boolean {
   if (application.state.frozen !== 'ending') return false;
   const mayRun = (one: Component): boolean =>
     one.unit.node.isUp && one.state.unclean === true && (hasFailedToStop(one) || !isFailed(one));
-  if (componentsOf(application).some(mayRun) || application.groups.some((one) => effects.hasLeftovers?.(one)))
+  if (componentsOf(application).some(mayRun) || application.groups.some((one) => listener.hasLeftovers?.(one)))
     return false;
   delete application.state.frozen;
   return true;

@@ -1,6 +1,6 @@
 import { AdminState, HaState, Presence } from '../states.js';
 import { keptApart } from './apart.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Component, Group, Instance, Unit } from './entities.js';
 import { noteFirstStart } from './first-start.js';
 import { isFailed } from './life-cycle.js';
@@ -28,7 +28,7 @@ interface Step {
  * time. So no SU becomes active while another may still be, whatever fails in between.
  */
 export class GroupPlan {
-  constructor(private readonly effects: Effects) {}
+  constructor(private readonly listener: ModelListener) {}
 
   /** Begins the next step if it is due. Returns whether anything changed. */
   advance(group: Group): boolean {
@@ -55,10 +55,10 @@ export class GroupPlan {
       // The phases before this one only take work away.
       if (
         steps.some(({ ha }) => ha === ACTIVE) &&
-        (this.effects.hasLeftovers?.(group) || group.units.some(isBeingProbed))
+        (this.listener.hasLeftovers?.(group) || group.units.some(isBeingProbed))
       )
         return false;
-      if (steps.some(({ ha }) => ha === ACTIVE) && this.effects.awaitsProbes?.(group)) return false;
+      if (steps.some(({ ha }) => ha === ACTIVE) && this.listener.awaitsProbes?.(group)) return false;
       if (phase === 'quiesce' && steps.length > 0) return this.quiesce(steps, placement);
       const possible = steps.filter((step) => this.take(step, placement));
       if (possible.length > 0) return true;
@@ -87,7 +87,7 @@ export class GroupPlan {
     const isComing = (unit: Unit): boolean =>
       unit.node.isUp &&
       (unit.presence === Presence.INSTANTIATING || unit.components.some((one) => one.state.unclean && !isFailed(one)));
-    if (group.units.some(isComing) || this.effects.hasLeftovers?.(group)) return false;
+    if (group.units.some(isComing) || this.listener.hasLeftovers?.(group)) return false;
     group.state.begun = true;
     return true;
   }
@@ -108,7 +108,7 @@ export class GroupPlan {
       const hasStarted = ({ isAware, isRunning, state }: Component): boolean =>
         !isAware && (state.order !== undefined || (isRunning && unit.cluster.rules.has('orderedStops')));
       const isStartingOn = ({ components }: AssignmentRecord): boolean =>
-        this.effects.rules.has('activeFromStart') &&
+        this.listener.rules.has('activeFromStart') &&
         Object.values(components).some((name) => hasStarted(unit.component(name)));
       for (const assignment of unit.assignments.filter((one) => !isHeld(one) && !isStartingOn(one[1]))) {
         unit.state.assignments = without(unit.state.assignments, assignment[0]);
@@ -179,7 +179,7 @@ export class GroupPlan {
       [QUIESCED]: 'is quiesced for',
       [QUIESCING]: 'is quiescing for',
     }[ha];
-    this.effects.log('notice', unit.node, `${unit.name} ${what} ${instance.name}`);
+    this.listener.log('notice', unit.node, `${unit.name} ${what} ${instance.name}`);
     return true;
   }
 
@@ -203,7 +203,7 @@ export class GroupPlan {
     delete state.swap;
     delete state.adjusts;
     for (const instance of group.instances) {
-      if (!instance.state.yields || !this.effects.rules.has('orderedStops')) continue;
+      if (!instance.state.yields || !this.listener.rules.has('orderedStops')) continue;
       changed = true;
       delete instance.state.yields;
     }

@@ -9,7 +9,7 @@ import { Administration } from './administration.js';
 import type { AdminOperation } from '../states.js';
 import { applicationsKeptApart } from './apart.js';
 import { Calls } from './calls.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import { Cluster } from './entities.js';
 import type { AmfNode, Application, Component, Group, Instance, Unit } from './entities.js';
 import { finishUnfreeze } from './freeze.js';
@@ -51,24 +51,24 @@ export class AmfModel {
 
   constructor(
     configuration: ClusterConfiguration,
-    private readonly effects: Effects,
-    readonly cluster = finishSteps(Cluster.build(configuration, effects)),
+    private readonly listener: ModelListener,
+    readonly cluster = finishSteps(Cluster.build(configuration, listener)),
   ) {
-    this.lifeCycle = new LifeCycle(effects);
-    this.calls = new Calls(effects);
-    this.plan = new GroupPlan(effects);
-    this.recovery = new Recovery(this.cluster, effects, this.lifeCycle);
+    this.lifeCycle = new LifeCycle(listener);
+    this.calls = new Calls(listener);
+    this.plan = new GroupPlan(listener);
+    this.recovery = new Recovery(this.cluster, listener, this.lifeCycle);
     const isStable = this.isStable.bind(this);
-    this.administration = new Administration(this.cluster, this.lifeCycle, this.recovery, isStable, effects);
+    this.administration = new Administration(this.cluster, this.lifeCycle, this.recovery, isStable, listener);
   }
 
-  static *build(configuration: ClusterConfiguration, effects: Effects): Steps<AmfModel> {
-    return new AmfModel(configuration, effects, yield* Cluster.build(configuration, effects));
+  static *build(configuration: ClusterConfiguration, listener: ModelListener): Steps<AmfModel> {
+    return new AmfModel(configuration, listener, yield* Cluster.build(configuration, listener));
   }
 
   /** Starts the startup timeout. */
   start(): void {
-    if (!this.cluster.state.started) this.effects.timer('start', this.cluster.configuration.startupTimeout);
+    if (!this.cluster.state.started) this.listener.timer('start', this.cluster.configuration.startupTimeout);
   }
 
   /** `members` maps the serving nodes' ids to their names. `fresh` selects those that have announced that they run nothing but `retained`. */
@@ -90,7 +90,7 @@ export class AmfModel {
       else delete state.lingers;
       if (member === undefined) delete state.member;
       else state.member = member;
-      this.effects.log('notice', node, `${node.name} is ${member === undefined ? 'down' : 'up'}`);
+      this.listener.log('notice', node, `${node.name} is ${member === undefined ? 'down' : 'up'}`);
     }
     if (this.cluster.nodes.every(({ isUp }) => isUp)) this.cluster.state.started = true;
     // While this partition was inquorate another may have been quorate, and may not have noticed its loss of quorum yet.
@@ -141,7 +141,7 @@ export class AmfModel {
     if (takeoverDelay <= waitedMs) return;
     node.state.lingers = true;
     if (extendsTakeoverDelay) node.state.lingersMs = takeoverDelay;
-    this.effects.timer(`lingers ${node.name}`, takeoverDelay - waitedMs);
+    this.listener.timer(`lingers ${node.name}`, takeoverDelay - waitedMs);
   }
 
   /** After a start of all nodes, the agents' advice arrives while the delay runs. */
@@ -193,8 +193,8 @@ export class AmfModel {
     if (!ok && !cancelled) noteError(component, cause);
     if (!ok && !cancelled && (!ineligible || component.configuration.agent?.trial?.spares))
       failTrialOf(component, cause);
-    if (!ok && !cancelled) noteFailedOrder(component, order, { isProbe: ineligible, unrecorded }, cause, this.effects);
-    if (cancelled && this.effects.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
+    if (!ok && !cancelled) noteFailedOrder(component, order, { isProbe: ineligible, unrecorded }, cause, this.listener);
+    if (cancelled && this.listener.rules.has('locksCancelStarts')) this.lifeCycle.cancelled(component);
     else if (ineligible && this.cluster.rules.has('eligibility')) this.lifeCycle.ineligible(component);
     else this.done(component, order, ok);
   }
@@ -229,7 +229,7 @@ export class AmfModel {
     const { state } = component;
     this.touch(component);
     state.owner = owner;
-    if (namedWork && this.effects.rules.has('namedWork')) state.namedFor = owner;
+    if (namedWork && this.listener.rules.has('namedWork')) state.namedFor = owner;
     if (proxy !== undefined) state.proxy = proxy;
     if (state.order?.kind === 'instantiate') this.lifeCycle.done(component, state.order, true);
   }
@@ -275,7 +275,7 @@ export class AmfModel {
       this.touch(component);
       delete state.owner;
       delete state.proxy;
-      if (component.isProxied) this.effects.log('notice', component.unit.node, `${component.name} has no proxy`);
+      if (component.isProxied) this.listener.log('notice', component.unit.node, `${component.name} has no proxy`);
       // An exit is expected while an order is pending.
       else if (state.order === undefined) this.error(component, 1, 'its process has exited');
     }
@@ -414,7 +414,7 @@ export class AmfModel {
   /** One round. Each phase covers all due applications before the next begins, so that every release allocates the same ids. */
   private *advance(due: readonly Application[]): Steps<Set<Application>> {
     const changed = new Set<Application>();
-    for (const application of due) if (finishUnfreeze(application, this.effects)) changed.add(application);
+    for (const application of due) if (finishUnfreeze(application, this.listener)) changed.add(application);
     const groups = due.flatMap((application) => application.groups);
     for (const { units, application } of groups) {
       for (const unit of units) if (this.recovery.repairUnit(unit)) changed.add(application);
@@ -468,7 +468,7 @@ export class AmfModel {
     const tolerance = instance.toleranceOf(missing);
     if (tolerance > 0 && instance.holders(HaState.ACTIVE).length > 0) {
       state.tolerates = true;
-      this.effects.timer(`tolerance ${instance.name}`, tolerance);
+      this.listener.timer(`tolerance ${instance.name}`, tolerance);
     } else state.unsponsored = true;
     return true;
   }
@@ -480,7 +480,7 @@ export class AmfModel {
     if (!this.plan.isMisplaced(group)) delete state.adjustsSoon;
     else if (!state.adjustsSoon) {
       state.adjustsSoon = true;
-      this.effects.timer(`adjust ${group.name}`, configuration.adjustProbation);
+      this.listener.timer(`adjust ${group.name}`, configuration.adjustProbation);
     }
   }
 }

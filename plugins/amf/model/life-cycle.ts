@@ -1,6 +1,6 @@
 import { HaState, Presence, nameOf } from '../states.js';
 import { awaitsDisplaced } from './apart.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Component, Duty, Unit } from './entities.js';
 import { proxyOf } from './proxies.js';
 import type { Order } from './records.js';
@@ -40,7 +40,7 @@ export function mayStart({ unit, isPreInstantiable }: Component): boolean {
 
 /** Instantiates and terminates components, including retries. */
 export class LifeCycle {
-  constructor(private readonly effects: Effects) {}
+  constructor(private readonly listener: ModelListener) {}
 
   /** Issues the next orders for an SU's components. Returns whether anything changed. */
   advance(unit: Unit): boolean {
@@ -99,7 +99,7 @@ export class LifeCycle {
     this.enter(component, INSTANTIATION_FAILED);
     unit.state.disabled = true;
     const advice = `see why in its output above, then: chorale amf repaired ${unit.name}`;
-    this.effects.log('warning', unit.node, `${name} cannot be probed, and its SU gets no work: ${advice}`);
+    this.listener.log('warning', unit.node, `${name} cannot be probed, and its SU gets no work: ${advice}`);
   }
 
   /** Resets a component whose node was lost. It is cleaned up when the node returns. */
@@ -131,7 +131,7 @@ export class LifeCycle {
       this.order(component, 'terminate');
       return true;
     }
-    const isLockedOut = !mayStart(component) && this.effects.rules.has('locksCancelStarts');
+    const isLockedOut = !mayStart(component) && this.listener.rules.has('locksCancelStarts');
     if (!isWanted || isLockedOut || unit.state.disabled || unit.isNodeDisabled) {
       if (state.presence === UNINSTANTIATED) return false;
       this.enter(component, UNINSTANTIATED);
@@ -150,7 +150,7 @@ export class LifeCycle {
     const { state } = component;
     const proxy = proxyOf(component);
     let isThere = isNeeded(component, duties) && proxy !== undefined;
-    if (!this.effects.rules.has('proxiedStarts')) {
+    if (!this.listener.rules.has('proxiedStarts')) {
       if (isThere && !component.isRunning) state.owner = proxy!.state.owner!;
     } else {
       // The component runs until its proxy has confirmed the removal of its CSIs.
@@ -201,7 +201,7 @@ export class LifeCycle {
       this.enter(component, TERMINATION_FAILED);
       unit.state.disabled = true;
       const advice = `kill its remaining processes by hand, then: chorale amf repaired ${unit.name}`;
-      this.effects.log(
+      this.listener.log(
         'error',
         unit.node,
         `${component.name} cannot be cleaned up: its SIs cannot fail over. ${advice}`,
@@ -217,13 +217,13 @@ export class LifeCycle {
     if (state.attempts < Math.max(1, attempts)) return;
     if (state.attempts < Math.max(1, attempts) + delayedAttempts) {
       state.waits = true;
-      this.effects.timer(`attempt ${component.name}`, attemptDelay);
+      this.listener.timer(`attempt ${component.name}`, attemptDelay);
       return;
     }
     this.enter(component, INSTANTIATION_FAILED);
     unit.state.disabled = true;
     const advice = `see why in its output above, then: chorale amf repaired ${unit.name}`;
-    this.effects.log('error', unit.node, `${component.name} did not start in ${state.attempts} attempts: ${advice}`);
+    this.listener.log('error', unit.node, `${component.name} did not start in ${state.attempts} attempts: ${advice}`);
     if (unit.node.configuration.rebootOnInstantiationFailure) unit.node.state.reboots = true;
   }
 
@@ -237,7 +237,7 @@ export class LifeCycle {
     delete state.fails;
     // A proxy registers such a component once, for all its starts.
     const staysRegistered = component.isStartedByWork || component.isProxiedByRegistration;
-    if (!staysRegistered || state.proxy === undefined || !this.effects.rules.has('proxiedStarts')) {
+    if (!staysRegistered || state.proxy === undefined || !this.listener.rules.has('proxiedStarts')) {
       delete state.owner;
       delete state.proxy;
     }
@@ -245,7 +245,7 @@ export class LifeCycle {
   }
 
   private order({ state }: Component, kind: Order['kind']): void {
-    const id = this.effects.nextId();
+    const id = this.listener.nextId();
     state.order = { id, kind };
     if (kind === 'instantiate') state.life = id;
   }
@@ -254,7 +254,7 @@ export class LifeCycle {
     const { state, unit, name } = component;
     if (state.presence === presence) return;
     state.presence = presence;
-    this.effects.log('info', unit.node, `${name} is ${nameOf(Presence, presence)}`);
+    this.listener.log('info', unit.node, `${name} is ${nameOf(Presence, presence)}`);
   }
 }
 

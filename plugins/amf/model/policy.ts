@@ -2,18 +2,18 @@ import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf } from 'ch
 import type { Failure } from 'chorale/sdk/internal';
 import { Presence } from '../states.js';
 import { keptApart } from './apart.js';
-import type { Effects } from './effects.js';
+import type { ModelListener } from './listener.js';
 import type { Cluster, Component, Group, Unit } from './entities.js';
 import { isFailed } from './life-cycle.js';
 import type { Order } from './records.js';
 import { isNeeded } from './work-state.js';
 
 /** Counts a failed check in an independent SG. Returns whether its work has to move. */
-export function hasFailedTooOften(component: Component, cause: string, effects: Effects): boolean {
+export function hasFailedTooOften(component: Component, cause: string, listener: ModelListener): boolean {
   const { unit } = component;
   // One fault can fail the checks of several components.
   if (unit.components.some((one) => one !== component && one.state.presence === Presence.RESTARTING)) return false;
-  return countFailure(unit.group.state, failureOf(component, cause, effects), successorOf(unit) !== undefined);
+  return countFailure(unit.group.state, failureOf(component, cause, listener), successorOf(unit) !== undefined);
 }
 
 /** Records a failed order, before the life cycle applies it. `isProbe`: the node has neither started nor found the component. */
@@ -22,16 +22,16 @@ export function noteFailedOrder(
   { kind }: Order,
   { isProbe, unrecorded }: Record<'isProbe' | 'unrecorded', boolean | undefined>,
   cause: string,
-  effects: Effects,
+  listener: ModelListener,
 ): void {
   const action = kind === 'instantiate' ? 'start' : isProbe ? 'probe' : 'stop';
-  effects.recordFailure?.(component, action === 'probe' ? 'cannot be probed' : `has failed to ${action}`, cause);
+  listener.recordFailure?.(component, action === 'probe' ? 'cannot be probed' : `has failed to ${action}`, cause);
   if (unrecorded) return;
   // The change is rolled back, and says nothing about the node.
   const trial = component.configuration.agent?.trial;
   if (trial !== undefined && (action === 'start' || trial.spares)) return;
-  if (action !== 'stop' && component.configuration.agent !== undefined && effects.rules.has('commonPolicy'))
-    noteInability(component.unit.group.state, failureOf(component, cause, effects), action);
+  if (action !== 'stop' && component.configuration.agent !== undefined && listener.rules.has('commonPolicy'))
+    noteInability(component.unit.group.state, failureOf(component, cause, listener), action);
 }
 
 /** Call it after the life cycle has applied an order that succeeded. */
@@ -88,6 +88,6 @@ function bestOf(units: readonly Unit[]): Unit[] {
   return choice.filter((_, at) => penalties[at] === least);
 }
 
-function failureOf({ unit }: Component, cause: string, effects: Effects): Failure {
-  return { node: unit.node.configuration.name, timeMs: effects.timeMs?.() ?? 0, cause };
+function failureOf({ unit }: Component, cause: string, listener: ModelListener): Failure {
+  return { node: unit.node.configuration.name, timeMs: listener.timeMs?.() ?? 0, cause };
 }

@@ -30,7 +30,7 @@ export class UnitCarriers {
       const target = leaves ? this.targetOf(unit) : undefined;
       if (target === undefined) continue;
       unit.group.state.swap = { active: target.name, standby: name };
-      this.replica.effects().explain?.(unit, `${deadLink} has no carrier on ${unit.node.configuration.name}`);
+      this.replica.listener().explain?.(unit, `${deadLink} has no carrier on ${unit.node.configuration.name}`);
     }
   }
 

@@ -4,7 +4,7 @@ import { LATER } from 'chorale/sdk/engine';
 import type { Condition, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Freeze, Reports } from '../messages.proto.js';
-import type { Effects } from '../model/effects.js';
+import type { ModelListener } from '../model/listener.js';
 import type { Application } from '../model/entities.js';
 import { freeze, unfreeze } from '../model/freeze.js';
 import { dropCommonPolicy } from '../model/policy.js';
@@ -23,7 +23,7 @@ export class Supervision {
   readonly history: ApplicationHistory;
   /** The time of the message that is being applied, in nanoseconds. Other changes are dated by this node's clock. */
   messageTime: bigint | undefined;
-  readonly effects: Pick<Effects, 'timeMs' | 'recordFailure' | 'explain'> = {
+  readonly listener: Pick<ModelListener, 'timeMs' | 'recordFailure' | 'explain'> = {
     timeMs: () => {
       const { timeMs } = this;
       this.ages.delivered(timeMs);

@@ -10,7 +10,7 @@ import type { CmanNode } from './node-table.js';
 import { count } from './quorum.js';
 import type { Count, CountingRules } from './quorum.js';
 
-export interface MembershipEffects {
+export interface MembershipListener {
   /** Sends to all nodes, or to one. */
   send(body: Uint8Array, target?: number): void;
   /** Reports to the quorum service. */
@@ -63,7 +63,7 @@ export class Membership {
     private configuration: CmanConfiguration,
     private readonly startedAt: bigint,
     private readonly log: Logger,
-    private readonly effects: MembershipEffects,
+    private readonly listener: MembershipListener,
   ) {
     this.nodes.configure(configuration.nodes);
     this.own = this.nodes.seen(ownId);
@@ -106,7 +106,7 @@ export class Membership {
     // Removals come first, so that nodes that fail in the same change stay among the expected votes.
     const lost = left.map((id) => this.nodes.seen(id));
     for (const node of [...lost.filter(isRemoved), ...lost.filter((one) => !isRemoved(one))]) this.gone(node);
-    if (left.length > 0) this.effects.stateChanged();
+    if (left.length > 0) this.listener.stateChanged();
   }
 
   /** This node's TRANSITION message. */
@@ -139,19 +139,19 @@ export class Membership {
       return this.log.log('error', `node ${sender} ${mismatch}: it is not a member; ${advice}`);
     }
     if (this.isAhead(node, transition)) return;
-    if (transition.configVersion > this.configuration.version) this.effects.isOutdated(transition.configVersion);
+    if (transition.configVersion > this.configuration.version) this.listener.isOutdated(transition.configVersion);
     node.isDirty = transition.isDirty;
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;
     if (node !== this.own && fencing.time > 0n && transition.fencedAt === 0n) {
-      this.effects.send(encodeFenceStatus(sender, false, fencing.time, fencing.agent), sender);
+      this.listener.send(encodeFenceStatus(sender, false, fencing.time, fencing.agent), sender);
     }
     node.votes = transition.votes;
     node.expectedVotes = transition.expectedVotes;
     this.own.expectedVotes = Math.max(this.own.expectedVotes, transition.expectedVotes);
     if (node.state === NodeState.DEAD || node.state === NodeState.LEAVING) {
       node.state = NodeState.MEMBER;
-      node.joinedUs = this.effects.nowUs();
+      node.joinedUs = this.listener.nowUs();
       node.incarnation = this.ringId.seq;
       node.leaveReason = LeaveReason.DOWN;
       node.hasBeenDown = false;
@@ -174,7 +174,7 @@ export class Membership {
   kill(node: CmanNode, reason: number): void {
     node.state = NodeState.LEAVING;
     node.leaveReason = LeaveReason.KILLED;
-    this.effects.send(encodeKill(node.id, reason), node.id);
+    this.listener.send(encodeKill(node.id, reason), node.id);
   }
 
   expectVotes(nodeId: number, votes: number): void {
@@ -278,7 +278,7 @@ export class Membership {
       return true;
     }
     if (isFirst || configVersion >= version) return false;
-    this.effects.end(`this node has version ${version} of the configuration: ${adviceFor(configVersion)}`);
+    this.listener.end(`this node has version ${version} of the configuration: ${adviceFor(configVersion)}`);
     return true;
   }
 
@@ -288,7 +288,7 @@ export class Membership {
     if (node === own) return false;
     const others = this.disallowed.filter((one) => one !== node);
     if (this.isFirst && transition.seesDisallowed && others.length === 0) {
-      this.effects.end(
+      this.listener.end(
         `node ${node.id} sees nodes that it has disallowed, and this node does not: restart the cluster`,
       );
       return true;
@@ -306,7 +306,7 @@ export class Membership {
 
   private gone(node: CmanNode): void {
     const { fencing, state } = node;
-    const since = this.effects.nowUs() / 1_000_000n - fencing.time;
+    const since = this.listener.nowUs() / 1_000_000n - fencing.time;
     const staysFenced = fencing.whileUp && since < FENCED_FOR_SECONDS;
     node.fencing = { ...fencing, isFenced: staysFenced };
     node.hasBeenDown = true;
@@ -380,8 +380,8 @@ export class Membership {
 
   private report(report: QuorumReport): void {
     this.reported = report;
-    this.effects.decide(report);
-    this.effects.stateChanged();
+    this.listener.decide(report);
+    this.listener.stateChanged();
   }
 }
 

@@ -4,7 +4,7 @@ import { nodesIn } from './state.js';
 import type { Caller, Flag, ManagerState, ServiceRecord, TaskKind } from './state.js';
 import type { ManagerRules } from '../rules.js';
 
-export interface Effects {
+export interface ModelListener {
   changed(record: ServiceRecord, severity: ManagerEvent['severity']): void;
   event(kind: ManagerEvent['kind'], severity: ManagerEvent['severity'], text: string): void;
   answer(caller: Caller, result: RequestResult): void;
@@ -21,7 +21,7 @@ export class Cluster {
 
   constructor(
     readonly state: ManagerState,
-    readonly effects: Effects,
+    readonly listener: ModelListener,
     /** All apply until the first synchronization. */
     readonly rules: ManagerRules = { has: () => true },
   ) {}
@@ -103,7 +103,7 @@ export class Cluster {
     if (reason !== record.reason) setReason(record, reason, severity === 'error' || severity === 'warning');
     Object.assign(record, { state, timeMs: this.timeMs });
     this.changes++;
-    this.effects.changed(record, severity ?? (state === 'starting' || state === 'stopping' ? 'info' : 'notice'));
+    this.listener.changed(record, severity ?? (state === 'starting' || state === 'stopping' ? 'info' : 'notice'));
   }
 
   answer(record: ServiceRecord, code: RequestResult['code'], text: string): void {
@@ -114,7 +114,7 @@ export class Cluster {
     const changesFlags = ['enable', 'disable', 'freeze', 'unfreeze'].includes(waiter.action);
     if (changesFlags && (code === 'success' || code === 'warning'))
       this.state.unsaved.push({ caller: waiter.caller, result, version: this.state.flagsVersion });
-    else this.effects.answer(waiter.caller, result);
+    else this.listener.answer(waiter.caller, result);
   }
 
   /** A member of an earlier release would neither follow nor update these fields. */
@@ -131,7 +131,7 @@ export class Cluster {
     const isLost = 2 * nodes.filter(({ hasDiskError }) => hasDiskError).length >= nodes.length;
     for (const { caller, result } of state.unsaved.filter(({ version }) => version <= saved)) {
       const text = `${result.text}, but a restart of all nodes may undo that: their state directories cannot be written`;
-      this.effects.answer(caller, isLost ? { ...result, code: 'warning', text } : result);
+      this.listener.answer(caller, isLost ? { ...result, code: 'warning', text } : result);
     }
     state.unsaved = state.unsaved.filter(({ version }) => version > saved);
   }

@@ -10,19 +10,20 @@ import { beginMigration, beginStop, idleStateOf } from './transitions.js';
 
 /** Begins an operator's request, or refuses it. */
 export function applyRequest(cluster: Cluster, caller: Caller, request: ManagerRequest): void {
-  const { state, effects } = cluster;
+  const { state, listener } = cluster;
   const { action, by = 'a program', nodeId = 0 } = request;
   if (action === 'lock' || action === 'unlock') {
     state.isLocked = action === 'lock';
-    effects.event('lock', 'notice', `Services were ${action}ed by ${by}`);
-    return effects.answer(caller, { code: 'success', text: `services are ${action}ed` });
+    listener.event('lock', 'notice', `Services were ${action}ed by ${by}`);
+    return listener.answer(caller, { code: 'success', text: `services are ${action}ed` });
   }
   const name = fullNameOf(request.service ?? '');
   const record = state.services[name];
-  if (record === undefined) return effects.answer(caller, { code: 'noService', text: `there is no ${name}` });
+  if (record === undefined) return listener.answer(caller, { code: 'noService', text: `there is no ${name}` });
   const handler = new ServiceRequest(cluster, record, { caller, action, from: record.owner }, nodeId, by);
   const refusal = handler[action]();
-  if (refusal !== undefined) effects.answer(caller, { ...refusal, ...(record.owner !== 0 && { owner: record.owner }) });
+  if (refusal !== undefined)
+    listener.answer(caller, { ...refusal, ...(record.owner !== 0 && { owner: record.owner }) });
 }
 
 type Refusal = Pick<RequestResult, 'code' | 'text'> | undefined;
@@ -140,7 +141,7 @@ class ServiceRequest {
     if (!isFrozen && record.owner === 0 && cluster.has(record, 'frozen')) record.needsProbe = true;
     cluster.setFlag(record, 'frozen', Number(isFrozen));
     const participle = isFrozen ? 'frozen' : 'unfrozen';
-    cluster.effects.changed({ ...record, reason: `it was ${participle} by ${this.by}` }, 'notice');
+    cluster.listener.changed({ ...record, reason: `it was ${participle} by ${this.by}` }, 'notice');
     cluster.answer({ ...record, waiter: this.waiter }, 'success', `${record.policy.name} is ${participle}`);
     return undefined;
   }

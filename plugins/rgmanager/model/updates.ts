@@ -57,7 +57,8 @@ function apply(cluster: Cluster, policy: Policy): void {
     if (record.policy.destroyOnDelete) release(record, record.policy.resources);
     else forget(cluster, record);
   }
-  if (state.hasServed) cluster.effects.event('configuration', 'notice', `Configuration ${policy.version} is in effect`);
+  if (state.hasServed)
+    cluster.listener.event('configuration', 'notice', `Configuration ${policy.version} is in effect`);
 }
 
 function change(cluster: Cluster, record: ServiceRecord, next: ServicePolicy): void {

@@ -16,15 +16,15 @@ describe('AMF: large configurations', function () {
     it(`are checked and replaced in linear time: ${what}`, () => {
       expectProportional(1200, (size) => {
         const [first, second] = [fileOf(size, '/bin/a'), fileOf(size, '/bin/b')];
-        const effects = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
+        const listener = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
         return () => {
           const state = new AmfState();
-          state.configure(readConfiguration(first, 'first'), effects);
+          state.configure(readConfiguration(first, 'first'), listener);
           state.model!.expired('start');
           state.model!.settle();
           state.next = readConfiguration(second, 'second');
           finishSteps(planOf(state.model!, state.next));
-          finishSteps(state.reconfigure(effects));
+          finishSteps(state.reconfigure(listener));
         };
       });
     });
@@ -41,10 +41,10 @@ describe('AMF: large configurations', function () {
   });
 
   it('are built in many steps, also within one application', () => {
-    const effects = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
+    const listener = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
     for (const what of ['groups', 'a chain of instances', 'a chain of work, each depending on the next two']) {
       const configuration = readConfiguration(LARGE_FILES[what]!(1200, '/bin/a'), 'amf');
-      expect([...new AmfState().prepare(configuration, effects)].length, what).to.be.above(10);
+      expect([...new AmfState().prepare(configuration, listener)].length, what).to.be.above(10);
     }
   });
 

@@ -5,7 +5,7 @@ import { abortable } from '../../../core/client/service-client.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { CmapEngine } from '../../../core/services/cmap/index.js';
-import { clusterMapPlugins, cmapOf } from '../../compat/cluster-map-plugins.js';
+import { clusterMapPlugins, cmapOf } from '../../cluster-map/cluster-map-plugins.js';
 import { ClusterRun, QUICK_RING } from './cluster-run.js';
 import type { ServiceRunResult } from './cluster-run.js';
 

@@ -5,8 +5,8 @@ import { Interpreter } from '../../../core/coordination/defined/interpreter.js';
 import { GroupKind, Job } from '../../../core/coordination/defined/jobs.proto.js';
 import { NO_TASK, SERVICE_THREADS } from '../../../core/coordination/defined/thread.js';
 import type { OpenThread, Thread, ThreadListener } from '../../../core/coordination/defined/thread.js';
-import { DEPLOYMENT_EFFECTS } from '../../../core/coordination/deployment/contract.js';
-import type { DeploymentEffects } from '../../../core/coordination/deployment/contract.js';
+import { DEPLOYMENT_ACTIONS } from '../../../core/coordination/deployment/contract.js';
+import type { DeploymentActions } from '../../../core/coordination/deployment/contract.js';
 import { DEFINITION } from '../../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { largeFrom } from '../../defined/large-state.js';
@@ -152,8 +152,8 @@ class StandbyRun extends ClusterRun {
     return {
       ...largeFrom(VALUE_BYTES),
       [SERVICE_THREADS]: (): OpenThread => (code, listener) => code.open(listener),
-      [DEPLOYMENT_EFFECTS]: (user): DeploymentEffects => ({
-        ...(this.deployer.capabilitiesOf(node)[DEPLOYMENT_EFFECTS]!(user) as DeploymentEffects),
+      [DEPLOYMENT_ACTIONS]: (user): DeploymentActions => ({
+        ...(this.deployer.capabilitiesOf(node)[DEPLOYMENT_ACTIONS]!(user) as DeploymentActions),
         codeOf: ({ hash }) => ({
           ...STORE[DEFINITION],
           fingerprint: hash,

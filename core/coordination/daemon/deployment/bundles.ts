@@ -1,4 +1,4 @@
-import type { Release } from '../../../protocol/deployment.js';
+import type { DeployedBundle } from '../../../protocol/deployment.js';
 import type { Outline, Thread, ThreadListener, ThreadedCode } from '../../defined/thread.js';
 import { firstImport, workerLimits } from '../threads/import.js';
 import { sharedIfWanted } from '../threads/shared-thread.js';
@@ -51,7 +51,7 @@ export class Bundles {
   }
 
   /** A thread starts only with its first job, so that a service which is idle on this node costs none. */
-  codeOf({ id, outline }: Release, chunks: readonly Uint8Array[]): ThreadedCode {
+  codeOf({ id, outline }: DeployedBundle, chunks: readonly Uint8Array[]): ThreadedCode {
     const code = outline as Outline;
     let module: ThreadedModule | undefined;
     const start = (listener: ThreadListener): Thread => {

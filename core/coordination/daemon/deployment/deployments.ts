@@ -12,7 +12,7 @@ import { syncDirectory } from '../../../platform/durable-file.js';
 import { remove } from '../../../platform/file-system.js';
 import { DEPLOYMENTS } from '../../../protocol/deployment.js';
 import type { DeploymentCommand } from '../../../protocol/deployment.js';
-import type { DeploymentEffects, DeploymentNode } from '../../deployment/contract.js';
+import type { DeploymentActions, DeploymentNode } from '../../deployment/contract.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import type { DeploymentEngine } from '../../deployment/engine.js';
 import { deploymentPlugin } from '../../deployment/plugin.js';
@@ -78,7 +78,7 @@ export class Deployments implements DeploymentNode {
     });
   }
 
-  effectsFor(user: CapabilityUser): DeploymentEffects {
+  effectsFor(user: CapabilityUser): DeploymentActions {
     const { daemon } = this;
     const { ports } = daemon.get(portsPart);
     /** A replay does no work, because the recording has the outcome. */

@@ -7,7 +7,7 @@ import { definePart } from '../../../daemon/parts/part.js';
 import type { Composition, Part, PartDefinition } from '../../../daemon/parts/part.js';
 import type { CapabilityUser } from '../../../host/capabilities.js';
 import { DEPLOYMENTS } from '../../../protocol/deployment.js';
-import { DEPLOYMENT_EFFECTS } from '../../deployment/contract.js';
+import { DEPLOYMENT_ACTIONS } from '../../deployment/contract.js';
 import type { Deployments } from './deployments.js';
 
 export interface DeploymentPart extends Part {
@@ -47,7 +47,7 @@ function partOf(daemon: Composition, mode: Deployments['mode']): DeploymentPart 
       });
   return {
     deployments,
-    capabilities: { [DEPLOYMENT_EFFECTS]: (user: CapabilityUser) => loaded!.effectsFor(user) },
+    capabilities: { [DEPLOYMENT_ACTIONS]: (user: CapabilityUser) => loaded!.effectsFor(user) },
     control: { deploy: async (request, caller) => (await deployments()).requests.answer(request, caller) },
     start: async () => {
       const { node, config } = daemon;

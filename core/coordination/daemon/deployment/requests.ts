@@ -8,7 +8,7 @@ import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
 import { membersLacking } from '../../../daemon/members-lacking.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
-import { CHUNK_BYTES, DEPLOYMENTS, MAX_BUNDLE_BYTES, describeRelease } from '../../../protocol/deployment.js';
+import { CHUNK_BYTES, DEPLOYMENTS, MAX_BUNDLE_BYTES, describeBundle } from '../../../protocol/deployment.js';
 import type { Change, ChangeResult, DeploymentReply, DeploymentRequest } from '../../../protocol/deployment.js';
 import { SERVICE_BY_NAME } from '../../../protocol/sessions.js';
 import type { Progress } from '../../deployment/coordinator.js';
@@ -95,7 +95,7 @@ export class Requests {
     const outcome = this.change(request, connection, caller.closed);
     outcome.then(
       ({ service, release }) =>
-        say(release ? `has deployed ${describeRelease(release)} of service ${service}` : `has removed ${subject}`),
+        say(release ? `has deployed ${describeBundle(release)} of service ${service}` : `has removed ${subject}`),
       (error: unknown) => say(`has failed to ${call}: ${messageOf(error)}`),
     );
     return outcome;

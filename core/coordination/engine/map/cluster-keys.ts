@@ -31,7 +31,7 @@ export interface DurableListener {
 
 /**
  * The `cluster.` keys in cmap's form, with their changes numbered. The numbers tell whether the durable map or the in-memory copy has
- * the later value of a key: see core/compat/README.md.
+ * the later value of a key: see core/cluster-map/README.md.
  */
 export class ClusterKeys implements CmapCounters {
   /** The number of the last change. */

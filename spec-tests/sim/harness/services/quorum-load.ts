@@ -60,14 +60,14 @@ function corePlugins(nodeId: number, nodeIds: readonly number[]): Plugin[] {
   map.setString('quorum.provider', 'corosync_votequorum');
   for (const [key, value] of WATCHED_KEYS) map.setString(key, value);
   const statistics = new StatisticsMap(stoppedClock, () => undefined);
-  const effects = {
+  const actions = {
     shutdown: () => undefined,
     reload: (progress: { finished(error: number): void }) => progress.finished(CsErrorCode.OK),
     reopenLogs: () => CsErrorCode.OK,
   };
   return [
     cmapPlugin({ map, statistics, entries: [], addressOf: String, shutdown: () => undefined }),
-    cfgPlugin(effects, { addressesOf: () => undefined, ownLinks: [], linksOf: () => undefined, unknownNode: 1 }),
+    cfgPlugin(actions, { addressesOf: () => undefined, ownLinks: [], linksOf: () => undefined, unknownNode: 1 }),
     quorumPlugin(true),
     votequorumPlugin(),
     loadPlugin(),

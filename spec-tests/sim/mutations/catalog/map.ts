@@ -2,7 +2,7 @@ import type { Mutation } from '../mutation.js';
 
 const CLUSTER_MAP = ['map: no acknowledged change is lost', 'map: each change is made once'];
 
-/** Bugs in the durable map, and in its bridge to the cluster map's copy (core/compat/README.md). */
+/** Bugs in the durable map, and in its bridge to the cluster map's copy (core/cluster-map/README.md). */
 export const mapMutations: readonly Mutation[] = [
   {
     id: 'map-ignores-a-condition',
@@ -34,7 +34,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'cluster-map-is-answered-from-memory',
     breaks: 'on upgraded nodes an acknowledged cmap write is on the disks of a majority',
-    file: 'core/compat/clustermap/bridge.ts',
+    file: 'core/cluster-map/engine/bridge.ts',
     find: "this.needsImport(key) ? 'wait' : 'durable'",
     replace: "this.isNewer(key) ? 'wait' : 'copy'",
     properties: CLUSTER_MAP,
@@ -43,7 +43,7 @@ export const mapMutations: readonly Mutation[] = [
   {
     id: 'cluster-map-shows-older-values-in-a-catch-up',
     breaks: 'a key never returns to a value from before its last export',
-    file: 'core/compat/clustermap/bridge.ts',
+    file: 'core/cluster-map/engine/bridge.ts',
     find: 'this.isNewer(key) && !this.early.has(key) ?',
     replace: 'this.isNewer(key) ?',
     properties: ['map: one order'],

@@ -32,7 +32,7 @@ export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'resumes-at-its-place',
     breaks: 'a satellite goes on behind its place, not at it',
-    file: 'core/relay/order-log.ts',
+    file: 'core/replication/order-log/order-log.ts',
     find: 'at < end && !isAfter(frames[at]!, place.frame)',
     replace: 'at < end && isAfter(place.frame, frames[at]!)',
     properties: ['T1 ', 'T2', 'T3'],

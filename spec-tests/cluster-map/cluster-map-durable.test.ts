@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { ClusterMapEngine } from '../../core/compat/clustermap/engine.js';
+import type { ClusterMapEngine } from '../../core/cluster-map/engine/engine.js';
 import { connect } from '../../core/coordination/client/index.js';
 import type { DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';

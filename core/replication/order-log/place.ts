@@ -1,4 +1,4 @@
-import type { RingId } from '../base/ring.js';
+import type { RingId } from '../../base/ring.js';
 
 /** A position in the ring's total order: just after all messages that end in a frame. It is the same on all members. */
 export interface Place {

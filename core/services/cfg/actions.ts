@@ -16,7 +16,7 @@ export interface NextKeys {
 }
 
 /** The daemon's actions that cfg triggers. */
-export interface CfgEffects {
+export interface CfgActions {
   /**
    * Stops the daemon. With exit code 0 it leaves gracefully. With 255, after another node killed it, it exits at once without a leave
    * message.

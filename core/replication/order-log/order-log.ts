@@ -1,6 +1,6 @@
-import { Fifo } from '../base/fifo.js';
-import type { RingId } from '../base/ring.js';
-import { sameRing } from '../base/ring.js';
+import { Fifo } from '../../base/fifo.js';
+import type { RingId } from '../../base/ring.js';
+import { sameRing } from '../../base/ring.js';
 import { isAfter } from './place.js';
 import type { Place } from './place.js';
 

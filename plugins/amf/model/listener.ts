@@ -3,7 +3,7 @@ import type { AmfNode, Component, Group, Unit } from './entities.js';
 import type { AmfRules } from '../rules.js';
 
 /** The model's dependencies. They behave the same on every node. */
-export interface Effects {
+export interface ModelListener {
   readonly rules: AmfRules;
   /** Whether the work of a lost node waits for its fencing. */
   usesFencing?(): boolean;

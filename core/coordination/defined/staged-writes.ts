@@ -10,7 +10,7 @@ import { TIMER_PREFIX } from './timers.js';
 const WRITE_TAG = 0x0a;
 
 /** Applies the writes of a migration to a copy of the keys as its pieces arrive, so that the last one has little left to do. */
-export class StagedEffects {
+export class StagedWrites {
   readonly state: DefinedState;
   readonly timers: Write[] = [];
   /** The encoded effects without the writes that are staged. */

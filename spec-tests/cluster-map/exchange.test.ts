@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { concat } from '../../core/base/bytes.js';
 import { MessageView } from '../../core/base/message-view.js';
-import { toMapUpdate } from '../../core/compat/clustermap/client-changes.js';
-import { Exchange, HELLO } from '../../core/compat/clustermap/exchange.js';
-import { SharedMap } from '../../core/compat/clustermap/shared-map.js';
+import { toMapUpdate } from '../../core/cluster-map/engine/client-changes.js';
+import { Exchange, HELLO } from '../../core/cluster-map/engine/exchange.js';
+import { SharedMap } from '../../core/cluster-map/engine/shared-map.js';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { stringValue } from '../../core/protocol/cmap.js';
 import { REQUEST_HEADER } from '../../core/protocol/packet.js';

@@ -1,7 +1,7 @@
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import type { ClusterConfig } from '../../config/model.js';
 import type { Plugin } from '../../host/plugin.js';
-import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../clustermap/index.js';
+import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../engine/index.js';
 import type { Composition } from '../../daemon/parts/part.js';
 
 /** Recordings of nodes from before the cluster map do not have the setting. */

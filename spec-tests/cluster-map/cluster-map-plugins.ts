@@ -3,7 +3,7 @@ import type { Logger } from '../../core/base/logger.js';
 import type { Plugin, PluginContext } from '../../core/host/plugin.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { cmapPlugin, Icmap, StatisticsMap } from '../../core/services/cmap/index.js';
-import { clusterMapPlugin } from '../../core/compat/clustermap/index.js';
+import { clusterMapPlugin } from '../../core/cluster-map/engine/index.js';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
