@@ -309,7 +309,7 @@ export default tseslint.config(
   { ignores: mayExitAtOnce, rules: { 'chorale/no-lost-output': 'error' } },
   {
     files: ['spec-tests/**'],
-    ignores: ['spec-tests/long/**', 'spec-tests/support/commands.ts'],
+    ignores: ['**/*.long.ts', 'spec-tests/long/**', 'spec-tests/support/commands.ts'],
     rules: {
       'no-restricted-imports': [
         'error',

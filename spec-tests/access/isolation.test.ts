@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runAccess } from '../sim/mutations/access-run.js';
+import { runAccess } from './access-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('an application that ignores the protocol', () => {

@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import type { Application } from './application.js';
 import { CALL_COUNT, callsOn, having } from './calls.js';

@@ -8,7 +8,7 @@ import { TokenFiles } from '../../core/coordination/daemon/http/token-files.js';
 import { hostWarnings } from '../../core/daemon/process/requirements.js';
 import { readTokens } from '../../core/monitoring/http/secrets.js';
 import { fakeHost } from '../config/host.js';
-import { BASE } from '../sim/mutations/containment-run.js';
+import { BASE } from '../host/containment-run.js';
 
 const HEX = '0f'.repeat(32);
 const BASE64 = Buffer.alloc(32, 7).toString('base64');

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { withLock } from '../long/build-cache.js';
+import { withLock } from '../support/build-cache.js';
 import { execFileSync } from '../support/commands.js';
 
 export const C_SOURCES = resolve(import.meta.dirname, '../../native/ais');

@@ -4,7 +4,7 @@ import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import type { PluginContext } from 'chorale/sdk';
 import ckpt from '../../plugins/ckpt/index.js';
 import evt, { EvtLibrary } from '../../plugins/evt/index.js';
-import { runFills, withHeap } from '../sim/mutations/fill-run.js';
+import { runFills, withHeap } from './fill-run.js';
 import { range } from '../support/effort.js';
 import { AisCluster } from './cluster.js';
 import { FILLERS, fill } from './fillers.js';

@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runAisQuorum } from '../sim/mutations/ais-quorum-run.js';
+import { runAisQuorum } from './ais-quorum-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('the SA Forum services with ais.require_quorum', () => {

@@ -22,7 +22,7 @@ import type { EvtCallbacks } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary, LockMode } from '../../plugins/lck/index.js';
 import type { LeaseTimes } from '../../plugins/lck/lease-times.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { A1, RWC, text } from './ckpt/cluster.js';
 import { outcomeName } from './cluster.js';
 import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';

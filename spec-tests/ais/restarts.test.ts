@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runRestarts } from '../sim/mutations/restart-run.js';
+import { runRestarts } from './restart-run.js';
 import { RUN_SEED } from '../support/effort.js';
 
 /** RESTART_SEED: run only this one; RESTART_SEEDS: so many. */

@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { COMBINATIONS, runStaleWriter } from '../sim/mutations/stale-writer-run.js';
+import { COMBINATIONS, runStaleWriter } from './stale-writer-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('old handles of the SA Forum services with ais.require_quorum', () => {

@@ -5,7 +5,7 @@ import type { MsgEngine } from '../../plugins/msg/engine.js';
 import msgPlugin from '../../plugins/msg/index.js';
 import { Operations } from '../../plugins/msg/operations.js';
 import { SINCE } from '../../plugins/msg/rules.js';
-import { runWraps } from '../sim/mutations/wrap-run.js';
+import { runWraps } from './wrap-run.js';
 import { seeds } from '../support/effort.js';
 import { AisCluster } from './cluster.js';
 import { MsgCluster } from './msg/cluster.js';

@@ -15,7 +15,7 @@ import { AmfMachine } from '../ais/amf/machine.js';
 import { CmanMachine } from '../cman/cluster.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from './quorum-device.js';
 import { QuorumDisk } from './quorum-disk.js';
 

@@ -2,7 +2,7 @@
 // @minutes 16
 // @parts 2
 import { expect } from 'chai';
-import { configurationOf, runAuthority } from '../sim/mutations/authority-run.js';
+import { configurationOf, runAuthority } from './authority-run.js';
 import { seeds } from '../support/effort.js';
 
 /** A stale log meets a later one, which few seeds bring about. */

@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { ConfdbClient } from '../../core/client/confdb/client.js';
-import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
+import { runClusterMap } from './cluster-map-run.js';
 import { seeds } from '../support/effort.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { CHORALE, CHORALED, TestCluster, run } from '../cli/processes.js';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { eventually } from '../support/wait.js';
 
 /** The last release that has only texts. */

@@ -9,8 +9,8 @@ import { Random } from '../../core/sim/random.js';
 import { outcome, programOf } from '../access/granted.js';
 import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
-import { ClusterRun, QUICK_RING } from '../sim/mutations/cluster-run.js';
-import type { ServiceRunResult } from '../sim/mutations/cluster-run.js';
+import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
 
 const ATOMIC = 'confdb: each increment gets a number of its own';
 const AGREES = 'confdb: the tree has the keys and values of cmap';

@@ -17,8 +17,8 @@ import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js
 import { Metadata } from '../../core/replication/durable/messages.proto.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { clientOf, idempotencyOf, setKey } from '../http/keyed-calls.js';
-import { runBudget } from '../sim/mutations/budget-run.js';
-import { runHeap } from '../sim/mutations/heap-run.js';
+import { runBudget } from './budget-run.js';
+import { runHeap } from './heap-run.js';
 import { seeds } from '../support/effort.js';
 
 const MIB = 2 ** 20;

@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 2
 import { expect } from 'chai';
-import { PROCEDURES, runDeadlines } from '../sim/mutations/deadline-run.js';
+import { PROCEDURES, runDeadlines } from './deadline-run.js';
 import { seeds } from '../support/effort.js';
 import { scenario } from './scenario.js';
 

@@ -2,7 +2,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { ManagedDaemons, counterSource } from '../deployment/managed-daemons.js';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { RELEASES } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 

@@ -7,7 +7,7 @@ import { LATER } from '../../core/replication/replicated-engine.js';
 import type { DetachCause, Part, PartHost, Session } from '../../core/replication/sessions/part.js';
 import { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 
 const TINY_LOG = { segmentBytes: 512, snapshotAfterBytes: 1024, retainedBytes: 256 };
 

@@ -5,7 +5,7 @@ import type { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { LockTable } from '../../core/coordination/engine/locks/lock-table.js';
 import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
-import { runLocks, runStreamLocks } from '../sim/mutations/lock-run.js';
+import { runLocks, runStreamLocks } from './lock-run.js';
 import { seeds } from '../support/effort.js';
 import { SatelliteProgram } from './satellite-program.js';
 import { aborted, failure, scenario } from './scenario.js';

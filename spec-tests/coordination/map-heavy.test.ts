@@ -4,8 +4,8 @@ import { expect } from 'chai';
 import type { CsError } from '../../core/base/errors.js';
 import type { MapEntry } from '../../core/coordination/client/index.js';
 import { cmapOf } from '../cluster-map/cluster-map-plugins.js';
-import { runClusterMap } from '../sim/mutations/cluster-map-run.js';
-import { runMap } from '../sim/mutations/map-run.js';
+import { runClusterMap } from '../cluster-map/cluster-map-run.js';
+import { runMap } from './map-run.js';
 import { seeds } from '../support/effort.js';
 import { failure, scenario } from './scenario.js';
 

@@ -7,7 +7,7 @@ import { JobRecord } from '../../core/coordination/protocol/queues.proto.js';
 import { Expiries } from '../../core/replication/expiries.js';
 import { JobTable } from '../../core/coordination/engine/queues/job-table.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
-import { OUTAGES, SUBJECTS, runPrograms } from '../sim/mutations/program-run.js';
+import { OUTAGES, SUBJECTS, runPrograms } from './program-run.js';
 import { seeds } from '../support/effort.js';
 import { ManualClock } from '../sync/nodes.js';
 import { BusyProgram } from './busy-program.js';

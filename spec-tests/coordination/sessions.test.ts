@@ -6,7 +6,7 @@ import type { ClusterError } from '../../core/protocol/cluster-error.js';
 import { RequestWriter, decodeEvent, local } from '../../core/protocol/operations.js';
 import { Nothing, Raw, Requests, change } from '../../core/protocol/sessions.js';
 import { RESULT_RETENTION_MS } from '../../core/replication/sessions/table.js';
-import { runSessions } from '../sim/mutations/session-run.js';
+import { runSessions } from './session-run.js';
 import { LONG, seeds } from '../support/effort.js';
 import { Ledger, LedgerCluster, textOf } from './ledger.js';
 

@@ -1,9 +1,9 @@
 // @simulation
 // @minutes 2
 import { expect } from 'chai';
-import { runDefined } from '../sim/mutations/defined-run.js';
-import { runExecutor } from '../sim/mutations/executor-run.js';
-import { runHandlers } from '../sim/mutations/handlers-run.js';
+import { runDefined } from './defined-run.js';
+import { runExecutor } from './executor-run.js';
+import { runHandlers } from './handlers-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a defined service under faults and a rolling upgrade', () => {

@@ -6,9 +6,9 @@ import type { Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { GroupKind, Job } from '../../core/coordination/defined/jobs.proto.js';
-import { runDefined } from '../sim/mutations/defined-run.js';
-import { runHandlers } from '../sim/mutations/handlers-run.js';
-import { STANDBY_HISTORIES, runStandby } from '../sim/mutations/standby-run.js';
+import { runDefined } from './defined-run.js';
+import { runHandlers } from './handlers-run.js';
+import { STANDBY_HISTORIES, runStandby } from './standby-run.js';
 import { range, seeds } from '../support/effort.js';
 import { largeFrom } from './large-state.js';
 

@@ -3,7 +3,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { TestCluster } from '../cli/processes.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 
 const SERVICE = `import { defineService } from 'chorale/sdk';

@@ -7,7 +7,7 @@ import type { Cluster } from 'chorale';
 import { defineService } from 'chorale/sdk';
 import { runWithFaults } from 'chorale/testing';
 import { Project } from '../install/project.js';
-import { runBundle } from '../sim/mutations/bundle-run.js';
+import { runBundle } from './bundle-run.js';
 import { seeds } from '../support/effort.js';
 import { counter } from './counter.js';
 

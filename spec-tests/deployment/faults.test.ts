@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { runDeployment } from '../sim/mutations/deployment-run.js';
+import { runDeployment } from './deployment-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('deployments under faults', () => {

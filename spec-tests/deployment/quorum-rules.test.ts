@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
-import { runReplica } from '../sim/mutations/replica-run.js';
+import { runReplica } from './replica-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('deployed services under each quorum rule', () => {

@@ -2,7 +2,7 @@
 import { cpSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { releasesFrom } from '../released/releases.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 

@@ -12,7 +12,7 @@ import type { Plugin } from '../../core/host/plugin.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import type { Change, ChangeResult } from '../../core/protocol/deployment.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 
 /** A simulated bundle is this as JSON. */
 export interface Source {

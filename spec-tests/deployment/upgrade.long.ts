@@ -1,7 +1,7 @@
 // @minutes 1
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { PREVIOUS_RELEASE, RELEASES } from '../released/releases.js';
 import { range } from '../support/effort.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';

@@ -11,7 +11,7 @@ import { LivenessConnections } from '../../core/net/failure-detector/liveness-co
 import { reservePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
 
-/** spec-tests/long/doctor.long.ts produces each finding on real hosts. */
+/** spec-tests/doctor/doctor.long.ts produces each finding on real hosts. */
 describe('chorale doctor', () => {
   it('finds the exact MTU of a path', async () => {
     const mtus = [161, 576, 1499, 1500, 8999, 9000];

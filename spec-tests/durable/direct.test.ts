@@ -2,9 +2,9 @@
 // @minutes 4
 import { expect } from 'chai';
 import { LeaderChoice, NO_LEADER } from '../../core/replication/durable/direct/leader-choice.js';
-import { runDirect } from '../sim/mutations/direct-run.js';
-import { LAYOUTS, runHops } from '../sim/mutations/durable-hops-run.js';
-import { runSoleWriter } from '../sim/mutations/sole-writer-run.js';
+import { runDirect } from './direct-run.js';
+import { LAYOUTS, runHops } from './durable-hops-run.js';
+import { runSoleWriter } from './sole-writer-run.js';
 import { LONG, seeds } from '../support/effort.js';
 
 describe('the direct path', () => {

@@ -9,7 +9,7 @@ import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { simulatedAddress, stoppedClock } from '../../core/sim/core-services.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { JOURNAL, Operations, journalPlugin } from './journal.js';
 import type { JournalEngine, JournalOptions, Line, Tip } from './journal.js';
 

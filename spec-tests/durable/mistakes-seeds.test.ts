@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 2
 import { expect } from 'chai';
-import { runMistakes } from '../sim/mutations/mistakes-run.js';
+import { runMistakes } from './mistakes-run.js';
 import { seeds } from '../support/effort.js';
 
 describe("a durable service under its author's mistakes", () => {

@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 8
 import { expect } from 'chai';
-import { runDurable } from '../sim/mutations/durable-run.js';
+import { runDurable } from './durable-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('durable replication under faults', () => {

@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
-import { FULL_LINES, runFullLine } from '../sim/mutations/full-line-run.js';
-import { runLossyNode } from '../sim/mutations/lossy-node-run.js';
+import { FULL_LINES, runFullLine } from './full-line-run.js';
+import { runLossyNode } from './lossy-node-run.js';
 
 describe('a member with a bad line', () => {
   for (const [at, { megabits, queueMs, writers, bytes }] of FULL_LINES.entries()) {

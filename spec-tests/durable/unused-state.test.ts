@@ -9,7 +9,7 @@ import { SnapshotUse } from '../../core/replication/durable/usage.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { defineService } from '../../core/sdk/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { COMBINATIONS, runUnlistedHolders } from '../sim/mutations/unlisted-holders-run.js';
+import { COMBINATIONS, runUnlistedHolders } from './unlisted-holders-run.js';
 import { JournalCluster } from './journal-cluster.js';
 
 /** Judges the records as those of a release that sets the flag after any stop, and stores no hash of the replies. */

@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runEffects } from '../sim/mutations/effects-run.js';
+import { runEffects } from './effects-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('effects under faults', () => {

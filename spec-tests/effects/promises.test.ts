@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { EFFECT_SCENARIOS, runEffectPromises } from '../sim/mutations/effect-promises-run.js';
+import { EFFECT_SCENARIOS, runEffectPromises } from './effect-promises-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('the effects of a deployed service', () => {

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Cluster } from 'chorale';
 import type { TestDaemon } from '../cli/processes.js';
 import { ManagedDaemons, counterSource } from '../deployment/managed-daemons.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { RELEASES } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 

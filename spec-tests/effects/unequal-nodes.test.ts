@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { EffectWorld } from '../sim/mutations/effect-world.js';
+import { EffectWorld } from './effect-world.js';
 
 async function play(scenario: (world: EffectWorld) => Promise<void>): Promise<void> {
   expect((await new EffectWorld(1, scenario).play('effects: all come to an end')).violations).to.deep.equal([]);

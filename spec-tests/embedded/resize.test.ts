@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runResize } from '../sim/mutations/resize-run.js';
+import { runResize } from './resize-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a simulated cluster that grows and shrinks by restarts', () => {

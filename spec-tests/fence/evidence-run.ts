@@ -1,7 +1,7 @@
 import type { ClusterElement } from 'chorale/sdk';
 import type { SimulatedCluster } from 'chorale/testing';
-import { ClusterRun, QUICK_RING } from '../sim/mutations/cluster-run.js';
-import type { ServiceRunResult } from '../sim/mutations/cluster-run.js';
+import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 import type { AgentRun, FenceClusterOptions } from './cluster.js';
 

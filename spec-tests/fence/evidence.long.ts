@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { hasStatus } from '../../plugins/fence/agents/metadata.js';
 import { installedAgents, readMetadata } from '../../plugins/fence/cli/metadata.js';
 import type { FenceEngine } from '../../plugins/fence/engine.js';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { HISTORIES, runEvidence } from './evidence-run.js';
 
 describe("fence: Debian's agents", () => {

@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { firstAnswerWarnings } from '../../plugins/fence/cli/first-answers.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 import { HISTORIES, runEvidence } from './evidence-run.js';
 

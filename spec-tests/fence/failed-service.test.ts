@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 
 describe('fence: a service that cannot do its job', () => {

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
 import type { Daemon } from '../interop/lab.js';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { writeAgent } from './daemons.js';

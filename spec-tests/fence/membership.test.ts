@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { definePlugin } from 'chorale/sdk';
 import type { LocalWork } from 'chorale/sdk/engine';
 import { warningsOf } from '../../plugins/fence/warnings.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 import type { FenceClusterOptions } from './cluster.js';
 

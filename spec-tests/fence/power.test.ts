@@ -7,7 +7,7 @@ import { failoverText } from '../../plugins/fence/cli/failover-text.js';
 import { warningsOf } from '../../plugins/fence/warnings.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, device, methods } from './cluster.js';
 
 const LEASES = { ...QUICK_RING, hostTimeoutMs: 500 };

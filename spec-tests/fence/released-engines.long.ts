@@ -3,7 +3,7 @@
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import type { FenceEngine } from '../../plugins/fence/engine.js';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { RELEASES } from '../released/releases.js';
 import { FenceCluster } from './cluster.js';
 

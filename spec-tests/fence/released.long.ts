@@ -1,6 +1,6 @@
 // @minutes 6
 import { expect } from 'chai';
-import { needsReleases, releasedDaemon } from '../long/releases.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { releasesFrom } from '../released/releases.js';
 import { NODES, PoweredCluster } from './powered-cluster.js';
 

@@ -1,9 +1,9 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
-import { runFenceRace } from '../sim/mutations/fence-race-run.js';
-import { runFence } from '../sim/mutations/fence-run.js';
-import { runWatchdog } from '../sim/mutations/watchdog-run.js';
+import { runFenceRace } from './fence-race-run.js';
+import { runFence } from './fence-run.js';
+import { runWatchdog } from './watchdog-run.js';
 import { seeds } from '../support/effort.js';
 import { runLoneStart } from './lone-start-run.js';
 

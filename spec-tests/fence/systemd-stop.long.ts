@@ -2,8 +2,8 @@
 // @needs root systemd-nspawn fence_apc telnet
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
-import { OUTSIDE_ADDRESS } from '../long/workloads/managers.js';
-import { Rack } from '../long/workloads/rack.js';
+import { OUTSIDE_ADDRESS } from '../workloads/rack/managers.js';
+import { Rack } from '../workloads/rack/rack.js';
 import { eventually } from '../support/wait.js';
 
 describe('fence: an executor under the shipped systemd unit', function () {

@@ -7,7 +7,7 @@ import cmanPlugin from '../../plugins/cman/index.js';
 import { CmanMachine } from '../cman/cluster.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster } from './cluster.js';
 import type { FenceClusterOptions } from './cluster.js';
 

@@ -1,7 +1,7 @@
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../authority/quorum-device.js';
 import { QuorumDisk } from '../authority/quorum-disk.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
-import type { ServiceRunResult } from '../sim/mutations/cluster-run.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
 import { ScriptedDevice } from './scripted-device.js';
 import { WatchdogCluster, deviceKeys } from './watchdog-cluster.js';
 

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { LocalPower } from '../../core/daemon/machine/local-power.js';
 import { warningsOf } from '../../plugins/fence/warnings.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster } from './cluster.js';
 
 const OPTIONS = { daemon: { watchdog_timeout: '5' }, fence: () => [], parameters: QUICK_RING };

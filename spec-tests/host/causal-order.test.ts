@@ -1,8 +1,8 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { EPISODES, runCausalEpisode } from '../sim/mutations/causal-episodes.js';
-import { runCausal } from '../sim/mutations/causal-run.js';
+import { EPISODES, runCausalEpisode } from './causal-episodes.js';
+import { runCausal } from './causal-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('the causal order across services', () => {

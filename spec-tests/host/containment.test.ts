@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { load } from '../config/host.js';
-import { BASE, CONTAINMENT } from '../sim/mutations/containment-run.js';
+import { BASE, CONTAINMENT } from './containment-run.js';
 
 describe("an application's fault", () => {
   for (const [promise, check] of Object.entries(CONTAINMENT)) it(promise, check);

@@ -16,7 +16,7 @@ import { EventReader, MAX_REPLY_BYTES, RequestWriter, decodeEvent } from '../../
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Expiries, MAX_ANNOUNCED } from '../../core/replication/expiries.js';
 import { RecordedCluster, replayed, stateOf } from '../recorder/recorded-cluster.js';
-import { runTurns } from '../sim/mutations/turns-run.js';
+import { runTurns } from './turns-run.js';
 import { seeds } from '../support/effort.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { slowTurns } from './slow-turns.js';

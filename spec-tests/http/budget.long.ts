@@ -2,7 +2,7 @@
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { RELEASES } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { ApiCluster, TICKETS } from './api-cluster.js';

@@ -12,7 +12,7 @@ import { ClusterError } from '../../core/protocol/sessions.js';
 import { BaseLayer } from '../../core/coordination/store/layer.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { runIdempotency } from '../sim/mutations/idempotency-run.js';
+import { runIdempotency } from './idempotency-run.js';
 import { seeds } from '../support/effort.js';
 import { TALLY, clientOf, count, idempotencyOf, setKey } from './keyed-calls.js';
 

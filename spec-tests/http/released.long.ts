@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect } from 'chorale';
 import { expect } from 'chai';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { commitOf, releasesFrom } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { ApiCluster, TICKETS } from './api-cluster.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { connect } from 'chorale';
 import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import { add, warningsAt, writeService } from './services.js';
 

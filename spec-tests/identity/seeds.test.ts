@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
-import { runNames } from '../sim/mutations/names-run.js';
-import { runPin } from '../sim/mutations/pin-run.js';
+import { runNames } from './names-run.js';
+import { runPin } from './pin-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('two services with one id', () => {

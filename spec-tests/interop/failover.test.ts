@@ -36,7 +36,7 @@ async function expectBestOfThree(what: string, promisedMs: number, run: (host: n
   expect(Math.max(...times), what).to.be.below(SLOWEST_MS);
 }
 
-/** A slice of long/failure-detection.long.ts, which has every case and Corosync beside it. */
+/** A slice of failure-detection.long.ts, which has every case and Corosync beside it. */
 describe('failure detection', function () {
   this.timeout(180_000);
   needsLab(this);

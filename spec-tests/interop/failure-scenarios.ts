@@ -11,7 +11,7 @@ import type { ClusterSettings } from './lab-configuration.js';
 import { WatchedCluster } from './watched-cluster.js';
 import type { Engine } from './watched-cluster.js';
 
-/** The faults that failover.test.ts and long/failure-detection.long.ts share, and what clients may see of them. */
+/** The faults that failover.test.ts and failure-detection.long.ts share, and what clients may see of them. */
 
 export type Settings = Partial<ClusterSettings>;
 

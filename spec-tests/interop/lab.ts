@@ -18,7 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
 import { hasEnded } from '../../core/platform/child-end.js';
-import { builtFrom, contentsOf } from '../long/build-cache.js';
+import { builtFrom, contentsOf } from '../support/build-cache.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { configurationText } from './lab-configuration.js';

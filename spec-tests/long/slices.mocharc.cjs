@@ -8,7 +8,12 @@ module.exports = {
   reporter: 'project',
   parallel: true,
   jobs: 2,
-  spec: ['spec-tests/long/package.long.ts', 'spec-tests/long/@(c-libraries|faults|satellites).long.ts'],
+  spec: [
+    'spec-tests/install/package.long.ts',
+    'spec-tests/ais/c-libraries.long.ts',
+    'spec-tests/faults/faults.long.ts',
+    'spec-tests/satellites/satellites.long.ts',
+  ],
   timeout: 300_000,
   'forbid-only': true,
   'forbid-pending': true,

@@ -10,7 +10,7 @@ import { monitoring } from '../../core/services/maintenance/monitoring.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 
 export const MOVE_MS = 500;
 

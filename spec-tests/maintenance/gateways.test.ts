@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { describeObstacles } from '../../core/host/departure.js';
 import { SimulatedRings } from '../sim/harness/rings.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 
 describe('the gateways of a ring', () => {
   it('may stop one at a time, and an only one at any time', async () => {

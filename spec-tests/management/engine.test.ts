@@ -4,7 +4,7 @@ import { JOIN_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../../core/management/engine/c
 import type { Send } from '../../core/management/engine/coordinator.js';
 import { Step } from '../../core/management/engine/messages.proto.js';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
-import { runManagement } from '../sim/mutations/management-run.js';
+import { runManagement } from './management-run.js';
 import { seeds } from '../support/effort.js';
 import { ManagedCluster, activeNode } from './managed-cluster.js';
 

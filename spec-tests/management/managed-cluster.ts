@@ -13,7 +13,7 @@ import { votequorumPlugin } from '../../core/services/votequorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Conditions, NetworkFault } from '../../core/sim/conditions.js';
 import { Random } from '../../core/sim/random.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 export const HOSTS = [1, 2, 3, 4, 5, 6];

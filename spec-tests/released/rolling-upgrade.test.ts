@@ -2,8 +2,8 @@
 // @busy
 // @needs root
 import { needsLab } from '../interop/lab.js';
-import { LoadedCluster } from '../long/durable/loaded-cluster.js';
-import { needsReleases } from '../long/releases.js';
+import { LoadedCluster } from '../durable/daemons/loaded-cluster.js';
+import { needsReleases } from './builds.js';
 import { PREVIOUS_RELEASE } from './releases.js';
 import { upgradeUnderLoad } from './rolling-upgrade.js';
 

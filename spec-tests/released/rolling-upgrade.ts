@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { LoadedCluster } from '../long/durable/loaded-cluster.js';
-import { now } from '../long/faults/writing.js';
-import { releasedDaemon } from '../long/releases.js';
+import type { LoadedCluster } from '../durable/daemons/loaded-cluster.js';
+import { now } from '../faults/writing.js';
+import { releasedDaemon } from './builds.js';
 import type { Release } from './releases.js';
 
 /** Upgrades the nodes in this order, under programs with the release's library and with today's, and checks all that they saw. */

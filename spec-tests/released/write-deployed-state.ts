@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { connect } from 'chorale';
 import { run } from '../cli/processes.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from './builds.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import { DEADLINE_MS, deploymentNode, effectIdsIn, sendKeyedChanges } from './deployed-state.js';

@@ -1,7 +1,7 @@
 // Records the state directories of a release's daemons: npx tsx spec-tests/released/write-node-state.ts COMMIT
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from './builds.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import { KEYS, connectCmap, ringNumber, trackingCluster } from './node-state.js';

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { connect } from 'chorale';
 import { transformSync } from 'esbuild';
 import { TestCluster, run } from '../cli/processes.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from './builds.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import sample from './sample-service.js';

@@ -15,7 +15,7 @@ import { votequorumPlugins } from '../durable/journal-cluster.js';
 import type { QuorumKeys } from '../durable/journal-cluster.js';
 import { ExitMarks } from '../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { verifiedAgents } from './verified-agents.js';
 
 type Attributes = Readonly<Record<string, string>>;

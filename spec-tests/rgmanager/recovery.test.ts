@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runServiceRecovery } from '../sim/mutations/service-recovery-run.js';
+import { runServiceRecovery } from './service-recovery-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('rgmanager: a service that starts nowhere or fails to stop', function () {

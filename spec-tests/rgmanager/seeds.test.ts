@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
-import { runManager } from '../sim/mutations/rgmanager-run.js';
+import { runManager } from './rgmanager-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('rgmanager: whole clusters under faults', () => {

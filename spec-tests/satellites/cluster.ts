@@ -20,7 +20,7 @@ import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import type { VirtualStreams } from '../../core/sim/virtual-streams.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
 import { EngineConnection } from '../support/engine-connection.js';
-import { QUICK_RING } from '../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../sim/cluster-run.js';
 import { MASTER, PORT, hostOf } from './world.js';
 
 /** What follows from the token timeout of QUICK_RING. */

@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { FORWARDING, runForwarding } from '../sim/mutations/forwarding-run.js';
+import { FORWARDING, runForwarding } from './forwarding-run.js';
 import { seeds } from '../support/effort.js';
 
 describe("users' plugins on satellites", () => {

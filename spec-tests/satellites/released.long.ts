@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { connect } from 'chorale';
 import type { TestCluster } from '../cli/processes.js';
 import { SATELLITE, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import { addTag, parentsWithPlugins } from './plugin-daemons.js';
 

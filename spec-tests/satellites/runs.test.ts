@@ -1,9 +1,9 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
-import { runGroups } from '../sim/mutations/group-run.js';
-import { runSatellites } from '../sim/mutations/satellite-run.js';
-import { runSlowSatellite } from '../sim/mutations/slow-satellite-run.js';
+import { runGroups } from './group-run.js';
+import { runSatellites } from './satellite-run.js';
+import { runSlowSatellite } from './slow-satellite-run.js';
 import { seeds, times } from '../support/effort.js';
 
 /** Of seeds that once showed a mistake: a merge of sides of which one had given a satellite up, and a node that had forgotten. */

@@ -4,7 +4,7 @@ import type { ClientChannel, ClientGate } from '../../core/host/client-transport
 import type { Client } from '../../core/host/service-engine.js';
 import { TunnelEnds } from '../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../core/satellites/engine/tunnel.js';
-import { runFullLink } from '../sim/mutations/full-link-run.js';
+import { runFullLink } from './full-link-run.js';
 import { seeds } from '../support/effort.js';
 
 const LINK = { nodeId: 1001, run: 1, link: 1 };

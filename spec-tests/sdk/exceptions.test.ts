@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { EXCEPTIONS, runExceptions } from '../sim/mutations/exceptions-run.js';
+import { EXCEPTIONS, runExceptions } from './exceptions-run.js';
 import { seeds } from '../support/effort.js';
 
 describe("exceptions in a user's ReplicatedEngine", () => {

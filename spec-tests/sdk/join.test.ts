@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runJoin } from '../sim/mutations/join-run.js';
+import { runJoin } from './join-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a join of a service with a large state', () => {

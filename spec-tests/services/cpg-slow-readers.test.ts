@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 6
 import { expect } from 'chai';
-import { EPISODES, runReaders } from '../sim/mutations/readers-run.js';
+import { EPISODES, runReaders } from './readers-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('a flooded group with slow readers (docs/operating/slow-readers.md)', function () {

@@ -2,8 +2,8 @@
 // @minutes 5
 import { expect } from 'chai';
 import { seeds } from '../support/effort.js';
-import { DIAGNOSIS_EPISODES, runDiagnosis } from './mutations/diagnosis-run.js';
-import { FLAPPING_EPISODES, runFlapping } from './mutations/flapping-run.js';
+import { DIAGNOSIS_EPISODES, runDiagnosis } from './diagnosis-run.js';
+import { FLAPPING_EPISODES, runFlapping } from './flapping-run.js';
 
 for (const [title, episodes, run] of [
   ['a flapping node', FLAPPING_EPISODES, runFlapping],

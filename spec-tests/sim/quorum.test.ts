@@ -8,7 +8,7 @@ import type { Episode, PlannedNode } from './harness/plan.js';
 import { runPlan } from './harness/run.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import { followedQuorum } from './mutations/changes.js';
-import { QUICK_RING } from './mutations/cluster-run.js';
+import { QUICK_RING } from './cluster-run.js';
 import { Story } from './story.js';
 
 const PARAMETERS = { ...QUICK_RING, failRecvConst: 50 };

@@ -7,7 +7,7 @@ import { AddJob } from '../../core/coordination/protocol/queues.proto.js';
 import { FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { failure } from '../coordination/scenario.js';
-import { runFullDisk } from '../sim/mutations/full-disk-run.js';
+import { runFullDisk } from './full-disk-run.js';
 import { seeds } from '../support/effort.js';
 
 const MIB = 1024 * 1024;

@@ -5,7 +5,7 @@ import { connect } from 'chorale';
 import { streamPath } from '../../core/protocol/stream.js';
 import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
-import { releasedDaemon } from '../long/releases.js';
+import { releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import { expectOneHolderAfterCut } from './proxy.js';
 

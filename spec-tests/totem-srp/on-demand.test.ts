@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import type { RingState } from '../../core/totem/srp/ring-state.js';
 import { TokenRetransmit } from '../../core/totem/srp/token-retransmit.js';
-import { runToken, TOKEN_EPISODES } from '../sim/mutations/token-run.js';
+import { runToken, TOKEN_EPISODES } from './token-run.js';
 import { Rings } from './rings.js';
 
 describe('the token on demand', () => {

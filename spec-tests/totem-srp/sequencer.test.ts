@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runSequencer, SEQUENCER_EPISODES } from '../sim/mutations/sequencer-run.js';
+import { runSequencer, SEQUENCER_EPISODES } from './sequencer-run.js';
 import { seeds } from '../support/effort.js';
 
 describe('the sequencer', () => {

@@ -52,11 +52,11 @@ export const SUBJECTS: Readonly<Record<string, string>> = {
   'core/services/votequorum': 'quorum qdevice authority',
   'core/sim': 'sim whole run-with-faults examples',
   'core/state': 'identity storage used-host',
-  'core/supervision': 'amf rgmanager agent-runner processes process-tracking',
+  'core/supervision': 'amf rgmanager workloads agent-runner processes process-tracking',
   'core/sync': 'sync services sim',
   'core/totem': 'totem sim mixed-ring chorale-ring failover',
 
-  'plugins/amf': 'amf',
+  'plugins/amf': 'amf workloads',
   'plugins/ckpt': 'ckpt',
   'plugins/clm': 'clm',
   'plugins/cman': 'cman qdisk ccs',
@@ -64,7 +64,7 @@ export const SUBJECTS: Readonly<Record<string, string>> = {
   'plugins/fence': 'fence fencing watchdog',
   'plugins/lck': 'lck',
   'plugins/msg': 'msg',
-  'plugins/rgmanager': 'rgmanager',
+  'plugins/rgmanager': 'rgmanager workloads',
   'plugins/tmr': 'tmr',
 };
 

@@ -3,7 +3,7 @@ import { StepGenerator, step } from '../fence/search/generator.js';
 import { PRODUCT_ACTIONS, type Setting, type Step, formatHistory } from '../fence/search/history.js';
 import { type Outcome, play } from '../fence/search/play.js';
 import type { Log } from '../fence/search/world.js';
-import type { ServiceRunResult } from '../sim/mutations/cluster-run.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
 import type { WholeWorld } from './world.js';
 
 /** An odd seed has the file of `chorale init`, and an even one a cluster.conf. */

@@ -7,7 +7,7 @@ import { Host } from '../fence/search/host.js';
 import { Property as Fencing } from '../fence/search/properties.js';
 import { QuickCluster } from '../fence/search/quick-cluster.js';
 import { type Log, World } from '../fence/search/world.js';
-import { unequalDistances } from '../sim/mutations/cluster-run.js';
+import { unequalDistances } from '../sim/cluster-run.js';
 import { Clients } from './clients.js';
 import { fileOf } from './configuration.js';
 import { CmanOperator, ManagedOperator, type Operator, SECOND } from './operator.js';

@@ -8,8 +8,8 @@ import { Operations } from '../../../plugins/amf/operations.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../../authority/quorum-device.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
-import { ClusterRun } from '../../sim/mutations/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
+import { ClusterRun } from '../../sim/cluster-run.js';
+import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import { range } from '../../support/effort.js';
 import { FencedAgents } from './fenced-agents.js';
 

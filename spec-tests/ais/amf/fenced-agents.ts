@@ -4,7 +4,7 @@ import { FenceCluster } from '../../fence/cluster.js';
 import type { FenceClusterOptions } from '../../fence/cluster.js';
 import { ExitMarks } from '../../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 import { AgentMachine } from './agent-machine.js';
 
 const STEP_MS = 50;

@@ -6,7 +6,7 @@ import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { HaState } from '../../../plugins/amf/index.js';
 import type { AdminOperation, AmfTree } from '../../../plugins/amf/index.js';
 import { nameOf } from '../../../plugins/amf/states.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';
 import { quorumPlugins } from '../quorum-plugins.js';

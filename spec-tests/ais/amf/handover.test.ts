@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { AdminOperation } from '../../../plugins/amf/index.js';
-import { runHandover } from '../../sim/mutations/handover-run.js';
+import { runHandover } from './handover-run.js';
 import { seeds } from '../../support/effort.js';
 import { AWARE, HandoverCluster, LOCAL, NODES, layered } from './handover-cluster.js';
 

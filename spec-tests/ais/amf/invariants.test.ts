@@ -2,7 +2,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import { runApplications } from '../../sim/mutations/application-run.js';
+import { runApplications } from './application-run.js';
 import { seeds } from '../../support/effort.js';
 import { AmfCluster } from './cluster.js';
 

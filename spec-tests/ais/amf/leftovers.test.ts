@@ -5,7 +5,7 @@ import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
 import { conditionsOf } from '../../../plugins/amf/warnings.js';
 import type { FaultyRecords } from '../../sim/harness/faulty-records.js';
-import { runAgents } from '../../sim/mutations/agent-run.js';
+import { runAgents } from './agent-run.js';
 import { seeds } from '../../support/effort.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';

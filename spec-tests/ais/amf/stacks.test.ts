@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import amfPlugin from '../../../plugins/amf/index.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
-import { STACK_EPISODES, runStacks, stackFile } from '../../sim/mutations/stack-run.js';
+import { STACK_EPISODES, runStacks, stackFile } from './stack-run.js';
 import { seeds } from '../../support/effort.js';
 import { olderPlugin } from '../older.js';
 import { FencedAgents } from './fenced-agents.js';

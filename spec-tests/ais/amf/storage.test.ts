@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runAmfStore } from '../../sim/mutations/amf-store-run.js';
+import { runAmfStore } from './amf-store-run.js';
 import { LONG, RUN_SEED, range } from '../../support/effort.js';
 
 describe('AMF: the stored configuration and locks', function () {

@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { TRIAL_EPISODES, runTrials } from '../../sim/mutations/trial-run.js';
+import { TRIAL_EPISODES, runTrials } from './trial-run.js';
 import { seeds } from '../../support/effort.js';
 
 describe('AMF: the first start of a definition', function () {

@@ -10,7 +10,7 @@ import type { Files, PluginContext } from '../../../core/sdk/engine/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 import { quorumPlugins } from '../quorum-plugins.js';
 import { AgentMachine } from './agent-machine.js';
 

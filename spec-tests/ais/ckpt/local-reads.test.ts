@@ -4,7 +4,7 @@ import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import ckptPlugin from '../../../plugins/ckpt/index.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
 import { SINCE } from '../../../plugins/ckpt/rules.js';
-import { runCheckpoints } from '../../sim/mutations/ckpt-run.js';
+import { runCheckpoints } from './ckpt-run.js';
 import { LONG, RUN_SEED, range } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';

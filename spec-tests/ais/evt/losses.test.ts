@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { runEvents } from '../../sim/mutations/event-run.js';
+import { runEvents } from './event-run.js';
 import { seeds } from '../../support/effort.js';
 
 const SEEDS = seeds(48);

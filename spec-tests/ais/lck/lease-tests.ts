@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
-import { EPISODES, runLckLease } from '../../sim/mutations/lck-lease-run.js';
+import { EPISODES, runLckLease } from './lck-lease-run.js';
 import { libraries } from '../libraries.js';
 import { CREATE, EX, LckCluster } from './cluster.js';
 

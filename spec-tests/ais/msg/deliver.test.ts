@@ -8,7 +8,7 @@ import { SINCE } from '../../../plugins/msg/rules.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { MsgCluster, ms, text, textOf } from './cluster.js';
 import { olderPlugin } from '../older.js';
-import { runMsgReaders } from '../../sim/mutations/msg-reader-run.js';
+import { runMsgReaders } from './msg-reader-run.js';
 import { RUN_SEED, seeds } from '../../support/effort.js';
 
 /** Before nodes had messages taken for their clients: generation and operations. */

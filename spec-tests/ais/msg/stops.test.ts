@@ -4,7 +4,7 @@ import { SA_TIME_END } from 'chorale/sdk';
 import msgPlugin, { MsgLibrary } from '../../../plugins/msg/index.js';
 import { Operations } from '../../../plugins/msg/operations.js';
 import { SINCE } from '../../../plugins/msg/rules.js';
-import { ENDINGS, PLANNED, runMsgStops } from '../../sim/mutations/msg-stop-run.js';
+import { ENDINGS, PLANNED, runMsgStops } from './msg-stop-run.js';
 import { range, seeds } from '../../support/effort.js';
 import { outcomeName } from '../cluster.js';
 import { olderPlugin } from '../older.js';

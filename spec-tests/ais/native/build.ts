@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { withLock } from '../../long/build-cache.js';
+import { withLock } from '../../support/build-cache.js';
 import { execFileSync } from '../../support/commands.js';
 import { C_SOURCES, SANITIZERS, buildFolder, makeLibraries } from '../c-build.js';
 import type { Family } from '../c-build.js';

@@ -1,6 +1,6 @@
 // @slow
 import { expect } from 'chai';
-import { runStaleWriter } from '../../sim/mutations/stale-writer-run.js';
+import { runStaleWriter } from '../stale-writer-run.js';
 import { commonRows } from '../common-rows.js';
 import { SERVICES } from '../common-services.js';
 import { NOT_APPLICABLE_IN_C } from '../not-applicable.js';

@@ -3,7 +3,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import type { RingParameters } from '../../../core/totem/srp/parameters.js';
 import { DEVICE_TIMEOUT_MS } from '../../authority/quorum-device.js';
 import type { QuorumKeys } from '../../durable/journal-cluster.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 import { nodesOf } from './history.js';
 import type { Setting } from './history.js';
 

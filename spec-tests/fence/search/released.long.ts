@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { needsReleases } from '../../long/releases.js';
+import { needsReleases } from '../../released/builds.js';
 import { settingOf } from './generator.js';
 import { formatHistory, formatSetting, onRelease, parseHistory } from './history.js';
 import { exploreRelease, replay } from './play.js';

@@ -2,7 +2,7 @@
 // @minutes 70
 // @parts 6
 import { expect } from 'chai';
-import { needsReleases } from '../../long/releases.js';
+import { needsReleases } from '../../released/builds.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 import { MIXED_RELEASES, settingOf } from './generator.js';
 import { formatHistory } from './history.js';

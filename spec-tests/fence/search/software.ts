@@ -5,7 +5,7 @@ import type * as Source from '../../../plugins/rgmanager/configuration/source.js
 import type * as Engine from '../../../plugins/rgmanager/engine.js';
 import type * as Runner from '../../../plugins/rgmanager/node/runner.js';
 import type { ResourceAgents } from '../../../plugins/rgmanager/node/types.js';
-import { releasedDaemon } from '../../long/releases.js';
+import { releasedDaemon } from '../../released/builds.js';
 
 /** The plugins of this checkout or of a release. Both run on this checkout's core. */
 export interface Software {

@@ -1,4 +1,4 @@
-import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
+import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import { Property } from './properties.js';
 import { RULES } from './rules.js';
 import { runCell } from './run.js';

@@ -64,7 +64,7 @@ export const TODAY = await importRelease(new URL('../../../', import.meta.url), 
 
 /** Only its network, clock and disk are today's. */
 export async function builtRelease(commit: string): Promise<Release> {
-  const { releasedDaemon } = await import('../../long/releases.js');
+  const { releasedDaemon } = await import('../../released/builds.js');
   const { version } = RELEASES.find((each) => each.commit === commit)!;
   return importRelease(new URL('../../', pathToFileURL(releasedDaemon(commit))), version);
 }

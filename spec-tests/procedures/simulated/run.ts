@@ -1,6 +1,6 @@
 import { messageOf } from '../../../core/base/errors.js';
 import { Random } from '../../../core/sim/random.js';
-import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
+import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import type { Procedure } from '../procedures.js';
 import { ProcedureCluster } from './cluster.js';
 import type { Setting } from './cluster.js';

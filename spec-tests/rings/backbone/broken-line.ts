@@ -1,4 +1,4 @@
-import type { ServiceRunResult } from '../../sim/mutations/cluster-run.js';
+import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import { Wan } from './wan.js';
 
 const STALLED = 'wide messages have not moved';

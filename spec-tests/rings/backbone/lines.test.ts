@@ -4,7 +4,7 @@ import { BrokenLines } from '../../../core/rings/backbone/broken-lines.js';
 import { BacklogPool } from '../../../core/host/queues/client-backlog.js';
 import { PacedMember } from '../../sim/harness/paced-member.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
-import { OVERLOADS } from '../../sim/mutations/lines-run.js';
+import { OVERLOADS } from './lines-run.js';
 import { LONG } from '../../support/effort.js';
 import { runBrokenLine } from './broken-line.js';
 import { runOverload, violationsOf } from './overload.js';

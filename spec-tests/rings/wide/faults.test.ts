@@ -1,14 +1,8 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import {
-  runBriefSplit,
-  runBusyRings,
-  runGatewayPairs,
-  runLateGateway,
-  runRings,
-} from '../../sim/mutations/rings-scenarios.js';
-import { runWideList } from '../../sim/mutations/wide-list-run.js';
+import { runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './rings-scenarios.js';
+import { runWideList } from './wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
 describe('wide groups under random faults', function () {

@@ -10,7 +10,7 @@ import { SimulatedRings } from '../../sim/harness/rings.js';
 import type { SimulatedRingsOptions } from '../../sim/harness/rings.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 import { checkWideGroups } from './checker.js';
 import { Member } from './member.js';
 

@@ -15,7 +15,7 @@ import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { VirtualStreams } from '../../../core/sim/virtual-streams.js';
 import { Satellites, TIMES } from '../../satellites/cluster.js';
 import { PORT, hostOf } from '../../satellites/world.js';
-import { QUICK_RING } from '../../sim/mutations/cluster-run.js';
+import { QUICK_RING } from '../../sim/cluster-run.js';
 
 /** Ring `a` takes satellites. */
 class RingsWithSatellites extends Satellites {

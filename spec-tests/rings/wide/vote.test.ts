@@ -1,6 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { VotingRing } from '../../sim/mutations/ring-vote-run.js';
+import { VotingRing } from './ring-vote-run.js';
 
 describe("a ring's vote", function () {
   this.timeout(60_000);

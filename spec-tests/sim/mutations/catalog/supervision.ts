@@ -1,6 +1,6 @@
 import { mutationsOf } from '../mutation.js';
 import type { Mutation } from '../mutation.js';
-import { RULES } from '../supervision-rules.js';
+import { RULES } from '../../../workloads/supervision-rules.js';
 
 const ofAmf = mutationsOf('stack', 'plugins/amf', 'stacks');
 const ofCore = mutationsOf('supervision', 'core/supervision', 'stacks');

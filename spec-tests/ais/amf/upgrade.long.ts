@@ -1,0 +1,130 @@
+// @minutes 6
+// @needs root /usr/sbin/corosync /usr/lib/ocf/resource.d/heartbeat/Dummy
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { expect } from 'chai';
+import { CHORALE, run } from '../../cli/processes.js';
+import { Lab, needsLab } from '../../interop/lab.js';
+import type { Daemon } from '../../interop/lab.js';
+import { commitOf, upgradeSources } from '../../released/releases.js';
+import { eventually } from '../../support/wait.js';
+import { needsReleases, releasedDaemon } from '../../released/builds.js';
+
+const RELEASE = commitOf('0.4.0');
+const SOURCES = upgradeSources('0.4.0');
+const DUMMY = 'ocf:heartbeat:Dummy';
+const NOT_STORED = 'the change is not stored';
+
+describe("AMF's stored configuration beside other engines", function () {
+  this.timeout(600_000);
+  needsLab(this);
+  needsReleases(...SOURCES.map(({ commit }) => commit));
+  let lab: Lab;
+
+  const amf = (daemon: Daemon, ...words: string[]) =>
+    run(CHORALE, ['amf', ...words], { CHORALE_SOCKET: daemon.socket });
+  /** Returns the warnings. */
+  async function change(daemon: Daemon, ...words: string[]): Promise<string> {
+    const { code, stdout, stderr } = await amf(daemon, ...words);
+    expect(code, stdout + stderr).to.equal(0);
+    return stderr;
+  }
+  function fileOf(name: string, ...applications: string[]): string {
+    const entries = applications.map((one) => {
+      const components = { dummy: { agent: DUMMY, parameters: { state: lab.file(one) }, commandTimeout: 10_000 } };
+      return [one, { nodes: ['n1', 'n2'], components }];
+    });
+    writeFileSync(lab.file(name), JSON.stringify({ startupTimeout: 2000, applications: Object.fromEntries(entries) }));
+    return lab.file(name);
+  }
+  const runs = (...names: string[]) =>
+    eventually(`only ${names.join(' and ')} to run`, () =>
+      ['shop', 'blog', 'wiki'].every((name) => existsSync(lab.file(name)) === names.includes(name)),
+    );
+  async function cutPower(daemons: readonly Daemon[]): Promise<void> {
+    await Promise.all(daemons.map((daemon) => daemon.kill()));
+    for (const name of ['shop', 'blog', 'wiki']) rmSync(lab.file(name), { force: true });
+    for (const daemon of daemons) daemon.start();
+    await lab.oneRing();
+  }
+
+  beforeEach(() => {
+    lab = new Lab({ nodes: 3, transport: 'udpu', token: 5000, services: ['chorale/amf'], clientsOutside: true });
+    fileOf('amf.json', 'shop');
+  });
+  afterEach(() => lab.close());
+
+  it('works in memory beside release 0.4.0, and is stored after the upgrade', async () => {
+    const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
+    const [first, second, third] = daemons as [Daemon, Daemon, Daemon];
+    const { program } = first;
+    for (const daemon of [second, third]) daemon.program = releasedDaemon(RELEASE);
+    for (const daemon of daemons) daemon.start();
+    await runs('shop');
+
+    const larger = fileOf('larger.json', 'shop', 'blog');
+    expect(await change(first, 'load', larger)).to.include(NOT_STORED);
+    await runs('shop', 'blog');
+    expect(await change(first, 'lock', 'safApp=shop')).to.include(NOT_STORED);
+    const add = ['add', 'wiki', DUMMY, `state=${lab.file('wiki')}`];
+    const refused = await amf(first, ...add);
+    expect([refused.code, /0\.4\.0/.test(refused.stderr)], refused.stderr).to.deep.equal([1, true]);
+
+    // The new command is installed before its daemon restarts.
+    expect(await change(second, 'load', larger)).to.match(
+      /not probed outside their nodes.*this node runs release 0\.4\.0/,
+    );
+    for (const words of [add, ['export'], ['move', 'blog'], ['remove', 'blog']]) {
+      const { code, stderr } = await amf(second, ...words);
+      expect([code, stderr.includes('this node runs release 0.4.0')], stderr).to.deep.equal([1, true]);
+    }
+
+    for (const daemon of [second, third]) {
+      await daemon.stop();
+      daemon.program = program;
+      daemon.start();
+      await lab.oneRing();
+      await runs('blog');
+    }
+    expect(await change(third, 'load', larger)).not.to.include(NOT_STORED);
+    expect(await change(second, ...add)).not.to.include(NOT_STORED);
+    await cutPower(daemons);
+    await runs('blog', 'wiki');
+  });
+
+  for (const { version, commit } of SOURCES.filter(({ hasDeployments }) => hasDeployments))
+    it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
+      const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
+      const { program } = daemons[0]!;
+      for (const daemon of daemons) daemon.program = releasedDaemon(commit);
+      for (const daemon of daemons) daemon.start();
+      await runs('shop');
+      const steps = [
+        { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
+        { words: ['lock', 'safApp=shop'], running: ['blog'] },
+        { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
+      ];
+      for (const [at, { words, running }] of steps.entries()) {
+        expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
+        await runs(...running);
+        const daemon = daemons[at]!;
+        await daemon.stop();
+        daemon.program = program;
+        daemon.start();
+        await lab.oneRing();
+        await runs(...running);
+      }
+      await cutPower(daemons);
+      await runs('blog', 'wiki');
+    });
+
+  it('works in memory where Corosync has the majority, and begins with its file again', async () => {
+    const daemons = lab.start('chorale', 'corosync', 'corosync');
+    await runs('shop');
+    expect(await change(daemons[0]!, 'load', fileOf('larger.json', 'shop', 'blog'))).to.include(NOT_STORED);
+    await runs('shop', 'blog');
+    expect(await change(daemons[0]!, 'add', 'wiki', DUMMY, `state=${lab.file('wiki')}`)).to.include(NOT_STORED);
+    await runs('shop', 'blog', 'wiki');
+    await cutPower(daemons);
+    await runs('shop');
+  });
+});

@@ -1,0 +1,258 @@
+import { PermanentError } from 'chorale/sdk';
+import { formatTimer, selectTimers } from '../../core/coordination/cli/timer-selection.js';
+import type { Selection } from '../../core/coordination/cli/timer-selection.js';
+import { repairTimers } from '../../core/coordination/client/service-contents.js';
+import { TIMER_METRICS } from '../../core/coordination/defined/timer-metrics.js';
+import { maintenanceOf } from '../../core/services/maintenance/contract.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { EffectWorld, SETTINGS } from './effect-world.js';
+import type { Attempt } from './effect-world.js';
+
+const keysOf = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => prefix + at);
+const distinct = <T>(values: T[]): T[] => [...new Set(values)].sort();
+
+export const EFFECT_SCENARIOS = [
+  results,
+  plannedWork,
+  badNodes,
+  restore,
+  renaming,
+  hangs,
+  crashes,
+  attemptLimits,
+  operator,
+];
+
+/** The seed chooses the scenario, and within it the nodes and the times. */
+export function runEffectPromises(seed: number): Promise<ServiceRunResult> {
+  return new EffectWorld(seed, EFFECT_SCENARIOS[(seed - 1) % EFFECT_SCENARIOS.length]!).play(
+    'effects: all come to an end',
+  );
+}
+
+async function results(world: EffectWorld): Promise<void> {
+  const values: Record<string, unknown> = {
+    dated: [{ at: new Date(0) }],
+    map: new Map(),
+    huge: 'x'.repeat(2 ** 20 + 1),
+  };
+  await world.deploy({
+    work: { run: ({ key }) => values[key] },
+    late: { timeoutMs: 1000, run: ({ wait }) => wait(1001 + world.random.below(900)) },
+  });
+  await world.start('work', ...Object.keys(values));
+  await world.start('late', 'late');
+  const { dated, ...others } = await world.outcomes();
+  world.expect('a Date is stored', dated, values['dated']);
+  const found = [others, world.attempts.length, world.engine(1).current.timers.failedCount];
+  world.expect('a run that has returned is final', found, [{ late: 'done' }, 4, 2]);
+}
+
+async function plannedWork(world: EffectWorld): Promise<void> {
+  const { cluster, random, attempts } = world;
+  let delays = [100, 700, 1500];
+  const effects = { work: { concurrency: 3, run: ({ wait }: Attempt) => wait(random.pick(delays)) } };
+  await world.deploy(effects);
+  await world.start('work', ...keysOf(60));
+  for (const drains of [true, false]) {
+    await cluster.run(400);
+    const { node } = attempts.at(-1)!;
+    const { host } = cluster.node(node);
+    if (drains) {
+      await cluster.settled(new Promise((done) => maintenanceOf(host)!.drain(node, 'stop', { waiting: String, done })));
+      const before = attempts.length;
+      await cluster.run(1600);
+      world.expect('only an able node runs them', distinct(attempts.slice(before).map((one) => one.node === node)), [
+        false,
+      ]);
+    }
+    await cluster.settled(host.prepareStop());
+    await cluster.leave(node);
+    cluster.start(node);
+    await cluster.formed(1, 2, 3);
+  }
+  await world.deploy(effects);
+  await world.deploy(effects, 2);
+  delays = [0];
+  await world.connect(1);
+  world.expect('planned work repeats no run', [Object.keys(await world.outcomes()).length, attempts.length], [60, 60]);
+}
+
+async function badNodes(world: EffectWorld): Promise<void> {
+  const { attempts, random, settings } = world;
+  const [unreadable, cutOff] = random.pick([
+    [1, 2],
+    [2, 1],
+  ]);
+  settings.set(unreadable!, { password_from_file: '/password' });
+  // It takes two fragments on its way to the executor.
+  const large = 'x'.repeat(270_000);
+  const run = ({ node, key }: Attempt) =>
+    node === cutOff ? Promise.reject(new Error('refused')) : key === 'k0' ? large : 'ok';
+  await world.deploy({ work: { attempts: 2, run, done: ({ state }, result, key) => state.set(key, result.length) } });
+  await world.start('work', ...keysOf(5));
+  world.expect('another node has tried', Object.values(await world.outcomes()), [large.length, 2, 2, 2, 2]);
+  const found = [
+    attempts.some(({ node }) => node === unreadable),
+    world.warnings(3).includes(`node ${unreadable} runs no`),
+  ];
+  world.expect('only an able node runs them', found, [false, true]);
+}
+
+/** The disk of a node that has crashed is the backup, and an accepted loss restores it. */
+async function restore(world: EffectWorld): Promise<void> {
+  const { cluster, settings, attempts } = world;
+  await world.deploy(
+    {
+      charge: { run: ({ wait }) => wait(1500), done: ({ timers }) => timers.start('pause', 5, 'pause') },
+      ship: { run: () => 'shipped' },
+    },
+    1,
+    { timers: { pause: ({ timers }) => timers.start('ship', 0, 'ship', 'ship') } },
+  );
+  await world.connect(1);
+  await world.start('charge', 'charge');
+  await cluster.run(500);
+  cluster.crash(3);
+  await world.outcomes();
+  for (const node of [1, 2]) cluster.crash(node);
+  for (const node of [1, 2]) cluster.disk(node).clear();
+  settings.clear();
+  const before = attempts.length;
+  cluster.start();
+  for (const service of ['coordination', 'deployments', 'shop']) {
+    await cluster.formed(1, 2, 3);
+    await cluster.run(500);
+    await cluster.settled(new Promise((done) => cluster.node(3).host.service(service)!.durability!.acceptLoss(done)));
+  }
+  await cluster.run(1500);
+  world.expect(
+    'restored ones wait for their settings',
+    [attempts.length, /add password/.test(world.warnings(1))],
+    [before, true],
+  );
+  settings.set(world.random.pick(world.nodeIds), SETTINGS);
+  await world.connect(1);
+  await world.outcomes();
+  const ids = world.attemptsOf('ship').map(({ id }) => id);
+  world.expect('later steps keep their ids', ids, [ids[0], ids[0]]);
+}
+
+async function renaming(world: EffectWorld): Promise<void> {
+  const work = { concurrency: 2, attempts: 1, run: ({ wait }: Attempt) => wait(800) };
+  const timers = { tick: () => undefined };
+  await world.deploy({ work, later: { run: () => 1, done: ({ timers }) => timers.start('tick', 800, 'tick') } }, 1, {
+    timers,
+  });
+  await world.start('work', ...keysOf(4));
+  await world.start('later', 'later');
+  await world.cluster.run(50);
+  const notes = await world.deploy({ renamed: work });
+  await world.cluster.run(2000);
+  const { size, retried, failedCount } = world.engine(1).current.timers;
+  const promise = 'a missing handler uses no attempt';
+  world.expect(promise, [size, retried.size, failedCount, /lacks the handler/.test(notes)], [5, 0, 0, true]);
+  await world.deploy({ work }, 1, { timers });
+  world.expect(promise, [Object.values(await world.outcomes()), world.attempts.length], [Array(4).fill('done'), 5]);
+}
+
+/** A run that hangs holds the only connection of its thread. */
+async function hangs(world: EffectWorld): Promise<void> {
+  const hung = (): Attempt => world.attemptsOf('hung')[0]!;
+  await world.deploy({
+    slow: { run: ({ wait }) => wait(4000) },
+    query: {
+      ...{ concurrency: 1, attempts: 1, timeoutMs: 300 + world.random.below(500) },
+      run: ({ wait, thread }) => wait(thread === hung().thread ? 60_000 : 5),
+      failed: ({ state }, _error, key) => state.set(key, hung().thread.isAlive ? 'still runs' : 'has ended'),
+    },
+  });
+  await world.start('slow', 'slow');
+  await world.start('query', 'hung', 'next');
+  await world.cluster.run(2000);
+  const hasBegun = world.attemptsOf('next').length > 0;
+  const { hung: outcome, ...others } = await world.outcomes();
+  world.expect('a run ends before failed', outcome, 'has ended');
+  world.expect(
+    'a hung run blocks no other',
+    [hasBegun, others, world.attempts.length],
+    [true, { next: 'done', slow: 'done' }, 3],
+  );
+}
+
+async function crashes(world: EffectWorld): Promise<void> {
+  await world.deploy({
+    fatal: { attempts: 3, run: ({ wait, thread }) => wait(100).then(thread.crash) },
+    beside: { attempts: 1, run: ({ wait }) => wait(1000) },
+  });
+  await world.start('fatal', 'fatal');
+  await world.start('beside', ...keysOf(6));
+  await world.cluster.until(() => !world.attempts[0]!.thread.isAlive, 'the crash');
+  await world.start('beside', 'unrelated');
+  await world.cluster.run(50);
+  const promise = 'the end of a thread delays no other';
+  world.expect(promise, world.attemptsOf('unrelated').length, 1);
+  const { fatal, ...others } = await world.outcomes();
+  const found = [fatal, distinct(Object.values(others)), world.attemptsOf('unrelated').length];
+  world.expect(promise, found, ['an effect of service shop has crashed', ['done'], 1]);
+}
+
+async function attemptLimits(world: EffectWorld): Promise<void> {
+  const { cluster } = world;
+  const run = ({ attempt }: Attempt) =>
+    Promise.reject(attempt === 11 ? new PermanentError('no') : attempt > 11 ? 'again' : { status: 503 });
+  await world.deploy({ plain: { run }, endless: { run, attempts: Infinity, maxBackoffMs: 40 } });
+  await world.start('plain', 'plain');
+  await world.start('endless', 'endless');
+  await cluster.run(1500);
+  const promise = 'the attempts follow their limits';
+  world.expect(
+    promise,
+    ['plain', 'endless'].map((key) => world.attemptsOf(key).length),
+    [5, 11],
+  );
+  world.expect(promise, await world.outcomes(), { endless: 'PermanentError: no', plain: '{"status":503}' });
+}
+
+async function operator(world: EffectWorld): Promise<void> {
+  const { cluster, client } = world;
+  const collect = async (selection: Selection): Promise<string[]> => {
+    const lines = [];
+    for await (const page of selectTimers(client, 'shop', selection))
+      lines.push(...page.entries.map((one) => formatTimer(one, false, page)));
+    return lines;
+  };
+  const list = (selection: Selection) => cluster.settled(collect(selection));
+  const repair = (drops: boolean, ...keys: string[]) =>
+    cluster.settled(
+      repairTimers(
+        client,
+        'shop',
+        keys.map((key) => ({ key, drops, includesPending: true })),
+      ),
+    );
+  await world.deploy({
+    mail: { concurrency: 1, run: ({ wait }) => wait(5000) },
+    pay: { run: ({ attempt, wait }) => (attempt === 1 ? Promise.reject(new Error('down')) : wait(2500)) },
+  });
+  await world.start('mail', ...keysOf(3, 'm'));
+  await world.start('pay', 'p');
+  await cluster.run(1200);
+  const [mail, first, second] = [...world.attemptsOf('m0'), ...world.attemptsOf('p')];
+  const sees = 'an operator sees them';
+  world.expect(sees, await list({ state: ['running'] }), [
+    `m0  mail("m0")  running on node ${mail!.node}  age 1 s`,
+    `p  pay("p")  running on node ${second!.node}  attempt 1: Error: down (on node ${first!.node})  age 1 s`,
+  ]);
+  world.expect(sees, await list({ prefix: 'm2', state: ['due'] }), ['m2  mail("m2")  due  age 1 s']);
+  const gauges = TIMER_METRICS.flatMap((one) =>
+    [...one.samples(world.engine(3))].map((sample) => Math.floor(Number([sample].flat().at(-1)))),
+  );
+  world.expect(sees, gauges, [3, 1, 0, 2, 2, 1]);
+  const found = [await repair(false, 'p', 'm1'), await repair(true, 'm2', 'm1', 'm0'), await world.outcomes()];
+  world.expect(
+    'an operator steers them',
+    [...found, mail!.signal.aborted, world.attempts.length],
+    [1, 3, { p: 'done' }, true, 3],
+  );
+}

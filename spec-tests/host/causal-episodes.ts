@@ -1,0 +1,418 @@
+import { MessageView } from '../../core/base/message-view.js';
+import { MAX_HELD_BYTES } from '../../core/host/causal/held-messages.js';
+import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../core/host/causal/waits.js';
+import { Fn } from '../../core/replication/durable/wire.js';
+import { SESSIONS } from '../../core/replication/sessions/session-engine.js';
+import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
+import { Operations } from '../durable/journal.js';
+import { keepRingOrder } from '../durable/ring-order.js';
+import { CausalCluster, SATELLITE, register } from './causal-cluster.js';
+import type { Program } from './causal-cluster.js';
+import { CAUSAL } from './causal-run.js';
+import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
+import type { ServiceRunResult } from '../sim/cluster-run.js';
+
+const BOUNDED = 'causal order: a service that is behind delays others only for a limited time';
+const SYNCHRONY = 'causal order: a message that waits stays in its configuration';
+const SLACK_MS = 20;
+const MAX_TRANSIT_MS = 2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs);
+/** A delay beyond every limit for a service that is behind. */
+const LONG_MS = 4200;
+const KEY = 'cluster.key';
+
+/** Seed n runs the episode at position n. */
+export const EPISODES = [
+  'missingEntry',
+  'busyService',
+  'crashedLeader',
+  'lostAnnouncement',
+  'floodBehindEntry',
+  'fullSendQueue',
+  'manyPublications',
+  'stalledRing',
+  'entryOnRing',
+  'entryBehindMessage',
+  'watchBetweenPolls',
+  'lateEntry',
+  'missingCommit',
+  'lateGroupMessage',
+  'startingWatch',
+  'overtakenWatch',
+  'definedWatch',
+  'lostQuorum',
+  'sharedFrame',
+] as const;
+
+/** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
+export function runCausalEpisode(seed: number): Promise<ServiceRunResult> {
+  return new Episode(EPISODES[(seed - 1) % EPISODES.length]!).play(BOUNDED);
+}
+
+class Episode extends ClusterRun {
+  protected readonly nodeIds = [1, 2, 3];
+  protected readonly cluster: CausalCluster['cluster'];
+  private readonly world: CausalCluster;
+  private sender!: Program;
+  private receiver!: Program;
+  private changes = 0;
+  private heard: (() => void) | undefined;
+
+  constructor(private readonly name: (typeof EPISODES)[number]) {
+    super();
+    const stepsPerTurn = (node: number): number => (node === 3 ? 8 : 512);
+    const hasSatellite = ['stalledRing', 'lateGroupMessage', 'sharedFrame'].includes(name);
+    this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, hasSatellite);
+    this.cluster = this.world.cluster;
+  }
+
+  protected async go(): Promise<void> {
+    const { cluster } = this;
+    cluster.start();
+    await cluster.formed(...this.nodeIds);
+    await cluster.settled(this.prepare().then(() => this[this.name]()));
+  }
+
+  async missingEntry(): Promise<void> {
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    await this.takes('the first message', MAX_TRANSIT_MS, this.message());
+    await this.change();
+    await this.takes('a further message', 0, this.message());
+    void this.world.sleep(100).then(() => releases.forEach((release) => release()));
+    await this.expectChanges();
+  }
+
+  async busyService(): Promise<void> {
+    void this.world.sleep(LONG_MS).then(this.world.replica(3)['copy'].machine.hold());
+    await this.change();
+    await this.takes('a message', MAX_BUSY_MS, this.message());
+    await this.takes("another service's change", 0, this.receiver.client.service(register).set('value'));
+    await this.takes('the list of members', 0, this.receiver.client.members.get());
+    await this.expectChanges();
+  }
+
+  async crashedLeader(): Promise<void> {
+    const { cluster } = this;
+    const { router } = cluster.node(3)['services'];
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    const barrier = router.ringOf(60, { open: true, tx: new Float64Array(0), run: (call) => call() }).extensions!
+      .readBarrier!;
+    if (!barrier.isBehind) this.violate(SYNCHRONY, "an engine's local read does not wait for a held message");
+    router.ring.onConfiguration(() => {
+      if (router.causal.held.isHolding) this.violate(SYNCHRONY, 'a message is held beyond its configuration');
+      // The epoch has ended, so this node ignores them and has to catch up.
+      for (const release of releases.splice(0)) release();
+    });
+    cluster.node(1)['services'].router.ring.reform();
+    await arrived;
+    cluster.crash(1);
+    await this.expectChanges();
+  }
+
+  /** The receiver has the entries, but only the stamp says that they are committed. */
+  async lostAnnouncement(): Promise<void> {
+    this.world.replica(3).direct!.commits.onAnnouncement = () => undefined;
+    await this.change();
+    await this.takes('a message', 0, this.message());
+    await this.expectChanges();
+  }
+
+  async floodBehindEntry(): Promise<void> {
+    this.withhold('coordination');
+    await this.change();
+    const { causal } = this.cluster.node(3)['services'].router;
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    causal.hold(MAX_HELD_BYTES, () => undefined);
+    await this.takes('a message before a flood', 0, arrived);
+  }
+
+  fullSendQueue(): Promise<void> {
+    const { group } = this.cluster.node(1)['services'].router as unknown as { group: { multicast: unknown } };
+    const { multicast } = group;
+    group.multicast = () => false;
+    void this.world.sleep(SLACK_MS).then(() => (group.multicast = multicast));
+    return this.publishAndAdd(1);
+  }
+
+  /** The job is committed while the receiver holds the publications, which it then passes on in several turns. */
+  async manyPublications(): Promise<void> {
+    const release = this.withhold('journal');
+    await this.change();
+    void this.world.sleep(SLACK_MS).then(release);
+    await this.publishAndAdd(100);
+  }
+
+  async stalledRing(): Promise<void> {
+    const { client, cpg } = await this.world.programOn(SATELLITE);
+    await cpg.join('group');
+    await this.message();
+    await this.world.sleep(SLACK_MS);
+    this.cluster.pause(3);
+    await this.sender.cpg.multicast('never safe');
+    await this.world.sleep(SLACK_MS);
+    await this.takes("a satellite's read", 500, client.map.get(KEY, { stale: true }));
+  }
+
+  /** The journal has a leader, and the map has none. */
+  async entryOnRing(): Promise<void> {
+    const { sender, receiver, world } = this;
+    for (const node of this.nodeIds) keepRingOrder(world.replica(node));
+    await this.change().then(() => world.sleep(SLACK_MS));
+    void world.sleep(SLACK_MS).then(this.withhold('journal'));
+    const { length } = await sender.journal!.append('line');
+    await sender.client.map.set('other', 1);
+    await receiver.client.map.get('other');
+    if ((await receiver.journal!.call(Operations.readStale, null)).length < length)
+      this.violate(CAUSAL, 'a change of the map has overtaken one of the journal');
+  }
+
+  /** The entry that a message waits for arrives together with one that follows the message. */
+  async entryBehindMessage(): Promise<void> {
+    const { sender, world } = this;
+    const release = this.withhold('journal');
+    await sender.journal!.append('before');
+    void this.message();
+    await world.sleep(1);
+    await sender.journal!.append('after');
+    await sender.cpg.multicast('a later frame');
+    await world.sleep(SLACK_MS);
+    release();
+    const { isHolding } = this.cluster.node(3)['services'].router.causal.held;
+    if (isHolding && world.replica(3, 'journal').applied === world.replica(1, 'journal').applied)
+      this.violate(CAUSAL, 'a change has overtaken a held message');
+  }
+
+  /** A watch's next poll has not reached the node when megabytes of changes, and publications, do. */
+  async watchBetweenPolls(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const seen = await this.follow(receiver.client.map.watch('price'));
+    const { ends } = (this.cluster.node(3).host.service('coordination')!.engine as SessionEngine)[SESSIONS];
+    ends.isPaused = true;
+    for (const price of [1, 2, 3]) {
+      await sender.client.map.set('price', String(price).padEnd(600_000));
+      await sender.client.topic('prices').publish(price);
+    }
+    await world.sleep(SLACK_MS);
+    ends.isPaused = false;
+    await receiver.client.map.get('price');
+    await sender.client.map.set('price', 4);
+    await this.expectSeen(seen, '0,1,told 1,2,told 2,3,told 3,4');
+  }
+
+  /** A lossy line, or the removal of a failed leader, takes longer than the limits for a service that is behind. */
+  async lateEntry(): Promise<void> {
+    void this.world.sleep(LONG_MS).then(this.withhold('journal'));
+    await this.change();
+    await this.message();
+    if (this.world.replica(3, 'journal').causal!.isOvertaken) this.violate(CAUSAL, 'a message has overtaken an entry');
+  }
+
+  async missingCommit(): Promise<void> {
+    this.world.replica(3).direct!.commits.learn = () => undefined;
+    await this.change();
+    await this.takes('a message', MAX_MISSING_MS + SLACK_MS, this.message());
+  }
+
+  /** A group's message becomes safe as late as after a lost token. */
+  async lateGroupMessage(): Promise<void> {
+    const { cluster, world } = this;
+    const { client, cpg } = await world.programOn(SATELLITE);
+    await cpg.join('group');
+    await this.message();
+    await world.sleep(SLACK_MS);
+    let hasMessage = false;
+    cpg.listen((event) => void (hasMessage ||= event.kind === 'message' && event.data.length === 'late'.length));
+    cluster.pause(3);
+    void world.sleep(QUICK_RING.tokenRetransmitMs).then(() => cluster.resume(3));
+    await this.sender.cpg.multicast('late');
+    await world.sleep(SLACK_MS);
+    await client.map.get(KEY, { stale: true });
+    await world.sleep(1);
+    if (!hasMessage) this.violate(CAUSAL, "a satellite's read has overtaken a group message");
+  }
+
+  /** The initial read of a watch is still waiting when a publication arrives. */
+  async startingWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const { ends } = (this.cluster.node(3).host.service('coordination')!.engine as SessionEngine)[SESSIONS];
+    ends.isPaused = true;
+    const seen = await this.follow(receiver.client.map.watch('price'));
+    await sender.client.map.set('price', 1);
+    await sender.client.topic('prices').publish(1);
+    await world.sleep(SLACK_MS);
+    ends.isPaused = false;
+    await receiver.client.map.get('price');
+    await this.expectSeen(seen, '1,told 1');
+  }
+
+  /** The publications no longer wait on the node, because its map is busy. */
+  async overtakenWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const seen = await this.follow(receiver.client.map.watch('price'));
+    const release = world.replica(3)['copy'].machine.hold();
+    for (const price of [1, 2]) {
+      await sender.client.map.set('price', price);
+      await sender.client.topic('prices').publish(price);
+    }
+    await sender.client.map.set('price', 3);
+    await world.sleep(2 * MAX_BUSY_MS).then(release);
+    await this.expectSeen(seen, '0,1,told 1,2,told 2,3');
+  }
+
+  async definedWatch(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const { set } = sender.client.service(register);
+    const seen = await this.follow(receiver.client.service(register).get.watch());
+    await sender.client.topic('prices').publish(0);
+    await world.sleep(SLACK_MS);
+    await set('1');
+    await sender.client.topic('prices').publish(1);
+    await world.sleep(SLACK_MS);
+    await sender.client.topic('prices').publish(2);
+    await set('2');
+    await this.expectSeen(seen, '0,told 0,1,told 1,told 2,2');
+  }
+
+  /** The receiver has a message, and is cut off before the earlier entries arrive. */
+  async lostQuorum(): Promise<void> {
+    const { client, cmap, journal } = this.receiver;
+    const releases = [this.withhold('coordination'), this.withhold('journal')];
+    await this.change();
+    const arrived = this.message();
+    await this.world.sleep(SLACK_MS);
+    this.part([3]);
+    await arrived;
+    for (const release of releases) release();
+    const reads = await Promise.allSettled([
+      client.map.get(KEY, { stale: true, timeoutMs: 500 }),
+      cmap!.get(KEY),
+      journal!.call(Operations.readStale, null),
+    ]);
+    if (reads.some(({ status }) => status === 'fulfilled'))
+      this.violate(CAUSAL, 'a node without quorum shows an overtaken copy');
+    this.part([]);
+    await client.map.get(KEY);
+    await this.world.sleep(SLACK_MS);
+    await this.expectChanges();
+  }
+
+  /** The sender's node has all three messages before it sends a frame. */
+  async sharedFrame(): Promise<void> {
+    const { sender, world } = this;
+    const { client, cpg } = await world.programOn(SATELLITE);
+    await cpg.join('group');
+    await client.topic('prices').subscribe().ready;
+    await world.sleep(SLACK_MS);
+    const port = this.cluster.node(1)['ring'];
+    const { router } = this.cluster.node(2)['services'];
+    const frames = new Set<number>();
+    const deliver = router['deliver'].bind(router);
+    router['deliver'] = (target, ...rest) => {
+      if (target.name === 'cpg') frames.add(router.causal.position.highDelivered);
+      deliver(target, ...rest);
+    };
+    const { sender: packer } = this.cluster.node(1)['services'].router.ring as unknown as {
+      sender: { tokenReceived(): void };
+    };
+    const { tokenReceived } = packer;
+    packer.tokenReceived = () => undefined;
+    await sender.cpg.multicast('first').then(() => world.sleep(1));
+    void sender.client.topic('prices').publish(1);
+    await world.sleep(1);
+    await sender.cpg.multicast('second').then(() => world.sleep(1));
+    packer.tokenReceived = tokenReceived;
+    port.wantToken();
+    await world.sleep(SLACK_MS);
+    if (frames.size !== 2)
+      this.violate(CAUSAL, 'a satellite gets two group messages together, before a publication between them');
+  }
+
+  /** Records the numbers that a watch yields, and the publications. */
+  private async follow(watch: AsyncIterable<{ value: unknown } | string | undefined>): Promise<unknown[]> {
+    const seen: unknown[] = [];
+    void (async () => {
+      for await (const item of watch) seen.push(Number((typeof item === 'object' ? item.value : item) ?? 0));
+    })();
+    void (async () => {
+      for await (const { data } of this.receiver.client.topic('prices').subscribe()) seen.push(`told ${Number(data)}`);
+    })();
+    await this.world.sleep(SLACK_MS);
+    return seen;
+  }
+
+  private async expectSeen(seen: readonly unknown[], expected: string): Promise<void> {
+    await this.world.sleep(SLACK_MS);
+    if (seen.join() !== expected) this.violate(CAUSAL, `a program has seen ${seen.join()}`);
+  }
+
+  private async prepare(): Promise<void> {
+    this.sender = await this.world.programOn(1);
+    this.receiver = await this.world.programOn(3);
+    this.receiver.cpg.listen(({ kind }) => void (kind === 'message' && this.heard?.()));
+    for (const { cpg } of [this.sender, this.receiver]) await cpg.join('group');
+    for (let round = 0; round < 3; round++) await this.change().then(() => this.world.sleep(100));
+    // The first writer leads, so the receiver opens its session only now.
+    await this.receiver.client.map.set('attached', true);
+  }
+
+  private async change(): Promise<void> {
+    const text = String(++this.changes);
+    await this.sender.journal!.append(text);
+    await this.sender.client.map.set(KEY, text);
+  }
+
+  private async expectChanges(): Promise<void> {
+    const { client, cmap, journal } = this.receiver;
+    const found = await Promise.all([
+      client.map.get(KEY, { stale: true }).then(({ value }) => value),
+      cmap!.get(KEY, 'string'),
+      journal!.call(Operations.readStale, null).then(({ length }) => length),
+    ]);
+    if (found.some((value) => Number(value) !== this.changes))
+      this.violate(CAUSAL, `local reads show ${JSON.stringify(found)} after change ${this.changes}`);
+  }
+
+  private async publishAndAdd(count: number): Promise<void> {
+    const { sender, receiver } = this;
+    const subscription = receiver.client.topic('data').subscribe();
+    let last: unknown;
+    void (async () => {
+      for await (const { data } of subscription) last = data;
+    })();
+    const job = receiver.client.queue('jobs').take()[Symbol.asyncIterator]().next();
+    await subscription.ready;
+    for (let number = 1; number <= count; number++) void sender.client.topic('data').publish(number);
+    void sender.client.queue('jobs').add(count);
+    await job;
+    if (last !== count) this.violate(CAUSAL, `a worker has a job after publication ${String(last)} of ${count}`);
+  }
+
+  private message(): Promise<void> {
+    void this.sender.cpg.multicast('message');
+    return new Promise((resolve) => (this.heard = resolve));
+  }
+
+  /** Node 3 gets nothing of a log's protocol until the result is called. */
+  private withhold(name: string): () => void {
+    const service = this.cluster.node(3).host.service(name)!;
+    const deliver = service.deliver.bind(service);
+    const withheld: Parameters<typeof deliver>[] = [];
+    service.deliver = (fn, message, sender) => {
+      if (fn < Fn.REPORT) deliver(fn, message, sender);
+      else withheld.push([fn, MessageView.over(message.copy(0, message.length)), sender]);
+    };
+    return () => {
+      service.deliver = deliver;
+      for (const message of withheld) deliver(...message);
+    };
+  }
+
+  private async takes(what: string, limitMs: number, work: Promise<unknown>): Promise<void> {
+    const isLate = await Promise.race([work.then(() => false), this.world.sleep(limitMs + SLACK_MS).then(() => true)]);
+    if (isLate) throw new Error(`${what} waits for more than ${limitMs} ms`);
+  }
+}
