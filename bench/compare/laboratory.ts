@@ -44,8 +44,14 @@ import type { Worker } from './worker.js';
  * count.
  */
 const FIRST_ESTIMATE = {
-  ...{ udpu: 60e6, udp: 60e6, knet: 6e6, 'sealed knet': 5e6 },
-  ...{ iba: 0, 'gcm knet': 0, 'gcm udpu': 0, 'gcm iba': 0 },
+  udpu: 60e6,
+  udp: 60e6,
+  knet: 6e6,
+  'sealed knet': 5e6,
+  iba: 0,
+  'gcm knet': 0,
+  'gcm udpu': 0,
+  'gcm iba': 0,
 };
 /** Factor for the next estimate after a load that did not finish. */
 const RETRY_FACTOR = 0.1;
@@ -144,7 +150,11 @@ export class Laboratory {
     if (isLayout(ring)) {
       const system = peer === 'chorale' ? peer : ring.rival;
       const worker = await DistanceWorker.form({
-        ...{ hosts, layout: ring, system, realTime: this.realTime, directory: this.dataDirectory },
+        hosts,
+        layout: ring,
+        system,
+        realTime: this.realTime,
+        directory: this.dataDirectory,
         programs: { switch: this.switch, reply: this.reply, choraled: programs?.choraled },
       });
       if (system !== 'etcd') for (const one of worker.daemons!.scheduling) this.schedulings[system].add(one);

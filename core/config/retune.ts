@@ -53,7 +53,8 @@ export function retune(config: ClusterConfig, read: (path: string) => CmapEntry 
     totem: {
       ...config.totem,
       ...tuning,
-      ...{ cryptoCipher, cryptoHash },
+      cryptoCipher,
+      cryptoHash,
       ...fixedFields(TOTEM_DIRECTIVES, config.totem),
       ...(links && { links }),
     },

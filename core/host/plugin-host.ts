@@ -309,7 +309,9 @@ export class PluginHost {
   private get stoppingNode(): StoppingNode {
     const { identity, clock } = this.node;
     return {
-      ...{ nodeId: identity.nodeId, clock, log: this.log },
+      nodeId: identity.nodeId,
+      clock,
+      log: this.log,
       services: () => this.services,
       checkDeparture: (departure) => this.checkDeparture(departure),
     };

@@ -64,8 +64,12 @@ export class VerbsNeighbours {
     this.neighbours = peers.map(
       ({ nodeId, address }) =>
         before.get(`${nodeId} ${address}`) ?? {
-          ...{ nodeId, address, number: this.freeNumber(taken) },
-          ...{ incarnation: 0n, knowsUs: false, wasWarned: false },
+          nodeId,
+          address,
+          number: this.freeNumber(taken),
+          incarnation: 0n,
+          knowsUs: false,
+          wasWarned: false,
         },
     );
     this.dependencies.socket.setHosts(this.neighbours.map(({ address }) => ({ address, inAll: false })));

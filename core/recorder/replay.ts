@@ -194,7 +194,9 @@ export class Replay {
       case Tag.OPEN:
       case Tag.OPEN_GRANTED:
         return clients.open(cursor.text(), {
-          ...{ pid: cursor.number(), uid: cursor.number(), gid: cursor.number() },
+          pid: cursor.number(),
+          uid: cursor.number(),
+          gid: cursor.number(),
           ...(tag === Tag.OPEN_GRANTED && { grant: fromJson(cursor.text()) as Grant }),
         });
       case Tag.REQUEST:

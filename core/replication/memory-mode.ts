@@ -514,7 +514,12 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
         [formatRingId(result.ringId), result.branches[0]!.nodes],
       ]);
     this.join = new Join({
-      ...{ context, engine, expiries, backlog, result, roles },
+      context,
+      engine,
+      expiries,
+      backlog,
+      result,
+      roles,
       adoption: () => this.adopt(result),
       joined: (node) => {
         if (node === context.nodeId) catchUp.end();

@@ -495,7 +495,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   #port(generation: number): EnginePort<S> {
     let rejoinRules: RejoinRules<S> | undefined;
     return {
-      ...{ id: this.id, name: this.name, run: this.run, generation, clients: this.#clients },
+      id: this.id,
+      name: this.name,
+      run: this.run,
+      generation,
+      clients: this.#clients,
       defersMessages: () => (this as ServiceEngine).defersMessages === true,
       state: () => this.state,
       participants: () => this.participants,

@@ -60,7 +60,13 @@ export class FaultRun<T> {
     const plugins = (node: number) => (mayDeploy ? [...own, this.deployments.pluginOf(node)] : own);
     const isChecked = checkServices !== false;
     this.simulated = new SimulatedCluster({
-      ...{ nodes, seed, plugins, effects, settings, coreServices: true, checkServices: isChecked },
+      nodes,
+      seed,
+      plugins,
+      effects,
+      settings,
+      coreServices: true,
+      checkServices: isChecked,
       ...(log && { log }),
     });
     const checks = this.simulated.serviceChecks;

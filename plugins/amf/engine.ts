@@ -151,8 +151,13 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
     });
     const { loader, storage, inspection } = this.configurator;
     serveOperators({
-      ...{ context, turns: this.turns, duty: this.duty, followers: this.followers },
-      ...{ loader, storage, inspection },
+      context,
+      turns: this.turns,
+      duty: this.duty,
+      followers: this.followers,
+      loader,
+      storage,
+      inspection,
       state: () => this.state,
       model: () => this.model,
       canTry: () => this.rules.has('trials'),
@@ -532,7 +537,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private newReplica(): Replica {
     const { context, ring, turns, rules } = this;
     return {
-      ...{ context, ring, turns, rules },
+      context,
+      ring,
+      turns,
+      rules,
       state: () => this.state,
       listener: () => this.listenerOf(this.state),
       ringId: () => this.ringId,
@@ -553,7 +561,10 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   private newHandover(): Handover {
     const { nodeId, clock, log, duty } = this;
     return new Handover({
-      ...{ nodeId, clock, log, duty },
+      nodeId,
+      clock,
+      log,
+      duty,
       model: () => this.state.model,
       isRecorded: () => (this.rules.has('handovers') ? this.state.departing.has(nodeId) : undefined),
       announce: (on) => this.command(Operations.departing, { on }),

@@ -167,7 +167,11 @@ export class LocalNode {
     const { context, domain, configuration, mayStartWork } = this;
     return statusOf({
       inventory: this.inventory,
-      ...{ nodeId: context.nodeId, state: this.replica.state(), domain, configuration, mayStartWork },
+      nodeId: context.nodeId,
+      state: this.replica.state(),
+      domain,
+      configuration,
+      mayStartWork,
       quorate: context.quorum.quorate,
       unfenceError: this.unfencing.error,
       isPortClosed: this.unfencing.isClosed,

@@ -142,7 +142,10 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       () => this.members,
     );
     this.past = new History({
-      ...{ nodeId, clock: this.clock, log: this.log, store: context.store },
+      nodeId,
+      clock: this.clock,
+      log: this.log,
+      store: context.store,
       idOf: ({ timeMs, text }) => `${timeMs} ${text}`,
       workloadOf: ({ service }) => service?.name,
       send: (json) => this.command(NodeOperations.pastEvents, { json }),
@@ -154,7 +157,9 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
       (reports) => this.command(NodeOperations.carrier, { ring: this.ringId, json: JSON.stringify(reports) }),
     );
     this.executor = new Executor({
-      ...{ context, nodeId, configurations },
+      context,
+      nodeId,
+      configurations,
       cluster: () => this.cluster,
       fencing: () => this.member.fencing,
       obstacleTo: (service) => this.member.ineligible.get(service),
@@ -165,7 +170,12 @@ export class ManagerEngine extends ReplicatedEngine<ManagerState> implements Man
     });
     this.tools = new OriginalTools(context, this);
     this.member = new Member({
-      ...{ context, quorum, configurations, executor: this.executor, flags: this.flags, absence: this.absence },
+      context,
+      quorum,
+      configurations,
+      executor: this.executor,
+      flags: this.flags,
+      absence: this.absence,
       cluster: () => this.cluster,
       originalNodes: () => this.tools.originalNodes((other) => this.ring.servicesOf?.(other)?.has(this.id) ?? true),
       introduce: (one) => this.command(NodeOperations.introduce, { ring: this.ringId, json: JSON.stringify(one) }),

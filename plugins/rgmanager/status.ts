@@ -73,7 +73,10 @@ export function statusOf(cluster: Cluster, view: LocalView): ManagerStatus {
     ...nodesIn(nodes).filter((id) => nodes[id]!.run),
   ]);
   return {
-    ...{ nodeId: view.nodeId, quorate: view.quorate, locked: isLocked, configVersion: policy.version },
+    nodeId: view.nodeId,
+    quorate: view.quorate,
+    locked: isLocked,
+    configVersion: policy.version,
     nodes: [...nodeIds].map((nodeId) => ({ nodeId, name: cluster.nameOf(nodeId), state: stateOf(nodeId) })),
     services: cluster.records.map((record) => {
       const status = currentStatusOf(cluster, placement, record, view);

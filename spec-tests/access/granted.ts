@@ -4,7 +4,9 @@ import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { SimulatedProgram } from '../../core/sim/program.js';
 
 export const rule = (services: string, rights: Partial<AccessRule> = {}): AccessRule => ({
-  ...{ services: services.split(' '), read: [], write: [] },
+  services: services.split(' '),
+  read: [],
+  write: [],
   ...rights,
 });
 

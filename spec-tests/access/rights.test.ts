@@ -39,12 +39,12 @@ import type { Right } from './rights.js';
 type Operations = Readonly<Record<string, SessionOperation<unknown, unknown>>>;
 
 const CALLS = {
-  ...{
-    map: MapOperations,
-    keyed: { transact: KeyedOperations.transact, spelling: CHOOSE_SPELLING },
-    locks: LockOperations,
-  },
-  ...{ queues: QueueOperations, topics: Topics, members: { next: NEXT_MEMBERS } },
+  map: MapOperations,
+  keyed: { transact: KeyedOperations.transact, spelling: CHOOSE_SPELLING },
+  locks: LockOperations,
+  queues: QueueOperations,
+  topics: Topics,
+  members: { next: NEXT_MEMBERS },
   defined: { ...DefinedOperations, keyed: KeyedOperations.change, spelling: CHOOSE_SPELLING },
 } as unknown as Record<string, Operations>;
 const BUNDLED = readdirSync(new URL('../../plugins/', import.meta.url));
@@ -146,7 +146,11 @@ describe('the right that each operation needs', () => {
   it('is listed for every request of every other service, and the host enforces it', async () => {
     const engines = new Map<string, Partial<ServiceEngine>>();
     const names: Record<string, Readonly<Record<string, number | { id: number }>>> = {
-      ...{ cpg: Cpg, cmap: Cmap, satellites: SatelliteRequest, rings: RingsRequest, control: ControlRequest },
+      cpg: Cpg,
+      cmap: Cmap,
+      satellites: SatelliteRequest,
+      rings: RingsRequest,
+      control: ControlRequest,
       confdb: { ...HandleRequest, ...PathRequest },
     };
     for (const { name, engine } of cluster.node(1).host.services)

@@ -39,7 +39,9 @@ class FillRun extends ClusterRun {
     this.hasSmallHeap = seed % 5 !== 0;
     const get = (key: string) => (key.endsWith('.max_bytes') ? MIB : undefined);
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
       plugins: (node) => [this.hasSmallHeap && node === 1 ? withHeap(plugin, MIB) : plugin],
       capabilities: (): Capabilities => ({ configuration: () => ({ get, keys: () => [], follow: () => undefined }) }),
     });

@@ -62,7 +62,10 @@ describe('the SA Forum services and quorum', () => {
     [lines, setting, followers] = [[], value, []];
     const configured = withRequireQuorum(plugin, () => setting, followers);
     cluster = new SimulatedCluster({
-      ...{ nodes: NODES, parameters: QUICK_RING, coreServices: false, log: (line) => lines.push(line) },
+      nodes: NODES,
+      parameters: QUICK_RING,
+      coreServices: false,
+      log: (line) => lines.push(line),
       plugins: (node) => [...quorumPlugins(node, new Map(NODES.map((id) => [id, 1]))), configured],
     });
     cluster.start();

@@ -22,7 +22,10 @@ function report(node: number, fields: Partial<Report>): Report {
     metadata: { promised: 0, intact: true, restored: false, backup: 0, skipped: [], stopped: '' },
     last: { epoch: 1, index: 1 },
     history: { id: 1, replaces: [] },
-    ...{ quorate: true, disjointQuorums: true, used: true, ownVotes: 1 },
+    quorate: true,
+    disjointQuorums: true,
+    used: true,
+    ownVotes: 1,
     ...fields,
   };
 }

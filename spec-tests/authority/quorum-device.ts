@@ -83,7 +83,11 @@ export class QuorumDevice {
     const votequorum = new VotequorumClient(await program.connect('votequorum'), { clock: program.clock });
     const device = await votequorum.registerQdevice('Qdevice');
     const client: Client = {
-      ...{ ring: undefined, quorate: false, session: undefined, vote: undefined, polledAt: 0 },
+      ring: undefined,
+      quorate: false,
+      session: undefined,
+      vote: undefined,
+      polledAt: 0,
       connectsAt: this.cluster.now,
       pausedUntil: 0,
       poll: () => {

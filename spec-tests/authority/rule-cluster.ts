@@ -74,13 +74,17 @@ export class RuleCluster {
     const votes = new Map(nodes.map((node) => [node, options.votes?.[node - 1] ?? 1]));
     const cmanKeys = {
       ...options.keys,
-      ...{ 'totem.cluster_name': 'rules', 'quorum.expected_votes': size + deviceVotes },
+      'totem.cluster_name': 'rules',
+      'quorum.expected_votes': size + deviceVotes,
       ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.nodeid`, node])),
       ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.name`, `n${node}`])),
     };
     const deviceKeys = device && {
-      ...{ 'device.model': 'net', 'device.net.algorithm': device, 'device.votes': deviceVotes },
-      ...{ 'device.timeout': DEVICE_TIMEOUT_MS, 'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS },
+      'device.model': 'net',
+      'device.net.algorithm': device,
+      'device.votes': deviceVotes,
+      'device.timeout': DEVICE_TIMEOUT_MS,
+      'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS,
     };
     const cman = new Map(nodes.map((node) => [node, new CmanMachine(node, cmanKeys)]));
     const provider = (node: number): Plugin[] =>
@@ -89,7 +93,10 @@ export class RuleCluster {
         : votequorumPlugins(node, { ...quorum, ...deviceKeys }, votes);
     for (const node of nodes) this.addMachine(node, options.takeoverDelay ?? 0);
     this.simulated = new SimulatedCluster({
-      ...{ nodes, seed, coreServices: false, parameters: { ...QUICK_RING, ...options.parameters } },
+      nodes,
+      seed,
+      coreServices: false,
+      parameters: { ...QUICK_RING, ...options.parameters },
       plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.(node) ?? [])],
       capabilities: (node) => ({
         ...this.machines.get(node)!.capabilities,

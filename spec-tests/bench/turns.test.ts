@@ -24,9 +24,20 @@ const PLUGINS = new URL('../../plugins/', import.meta.url);
 /** By service: a table whose keys are its operations. */
 async function tables(): Promise<Record<string, object>> {
   const found: Record<string, object> = {
-    ...{ map: MapOperations, locks: LockOperations, queues: QueueOperations, topics: Topics, members: { next: 0 } },
-    ...{ defined: DefinedOperations, sessions: Requests, cmap: Cmap, cpg: Cpg, evs: Evs, control: ControlRequest },
-    ...{ satellites: SatelliteRequest, rings: RingsRequest, keyed: KeyedOperations },
+    map: MapOperations,
+    locks: LockOperations,
+    queues: QueueOperations,
+    topics: Topics,
+    members: { next: 0 },
+    defined: DefinedOperations,
+    sessions: Requests,
+    cmap: Cmap,
+    cpg: Cpg,
+    evs: Evs,
+    control: ControlRequest,
+    satellites: SatelliteRequest,
+    rings: RingsRequest,
+    keyed: KeyedOperations,
   };
   for (const name of readdirSync(PLUGINS).filter((one) => existsSync(new URL(`${one}/engine.ts`, PLUGINS)))) {
     // cman has one request, which carries libcman's commands.

@@ -34,7 +34,12 @@ describe('logging of the daemons of the cluster suite', () => {
     const all = { to_syslog: 'no', syslog_facility: 'daemon', syslog_priority: 'err', logfile: '/all' };
     const its = { to_logfile: 'no', syslog_facility: 'LOCAL1', logfile_priority: 'notice' };
     expect(read(all, daemon('fenced', its))({ ...own, mode: FILE | SYSLOG | STDERR })).to.deep.equal({
-      ...{ debug: false, mode: STDERR, facility: 17 << 3, syslogPriority: 3, filePriority: 5, file: '/all' },
+      debug: false,
+      mode: STDERR,
+      facility: 17 << 3,
+      syslogPriority: 3,
+      filePriority: 5,
+      file: '/all',
     });
     expect(read({ to_syslog: 'no' }, daemon('fenced', { to_syslog: 'yes' }))()).to.deep.equal(own);
   });

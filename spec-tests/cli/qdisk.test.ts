@@ -59,7 +59,12 @@ describe('cli: chorale qdisk', () => {
     expect(disk).to.deep.include({ device, label: 'shop', host: hostname(), sectorBytes: 512 });
     expect(disk!.nodes).to.have.length(16);
     expect(disk!.nodes[1]).to.deep.equal({
-      ...{ nodeId: 2, state: 'master', writer: 2, writtenMs: (now - 7200) * 1000, visible: [1, 2], quorate: [] },
+      nodeId: 2,
+      state: 'master',
+      writer: 2,
+      writtenMs: (now - 7200) * 1000,
+      visible: [1, 2],
+      quorate: [],
     });
   });
 

@@ -104,7 +104,10 @@ describe('cman: votes and quorum', () => {
       const events: string[] = [];
       const service = { id: 60, name: 'work' };
       const work = definePlugin({
-        ...{ name: 'work', version: '1', sdk: 1, service },
+        name: 'work',
+        version: '1',
+        sdk: 1,
+        service,
         create: ({ nodeId, clock, quorum, cluster }) => {
           cluster!.followQuorum(() => quorum.quorate || nodeId !== 3 || events.push('no quorum'));
           const prepareStop = (done: () => void): void =>
@@ -132,7 +135,10 @@ describe('cman: votes and quorum', () => {
       let losses = 0;
       const service = { id: 60, name: 'work' };
       const work = definePlugin({
-        ...{ name: 'work', version: '1', sdk: 1, service },
+        name: 'work',
+        version: '1',
+        sdk: 1,
+        service,
         create: ({ nodeId, quorum, cluster }) => {
           cluster!.followQuorum(() => quorum.quorate || nodeId !== 2 || losses++);
           return { ...service, priority: 10, version: 0, messages: [] };

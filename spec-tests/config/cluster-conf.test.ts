@@ -188,7 +188,9 @@ describe('cluster.conf: the node', () => {
     const hashed = { hash_cluster_id: 'ON', cluster_id: `${0x3020}` };
     expect(await added('<cman hash_cluster_id="ON"/>')).to.deep.include({ cman: hashed });
     expect(await added('<cman upgrading="yes"/><group groupd_compat="2"/>')).to.deep.equal({
-      ...{ clusternodes: {}, group: { groupd_compat: '2' }, clvmd: { interface: 'cman' } },
+      clusternodes: {},
+      group: { groupd_compat: '2' },
+      clvmd: { interface: 'cman' },
       cman: { upgrading: 'yes', cluster_id: '3169', disallowed: '1' },
     });
   });

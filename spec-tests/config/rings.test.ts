@@ -12,8 +12,16 @@ describe('configuration: several rings', () => {
     const { config, warnings } = await load(withRings());
     expect(warnings).to.deep.equal([]);
     expect(config.rings).to.deep.equal({
-      ...{ name: 'berlin', keyFiles: ['/etc/corosync/rings.key'], wide: ['news*', 'orders'], seeds: [], rings: [] },
-      ...{ address: '0.0.0.0', port: 5415, multicast: true, mtu: 1280, tokenMs: 3000 },
+      name: 'berlin',
+      keyFiles: ['/etc/corosync/rings.key'],
+      wide: ['news*', 'orders'],
+      seeds: [],
+      rings: [],
+      address: '0.0.0.0',
+      port: 5415,
+      multicast: true,
+      mtu: 1280,
+      tokenMs: 3000,
     });
     expect((await load(conf())).config).not.to.have.property('rings');
     expect((await failure(withRings('', ''))).message.match(/the rings section needs/g)).to.have.length(3);

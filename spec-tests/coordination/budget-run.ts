@@ -60,7 +60,10 @@ class BudgetRun extends ClusterRun {
     const getOn = (node: number) => (key: string) =>
       key.startsWith('budget.') ? BigInt(node === 2 ? BUDGET : 2 * BUDGET) : undefined;
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins: () => [SHELF] },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      plugins: () => [SHELF],
       capabilities: (node): Capabilities => ({
         configuration: () => ({ get: getOn(node), keys: () => [], follow: () => undefined }),
       }),

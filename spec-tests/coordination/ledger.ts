@@ -84,7 +84,11 @@ export class LedgerCluster extends SimulatedCluster {
     const engines = new Map<number, SessionEngine>();
     const service = { id: 51, name: 'ledger' };
     const plugin = definePlugin({
-      ...{ name: 'ledger', version: '1', sdk: 1, service, requires: ['quorum'] },
+      name: 'ledger',
+      version: '1',
+      sdk: 1,
+      service,
+      requires: ['quorum'],
       create: (context) => {
         engines.set(
           context.nodeId,

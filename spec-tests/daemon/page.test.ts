@@ -71,16 +71,14 @@ describe('daemon: the page (needs chromium)', () => {
       };
     };
     const rings = {
-      ...{
-        ring: 'berlin',
-        nodeId: 1,
-        role: 'active',
-        state: 'connected',
-        activeGateway: 1,
-        wide: ['news*'],
-        sent: 5,
-        delivered: 9,
-      },
+      ring: 'berlin',
+      nodeId: 1,
+      role: 'active',
+      state: 'connected',
+      activeGateway: 1,
+      wide: ['news*'],
+      sent: 5,
+      delivered: 9,
       rings: [
         ring('berlin', 'local', 1, 4),
         ring('lisbon', 'connected', 401, 30),
@@ -95,7 +93,9 @@ describe('daemon: the page (needs chromium)', () => {
         retransmitted: 0,
         tokensLost: 0,
       },
-      ...{ backlog: { nodeBytes: 0, outgoingBytes: 1200, incomingBytes: 0 }, refused: [], warnings: [] },
+      backlog: { nodeBytes: 0, outgoingBytes: 1200, incomingBytes: 0 },
+      refused: [],
+      warnings: [],
     };
     served.daemon.picture = clusterPicture({ rings });
     await page.getByRole('img', { name: /Map of the rings: berlin local, .* rome unreachable/ }).waitFor();

@@ -23,7 +23,9 @@ export async function runBundle(seed: number): Promise<ServiceRunResult> {
   try {
     file('other.js', 'class Account {}; new Account().toString();');
     await runWithFaults({
-      ...{ nodes: [1], seeds: [seed], timeoutMs: 60_000 },
+      nodes: [1],
+      seeds: [seed],
+      timeoutMs: 60_000,
       services: [file('euros.js', bank(''))],
       async workload(cluster, { deploy, sleep }) {
         await cluster.call('bank', 'open');

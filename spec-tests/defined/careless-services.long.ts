@@ -46,7 +46,11 @@ const shown = (node: number, text: RegExp) =>
 /** Three daemons at their default priority, with clients on nodes 1 and 2. */
 async function start(settings: string, prepare: (daemons: Daemon[]) => void): Promise<void> {
   lab = new Lab({
-    ...{ nodes: 3, transport: 'knet', token: 'default', system: [], clientsOutside: true },
+    nodes: 3,
+    transport: 'knet',
+    token: 'default',
+    system: [],
+    clientsOutside: true,
     totem: [`host_timeout: ${HOST_TIMEOUT_MS}`],
     sections: [`service {\nname: ./careless.mjs\n${settings}\n}`],
   });

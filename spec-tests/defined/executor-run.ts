@@ -23,7 +23,9 @@ const DURATIONS_MS: Readonly<Record<string, number>> = { slow: 4000, migrate: 20
 
 function serviceOf(version: number) {
   return defineService({
-    ...{ name: 'work', version, limits: { timeoutMs: 10_000, migrateTimeoutMs: 60_000 } },
+    name: 'work',
+    version,
+    limits: { timeoutMs: 10_000, migrateTimeoutMs: 60_000 },
     migrate() {},
     changes: { quick() {}, slow() {} },
   });
@@ -64,7 +66,10 @@ class ExecutorRun extends ClusterRun {
     super();
     this.farMs = [40, 10, 150][Math.floor((seed + 8) / 3) % 3]!;
     this.cluster = new MovingCluster({
-      ...{ nodes: this.nodeIds, seed, latencyMs: 0.01, handlerFaults: this.handlerFaults },
+      nodes: this.nodeIds,
+      seed,
+      latencyMs: 0.01,
+      handlerFaults: this.handlerFaults,
       plugins: () => [pluginOf(this.version)],
       distanceMs: (from, to) => (from === to ? 0 : this.farMs),
     });

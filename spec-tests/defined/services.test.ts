@@ -237,7 +237,9 @@ describe('defineService', () => {
     await start(() => plugin, [1, 2], false);
     await done(cluster.service(counter(1)).add());
     const large = (plugin = defineService({
-      ...{ name: 'counter', id: 55, version: 2 },
+      name: 'counter',
+      id: 55,
+      version: 2,
       migrate({ state, timers }) {
         timers.start('t', 0, 'fire');
         for (let key = 0; key < 5000; key++) state.set(`k${key}`, 'x'.repeat(key % 1000 === 0 ? 300_000 : 1));

@@ -61,7 +61,11 @@ class StandbyRun extends ClusterRun {
   constructor(private readonly seed: number) {
     super();
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, coreServices: true, checkServices: false },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      coreServices: true,
+      checkServices: false,
       plugins: (node) => [this.deployer.pluginOf(node)],
       capabilities: (node) => this.capabilitiesOf(node),
     });

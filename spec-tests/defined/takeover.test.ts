@@ -20,7 +20,9 @@ describe("a call that is slower than the executor's periodic timer", () => {
     it(`ends, although another node ${reason}`, async () => {
       let runs = 0;
       const cluster = new SimulatedCluster({
-        ...{ nodes: [1, 2, 3], seed: 1, plugins: () => [ticker] },
+        nodes: [1, 2, 3],
+        seed: 1,
+        plugins: () => [ticker],
         distanceMs: (from, to) => (from !== to && (from === 1 || to === 1) ? farMs : 0),
         handlerFaults: ({ handler }) => {
           if (handler !== 'slow') return undefined;

@@ -34,7 +34,9 @@ const IMPORT_MS = 40;
 
 export function serviceOf({ name, version, mark, failsMigration }: Source, id?: number) {
   return defineService({
-    ...{ name, version, ...(id !== undefined && { id }) },
+    name,
+    version,
+    ...(id !== undefined && { id }),
     migrate() {
       if (failsMigration) throw new Error('the migration fails');
     },
@@ -137,7 +139,10 @@ export class DeployingCluster extends Deployer {
   constructor(nodes: readonly number[], seed = 1, files: readonly Plugin[] = []) {
     super(() => sim, seed);
     const sim: SimulatedCluster = new SimulatedCluster({
-      ...{ nodes, seed, parameters: QUICK_RING, coreServices: true },
+      nodes,
+      seed,
+      parameters: QUICK_RING,
+      coreServices: true,
       plugins: (nodeId) => [this.pluginOf(nodeId), ...files],
       capabilities: (nodeId) => this.capabilitiesOf(nodeId),
     });

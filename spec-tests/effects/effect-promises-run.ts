@@ -162,7 +162,9 @@ async function hangs(world: EffectWorld): Promise<void> {
   await world.deploy({
     slow: { run: ({ wait }) => wait(4000) },
     query: {
-      ...{ concurrency: 1, attempts: 1, timeoutMs: 300 + world.random.below(500) },
+      concurrency: 1,
+      attempts: 1,
+      timeoutMs: 300 + world.random.below(500),
       run: ({ wait, thread }) => wait(thread === hung().thread ? 60_000 : 5),
       failed: ({ state }, _error, key) => state.set(key, hung().thread.isAlive ? 'still runs' : 'has ended'),
     },

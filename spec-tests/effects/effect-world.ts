@@ -52,7 +52,10 @@ export class EffectWorld extends ClusterRun {
       ({ mark }) => this.services[Number(mark)]!,
     );
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, coreServices: true },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      coreServices: true,
       plugins: (node): Plugin[] => [
         this.deployer.pluginOf(node),
         maintenancePlugin(() => this.cluster.node(node).host),
@@ -152,7 +155,9 @@ function shopOf(effects: Effects, version: number, more: Pick<ServiceDescription
     failed: ({ state }, error, key) => state.set(key, error),
   };
   return defineService({
-    ...{ name: 'shop', version, ...more },
+    name: 'shop',
+    version,
+    ...more,
     changes: {
       start: ({ timers }, name: string, keys: string[]) => keys.forEach((key) => timers.start(key, 0, name, key)),
     },

@@ -67,7 +67,10 @@ class EffectsRun extends ClusterRun {
     this.random = new Random(seed, 'effects');
     this.nodeIds = [1, 2, 3, 4].slice(0, [4, 3, 2, 3, 1][seed % 5]);
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins: () => [seed % 4 === 3 ? UNSHARED : SERVICE] },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      plugins: () => [seed % 4 === 3 ? UNSHARED : SERVICE],
       effects: { shop: { work: this.work } },
       settings: { shop: { stripe_key: SECRET } },
       log: (line) => /7f3a/.test(line) && this.violate('effects: no secret is shown', line),

@@ -27,7 +27,10 @@ class ResizeRun extends ClusterRun {
     this.random = new Random(seed, 'resize');
     this.nodeIds = [1, 2, 3, 4, 5, 6].slice(0, 3 + (seed % 4));
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, coreServices: false },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      coreServices: false,
       plugins: (node) => withCoreServices([journalPlugin({})], node, this.lists.get(node)!, true),
       capabilities: (node) => ({ peerStates: (user) => this.peerStates(node, user) }),
     });

@@ -57,7 +57,9 @@ class RaceRun extends ClusterRun {
     const isSlow = !isBlind && nodes === 2 && random.chance(0.3);
     const commandMs = isSlow ? 3000 + random.below(30_000) : 100 + random.below(2900);
     this.switches = {
-      ...{ isBlind, commandMs, statusMs: isSlow ? commandMs : 50 },
+      isBlind,
+      commandMs,
+      statusMs: isSlow ? commandMs : 50,
       outageMs: random.pick([0, random.below(15_000), random.below(15_000), random.below(70_000)]),
       failureMs: random.pick([30, 30, random.below(25_000)]),
       keepsTrying: !isBlind && random.chance(0.5),
@@ -172,14 +174,18 @@ function quorumOf(rule: Rule, size: number): FenceClusterOptions {
   const nodes = Array.from({ length: size }, (_, at) => at + 1);
   if (rule !== 'disk') {
     const deviceKeys = {
-      ...{ 'device.model': 'net', 'device.net.algorithm': rule, 'device.votes': rule === 'lms' ? size - 1 : 1 },
-      ...{ 'device.timeout': DEVICE_TIMEOUT_MS, 'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS },
+      'device.model': 'net',
+      'device.net.algorithm': rule,
+      'device.votes': rule === 'lms' ? size - 1 : 1,
+      'device.timeout': DEVICE_TIMEOUT_MS,
+      'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS,
     };
     const votes = new Map(nodes.map((node) => [node, 1]));
     return { plugins: (node) => votequorumPlugins(node, rule === 'two_node' ? { two_node: 1 } : deviceKeys, votes) };
   }
   const keys = {
-    ...{ 'totem.cluster_name': 'race', 'quorum.expected_votes': 2 * size - 1 },
+    'totem.cluster_name': 'race',
+    'quorum.expected_votes': 2 * size - 1,
     ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.nodeid`, node])),
     ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.name`, `n${node}`])),
   };

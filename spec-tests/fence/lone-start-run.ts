@@ -66,7 +66,10 @@ class LoneStartRun extends ClusterRun {
     this.victim = isMixed ? this.layout.absent : undefined;
     const votesById = new Map(votes.map((count, at) => [at + 1, count]));
     this.world = new FenceCluster({
-      ...{ nodes: votes.length, seed, amf: true, parameters: QUICK_RING },
+      nodes: votes.length,
+      seed,
+      amf: true,
+      parameters: QUICK_RING,
       daemon: { startup_wait: '6' },
       engine: () => (isMixed ? MixedRingEngine : undefined),
       plugins: (nodeId) => votequorumPlugins(nodeId, quorum, votesById),

@@ -18,7 +18,11 @@ describe('fence: membership of the domain', () => {
   const manager = (nodeId: number) => {
     const service = { id: 51, name: 'manager' };
     const create = () => ({
-      ...{ ...service, priority: 10, version: 0, messages: [], requests: [] },
+      ...service,
+      priority: 10,
+      version: 0,
+      messages: [],
+      requests: [],
       get localWork() {
         return work.get(nodeId) ?? 'none';
       },

@@ -26,8 +26,11 @@ interface Device {
 const LIMIT_MS = 300_000;
 
 export const deviceKeys = (algorithm: string, timeoutMs = 10_000): QuorumKeys => ({
-  ...{ 'device.model': 'net', 'device.net.algorithm': algorithm, 'device.votes': 1 },
-  ...{ 'device.timeout': timeoutMs, 'device.sync_timeout': 3 * timeoutMs },
+  'device.model': 'net',
+  'device.net.algorithm': algorithm,
+  'device.votes': 1,
+  'device.timeout': timeoutMs,
+  'device.sync_timeout': 3 * timeoutMs,
 });
 
 /** AMF on nodes that have the shortest watchdog and no fence device, under any quorum rule. */

@@ -8,7 +8,10 @@ const SERVICE = { id: 61, name: 'runner' };
 /** A plugin that runs a program and does this when it is told of it. */
 function runner(told: () => void) {
   const create = ({ capability }: PluginContext) => ({
-    ...{ ...SERVICE, priority: 1, version: 0, messages: [] },
+    ...SERVICE,
+    priority: 1,
+    version: 0,
+    messages: [],
     start: () => void capability<Processes>('processes').start({ program: 'x' }, told),
   });
   return definePlugin({ name: 'runner', version: '1', sdk: 1, service: SERVICE, requires: ['processes'], create });

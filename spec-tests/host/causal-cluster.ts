@@ -132,7 +132,12 @@ export class CausalCluster extends Satellites {
     const service = tunnel.services.find(({ name }) => name === 'coordination')!;
     const ids = Array.from({ length: 16 }, (_, id) => id);
     const engine: ServiceEngine = {
-      ...{ name: service.name, id: 0, priority: 0, version: 0, messages: [], unanswered: new Set(ids) },
+      name: service.name,
+      id: 0,
+      priority: 0,
+      version: 0,
+      messages: [],
+      unanswered: new Set(ids),
       requests: ids.map((id) => (client, request) => service.request(id, client, request)),
       clientConnected: (client) => service.clientConnected(client),
     };

@@ -16,12 +16,20 @@ describe('a quorum gate that retires', () => {
     let gate!: QuorumGate;
     let programs!: ProgramSupervisor;
     const plugin = definePlugin({
-      ...{ name: 'work', version: '1', sdk: 1, service, requires: ['processes'] },
+      name: 'work',
+      version: '1',
+      sdk: 1,
+      service,
+      requires: ['processes'],
       create: (context) => {
         const { clock, log } = context;
         programs = new ProgramSupervisor(context.capability<Processes>('processes'), clock, log, () => expect.fail());
         gate = new QuorumGate({
-          ...{ clock, quorum: state, isServing: () => true, isMember: () => true, announce: () => undefined },
+          clock,
+          quorum: state,
+          isServing: () => true,
+          isMember: () => true,
+          announce: () => undefined,
           killAll: (gone) => programs.killAll(gone),
           stopAll: (done) => programs.stopAll(done),
         });

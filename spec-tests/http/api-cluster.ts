@@ -67,8 +67,10 @@ export class ApiCluster {
     const response = await fetch(this.url(node) + path, {
       method,
       headers: {
-        ...{ authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-        ...{ ...(key !== undefined && { 'idempotency-key': key }), ...headers },
+        authorization: `Bearer ${token}`,
+        'content-type': 'application/json',
+        ...(key !== undefined && { 'idempotency-key': key }),
+        ...headers,
       },
       ...(body !== undefined && { body: body instanceof Buffer ? body : JSON.stringify(body) }),
     });

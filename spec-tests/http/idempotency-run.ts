@@ -40,7 +40,9 @@ class IdempotencyRun extends ClusterRun {
     this.nodeIds = [1, 2, 3, 4, 5].slice(0, [3, 3, 5, 3, 1, 2][seed % 6]);
     const limits = seed % 2 === 0 ? { snapshotAfterBytes: 2000, retainedBytes: 0 } : {};
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
       plugins: () => [{ ...TALLY, create: (context) => new DefinedEngine(context, TALLY[DEFINITION], limits) }],
       handlerFaults: () => random.pick([0, 0, 1, 8]),
     });

@@ -60,7 +60,12 @@ describe('the log of nodes that are gone', () => {
     const entries = await read(['n1']);
     expect(entries).to.have.length(10);
     expect(entries[0]).to.deep.equal({
-      ...{ timeMs: START + 1, severity: 'notice', subsystem: 'TOTEM', text: '1:0', number: 1, nodeId: 1 },
+      timeMs: START + 1,
+      severity: 'notice',
+      subsystem: 'TOTEM',
+      text: '1:0',
+      number: 1,
+      nodeId: 1,
       source: path('n1'),
     });
     expect(entries[9]).to.deep.include({ severity: 'debug', ring: '1.1c', sequence: 70, members: [1, 2] });

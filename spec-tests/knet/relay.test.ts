@@ -52,7 +52,12 @@ class Transports {
     const frames = SimFrameMemory.take(2048, 256, 4);
     this.nodes[node]?.close();
     const transport = (this.nodes[node] = VirtualLinks.make({
-      ...{ node, nodeIds: this.nodeIds, frames, tokenMs: 3000, networks: [this.network], log: silentLogger },
+      node,
+      nodeIds: this.nodeIds,
+      frames,
+      tokenMs: 3000,
+      networks: [this.network],
+      log: silentLogger,
       links: { count: 1, mode: 'passive', mtu: 1500, lastSeq: 0, relay: this.relay },
       clock: new VirtualClock(this.scheduler, 1),
       guard: (callback) => callback(),

@@ -65,7 +65,10 @@ export class MaintainedCluster extends SimulatedCluster {
     const nodes = Array.from({ length: size }, (_, at) => at + 1);
     const manifest = { name: 'workload', version: '1', sdk: 1, service: { id: 60, name: 'workload' } };
     super({
-      ...{ ...rest, nodes, coreServices: false, parameters: QUICK_RING },
+      ...rest,
+      nodes,
+      coreServices: false,
+      parameters: QUICK_RING,
       plugins: (node) => [
         ...votequorumPlugins(node, quorum, new Map(nodes.map((id) => [id, votes?.[id - 1] ?? 1]))),
         ...(old.includes(node) ? [] : [maintenancePlugin(() => this.node(node).host)]),

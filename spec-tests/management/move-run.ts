@@ -12,7 +12,10 @@ import { HOSTS, ManagedCluster, activeNode } from './managed-cluster.js';
 const FAULT_MS = 8000;
 
 export const workloadPlugin = definePlugin({
-  ...{ name: 'workload', version: '1', sdk: 1, service: { id: 60, name: 'workload' } },
+  name: 'workload',
+  version: '1',
+  sdk: 1,
+  service: { id: 60, name: 'workload' },
   create: (context) => new Workload(context),
 });
 

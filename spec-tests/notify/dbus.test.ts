@@ -46,7 +46,10 @@ describe('D-Bus signals', function () {
     const target = new DbusTarget((text) => void complaints.push(text));
     const notify = (name: string): void =>
       target.notify({
-        ...{ kind: 'node', state: 'left', nodeId: 3, address: '10.0.0.3' },
+        kind: 'node',
+        state: 'left',
+        nodeId: 3,
+        address: '10.0.0.3',
         timeMs: 0,
         localId: 1,
         localName: 'n1',

@@ -28,8 +28,16 @@ describe("notifications of a service's events", () => {
 
   it('reaches webhooks with the same id from all nodes, SNMP and D-Bus', () => {
     const from = (localId: number, sharedId = 'a'): ServiceEvent => ({
-      ...{ kind: 'service', service: 'fence', state: 'fenced', nodeId: 3, name: 'n3', cause: 'method power' },
-      ...{ timeMs: localId, localId, localName: 'host', sharedId },
+      kind: 'service',
+      service: 'fence',
+      state: 'fenced',
+      nodeId: 3,
+      name: 'n3',
+      cause: 'method power',
+      timeMs: localId,
+      localId,
+      localName: 'host',
+      sharedId,
     });
     const body = bodyOf(from(1), 'shop', 0)!;
     expect(body).to.include({ kind: 'service', service: 'fence', state: 'fenced', nodeId: 3, name: 'n3' });

@@ -14,8 +14,17 @@ import { WebhookTarget } from '../../core/notify/webhook/target.js';
 
 const left = (nodeId: number, more: Partial<ClusterEvent> = {}): ClusterEvent =>
   ({
-    ...{ kind: 'node', state: 'left', nodeId, name: `n${nodeId}`, address: `10.0.0.${nodeId}`, cause: 'it was lost' },
-    ...{ timeMs: 1_790_000_000_000, localId: 1, localName: 'n1', ring: '1.8', members: [1, 2] },
+    kind: 'node',
+    state: 'left',
+    nodeId,
+    name: `n${nodeId}`,
+    address: `10.0.0.${nodeId}`,
+    cause: 'it was lost',
+    timeMs: 1_790_000_000_000,
+    localId: 1,
+    localName: 'n1',
+    ring: '1.8',
+    members: [1, 2],
     ...more,
   }) as ClusterEvent;
 

@@ -35,7 +35,11 @@ class User {
     useQuorumDisk(
       settings(),
       {
-        ...{ clock, log, device, cman: this.client, now: () => 1_800_000_000_000 + cluster.simulated.now },
+        clock,
+        log,
+        device,
+        cman: this.client,
+        now: () => 1_800_000_000_000 + cluster.simulated.now,
         programs: { run: (_, done) => done(true) },
         status: { write: () => undefined },
         restart: (reason) => void this.restarts.push(reason),

@@ -42,7 +42,10 @@ describe('qdisk: a disk in a file', () => {
     await make();
     const device = await open();
     expect(await labelOf(device)).to.deep.equal({
-      ...{ label: 'shop', host: 'n1', created: 1_800_000_000, sectorBytes: 512 },
+      label: 'shop',
+      host: 'n1',
+      created: 1_800_000_000,
+      sectorBytes: 512,
     });
     expect(await blocksOf(device)).to.deep.equal(
       Array.from({ length: 16 }, (_, index) => idleBlock(index + 1, 1_800_000_000)),

@@ -39,12 +39,24 @@ const FOLLOWER = bytes(
 
 const both = { time: 0x6b014f8a, incarnation: 0x6b014f566b014f56n, visible: [1, 2], sequence: 2, lastWriteUs: 0 };
 const master: NodeBlock = {
-  ...{ ...both, node: 1, writer: 1, state: DiskState.MASTER, message: Message.NONE, about: 0 },
-  ...{ quorate: [1, 2], averageWriteUs: 0xb5 },
+  ...both,
+  node: 1,
+  writer: 1,
+  state: DiskState.MASTER,
+  message: Message.NONE,
+  about: 0,
+  quorate: [1, 2],
+  averageWriteUs: 0xb5,
 };
 const follower: NodeBlock = {
-  ...{ ...both, node: 2, writer: 2, state: DiskState.RUNNING, message: Message.ACK, about: 1 },
-  ...{ quorate: [], averageWriteUs: 0x16b },
+  ...both,
+  node: 2,
+  writer: 2,
+  state: DiskState.RUNNING,
+  message: Message.ACK,
+  about: 1,
+  quorate: [],
+  averageWriteUs: 0x16b,
 };
 
 const nodes = fc.uniqueArray(fc.integer({ min: 1, max: 64 })).map((list) => list.sort((a, b) => a - b));

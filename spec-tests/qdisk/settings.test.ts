@@ -15,8 +15,20 @@ const read = (
 describe('qdisk: settings', () => {
   it('are the usual ones where nothing is said', () => {
     expect(read().rules).to.deep.equal({
-      ...{ intervalMs: 1000, tko: 4, tkoUp: 2, upgradeWait: 2, masterWait: 3, votes: 1, minScore: 0, name: 'shop' },
-      ...{ masterWins: true, reboot: true, stopCman: false, ioTimeout: false, paranoid: false, allowKill: true },
+      intervalMs: 1000,
+      tko: 4,
+      tkoUp: 2,
+      upgradeWait: 2,
+      masterWait: 3,
+      votes: 1,
+      minScore: 0,
+      name: 'shop',
+      masterWins: true,
+      reboot: true,
+      stopCman: false,
+      ioTimeout: false,
+      paranoid: false,
+      allowKill: true,
       maxErrorCycles: 0,
     });
     expect(read()).to.deep.include({ scheduler: 'rr', priority: 1, statusFile: undefined, warnings: [] });

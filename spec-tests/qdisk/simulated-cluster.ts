@@ -11,8 +11,20 @@ import { DiskPath, SimulatedDisk } from './simulated-disk.js';
 
 /** As two nodes have it that say nothing of times, with one vote. */
 export const DEFAULT_RULES: Rules = {
-  ...{ intervalMs: 1000, tko: 4, tkoUp: 2, upgradeWait: 2, masterWait: 3, minScore: 0, votes: 1, name: 'disk' },
-  ...{ masterWins: false, reboot: true, stopCman: false, ioTimeout: false, paranoid: false, allowKill: true },
+  intervalMs: 1000,
+  tko: 4,
+  tkoUp: 2,
+  upgradeWait: 2,
+  masterWait: 3,
+  minScore: 0,
+  votes: 1,
+  name: 'disk',
+  masterWins: false,
+  reboot: true,
+  stopCman: false,
+  ioTimeout: false,
+  paranoid: false,
+  allowKill: true,
   maxErrorCycles: 0,
 };
 
@@ -165,7 +177,11 @@ export class DiskNode {
     const { scheduler } = cluster;
     const isThis = (): boolean => this.clock === clock;
     const keeper = (this.keeper = new Keeper({
-      ...{ node: id, clock, disk: this.path, cman: this.cman, score: () => this.score },
+      node: id,
+      clock,
+      disk: this.path,
+      cman: this.cman,
+      score: () => this.score,
       rules: { ...cluster.rules, ...this.ownRules },
       unixTime: () => SOME_DAY + Math.floor(scheduler.now / 1000),
       incarnation: cluster.incarnation(),

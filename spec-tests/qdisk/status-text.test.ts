@@ -5,9 +5,17 @@ import { statusText } from '../../plugins/cman/qdisk/status-text.js';
 
 describe('qdisk: the status file', () => {
   const report: Report = {
-    ...{ time: new Date(2026, 10, 21, 7, 59, 42).getTime() / 1000, node: 1, counts: true },
-    ...{ score: 1, mostScore: 1, neededScore: 1, state: DiskState.MASTER, initializing: [], visible: [1, 2] },
-    ...{ master: 1, quorate: [1, 2] },
+    time: new Date(2026, 10, 21, 7, 59, 42).getTime() / 1000,
+    node: 1,
+    counts: true,
+    score: 1,
+    mostScore: 1,
+    neededScore: 1,
+    state: DiskState.MASTER,
+    initializing: [],
+    visible: [1, 2],
+    master: 1,
+    quorate: [1, 2],
   };
 
   it("has the original's lines", () => {

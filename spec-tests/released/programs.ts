@@ -8,8 +8,14 @@ const CHECKOUT = resolve(import.meta.dirname, '../..');
 const SEED_SUPPORT = 'spec-tests/support/effort.ts';
 const OUTSIDE_IMPORT = /from '\.\.\/\.\.\/(?!spec-tests\/support\/effort\.js)|'\.\.\/\.\.'/;
 const COMPILER_OPTIONS = {
-  ...{ target: 'es2022', lib: ['es2023', 'esnext.disposable'], module: 'nodenext', types: ['node', 'mocha'] },
-  ...{ strict: true, exactOptionalPropertyTypes: true, noImplicitOverride: true, experimentalDecorators: true },
+  target: 'es2022',
+  lib: ['es2023', 'esnext.disposable'],
+  module: 'nodenext',
+  types: ['node', 'mocha'],
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  noImplicitOverride: true,
+  experimentalDecorators: true,
   skipLibCheck: true,
 };
 

@@ -36,7 +36,10 @@ function tunnelToBusy(isBusy = true) {
 }
 
 const program = (id: number): Client => ({
-  ...{ id, pid: id, uid: 0, gid: 0 },
+  id,
+  pid: id,
+  uid: 0,
+  gid: 0,
   respond: () => undefined,
   event: () => undefined,
 });

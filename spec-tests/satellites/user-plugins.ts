@@ -125,7 +125,11 @@ export const Probe = { WHERE: 0, LONG_RESPONSE: 1, LONG_EVENT: 2 } as const;
 export function probePlugin(id = 61, name = 'probe', traits: Partial<ServiceEngine> = {}): Plugin {
   const long = () => [responseMessage(0), new Uint8Array(2 << 20)];
   return pluginOf(id, name, ({ nodeId }) => ({
-    ...{ id, name, priority: 10, version: 0, messages: [] },
+    id,
+    name,
+    priority: 10,
+    version: 0,
+    messages: [],
     requests: [
       (client) => client.respond([responseMessage(0, new TextEncoder().encode(`${nodeId} ${client.satellite}`))]),
       (client) => client.respond(long()),

@@ -27,7 +27,10 @@ class ExceptionsRun extends ClusterRun {
     this.random = new Random(seed, 'exceptions');
     this.corrected = tagsPlugin({ requireQuorum });
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING, coreServices: requireQuorum },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
+      coreServices: requireQuorum,
       plugins: () => [tagsPlugin({ requireQuorum, fails: (hook, nodeId) => this.fails(hook, nodeId) })],
       stepsPerTurn: (nodeId) => 7 * nodeId,
     });

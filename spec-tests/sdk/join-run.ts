@@ -84,7 +84,10 @@ class JoinRun extends ClusterRun {
     this.hasUnicasts = this.event === 'unicasts are blocked' || isFlood || random.below(6) > 0;
     const defersMessages = random.below(2) === 0;
     this.plugin = definePlugin({
-      ...{ name: SERVICE.name, version: '1', sdk: 1, service: SERVICE },
+      name: SERVICE.name,
+      version: '1',
+      sdk: 1,
+      service: SERVICE,
       create: (context) => this.createEngine(context, defersMessages),
     });
     this.cluster = new SimulatedCluster({

@@ -17,7 +17,13 @@ interface Cluster {
 function choiceOf(self: number, { broken, ring = [], state = 'serving', votes = [], needed = 3 }: Cluster) {
   const reception = { loss: 0, silentMs: 0, steadyMs: 0, echo: 0, via: 0 };
   const reports = NODES.map((from): HealthReport => ({
-    ...{ from, seq: 1, sentAt: 0, sinceExpiryMs: 0, waitMs: 0, asks: true, stalled: 0 },
+    from,
+    seq: 1,
+    sentAt: 0,
+    sinceExpiryMs: 0,
+    waitMs: 0,
+    asks: true,
+    stalled: 0,
     state: ring.includes(from) ? state : 'inquorate',
     receptions: NODES.map((nodeId) => ({ ...reception, nodeId, isMember: ring.includes(nodeId) })),
   }));

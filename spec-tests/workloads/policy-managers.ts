@@ -47,7 +47,9 @@ export abstract class Managed {
 /** As `amf add` writes it, with further settings for `web`, for its component, and for the nodes. */
 export function policyFile({ group = {}, component = {}, node = {} } = {}): string {
   const application = (name: string, settings: object) => ({
-    ...{ nodes: ['1', '2', '3'], retry: true, fenceOnStopFailure: true },
+    nodes: ['1', '2', '3'],
+    retry: true,
+    fenceOnStopFailure: true,
     components: { [name]: { monitorInterval: 1000, ...settings } },
   });
   const address = { agent: 'ocf:heartbeat:IPaddr2', parameters: { name: 'web', ip: ADDRESS }, ...component };

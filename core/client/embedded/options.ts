@@ -100,7 +100,13 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
   checkEncryption(totem, key !== undefined);
   return {
     ...(requireQuorum !== undefined && { requireQuorum }),
-    ...{ self, nodes, port, services: services.map(String), logLevel, totem, hasAddress: options.nodes !== undefined },
+    self,
+    nodes,
+    port,
+    services: services.map(String),
+    logLevel,
+    totem,
+    hasAddress: options.nodes !== undefined,
     ...(key !== undefined && { key }),
     ...(options.settings !== undefined && { serviceSettings: checkedSettings(options.settings) }),
     ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),

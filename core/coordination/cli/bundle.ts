@@ -67,14 +67,22 @@ async function build(esbuild: typeof Esbuild, file: string): Promise<Bundle> {
   const directory = dirname(file);
   try {
     const { outputFiles, metafile, warnings } = await esbuild.build({
-      ...{ entryPoints: [file], absWorkingDir: directory, bundle: true, write: false, metafile: true },
-      ...{ platform: 'node', format: 'esm', target: 'node20', logLevel: 'silent' },
+      entryPoints: [file],
+      absWorkingDir: directory,
+      bundle: true,
+      write: false,
+      metafile: true,
+      platform: 'node',
+      format: 'esm',
+      target: 'node20',
+      logLevel: 'silent',
       // Otherwise the `name` of a class or function changes if it refers to itself, or if another module has the same.
       keepNames: true,
       // A node supplies its own copy.
       external: ['chorale', 'chorale/*'],
       // Errors then name the lines of the sources.
-      ...{ sourcemap: 'inline', sourcesContent: false },
+      sourcemap: 'inline',
+      sourcesContent: false,
       banner: { js: REQUIRE },
     });
     const inputs = Object.keys(metafile.inputs).map((input) => resolve(directory, input));

@@ -71,7 +71,9 @@ export class DeployedService {
     const { charters } = this.deployments.current;
     const hasFounded = charters.isFounding(name) && this.isServing && !this.replica.isAbandoned;
     return {
-      ...{ name, revision: deployment.revision, ...this.state },
+      name,
+      revision: deployment.revision,
+      ...this.state,
       ...(this.replacedFile === deployment.revision && { hasReplacedFile: true }),
       ...(this.replica.abstains && { awaitsDisk: true }),
       ...(start && { startedOn: start.ring }),

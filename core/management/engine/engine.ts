@@ -111,7 +111,11 @@ export class ManagementEngine implements ServiceEngine, SyncParticipant {
       () => new Readiness(clock, maintenance, wake),
     );
     this.procedures = new Procedures({
-      ...{ nodeId: ring.nodeId, clock, config, maintenance, wake },
+      nodeId: ring.nodeId,
+      clock,
+      config,
+      maintenance,
+      wake,
       coordinator: this.coordinator,
       view: () => (this.view?.isComplete ? this.view : undefined),
       votersObstacle: () => firstObstacle(this.voters()),

@@ -73,7 +73,9 @@ export class Divergence<S> {
     const { copy, reader, outbox } = this;
     this.plan = plan;
     this.comparisons = new Comparisons({
-      ...{ copy, reader, members: plan.start.members },
+      copy,
+      reader,
+      members: plan.start.members,
       send: (comparison) => outbox.send(Fn.BARRIER, pair(plan.epoch, COMPARISON, Comparison.encode(comparison))),
       compared: (difference, outvotedBy) => this.compared(difference, outvotedBy),
     });

@@ -589,7 +589,14 @@ export class Replica<S> implements Durability {
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
     const epoch = new Epoch(
       {
-        ...{ nodeId, clock, logger, outbox, service, transfers, log: copy.log, machine: copy.machine },
+        nodeId,
+        clock,
+        logger,
+        outbox,
+        service,
+        transfers,
+        log: copy.log,
+        machine: copy.machine,
         ring: context.ring,
         counters: this.counters,
         isDirect: plan.start.members.length > 1 && reports.every(({ direct }) => direct),

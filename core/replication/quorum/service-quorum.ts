@@ -152,7 +152,9 @@ export class ServiceQuorum {
       awaited: nodesWithLaterState(hellos, members),
       isRestart: lastServed(hellos) === undefined,
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
-      ...{ hasState: false, hasServed: false, hasEnded: false },
+      hasState: false,
+      hasServed: false,
+      hasEnded: false,
     };
     this.pollMs = POLL_MS.first;
     this.check();

@@ -158,7 +158,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
     return {
       revision: counters.revision,
       sessions: shown.map(({ id, node, satellite, pid, program, isAttached, ended }) => ({
-        ...{ id, node: satellite || node, pid, program },
+        id,
+        node: satellite || node,
+        pid,
+        program,
         state: isAttached ? 'attached' : ended ? 'expired' : 'detached',
       })),
       ...Object.fromEntries(parts.map((part) => [part.name ?? `part ${part.id}`, part.dump!(maxEntries)])),
@@ -373,7 +376,10 @@ export class SessionEngine extends DurableEngine<SessionState> {
     end.notify(Notices.state, {
       ...(cluster && { cluster }),
       ...(this.#expectsServices !== undefined && { expectsServices: this.#expectsServices }),
-      ...{ available, resend, nodeId: this.nodeId, satellite: end.satellite },
+      available,
+      resend,
+      nodeId: this.nodeId,
+      satellite: end.satellite,
       reason: available || text !== '' ? text : 'the node has fallen behind, and has caught up from a snapshot',
       unsupported: reason === 'too-few-members' && this[SESSIONS].delegate?.isDeployed !== true,
       ...(obstacle !== undefined && { available: false, reason: obstacle }),

@@ -100,7 +100,14 @@ export class SessionTable {
     }
     const { attachment, satellite, pid, program, timeoutMs } = request;
     const next: SessionEntry = {
-      ...{ id: request.session, owner, node, satellite, pid, program, timeoutMs, attachment },
+      id: request.session,
+      owner,
+      node,
+      satellite,
+      pid,
+      program,
+      timeoutMs,
+      attachment,
       incarnation: session === undefined || session.ended ? attachment : session.incarnation,
       ended: false,
       isAttached: true,

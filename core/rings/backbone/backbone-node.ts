@@ -156,7 +156,11 @@ export class BackboneNode {
     );
     const transport = new PacedTransport(this.end.nodeId, link.transport, clock);
     const node = new ChoraleNode({
-      ...{ ...link, transport, clock, entropy, plugins: [{ plugin }] },
+      ...link,
+      transport,
+      clock,
+      entropy,
+      plugins: [{ plugin }],
       store: {
         load: (key) => store.load(STORE_PREFIX + key),
         save: (key, bytes) => store.save(STORE_PREFIX + key, bytes),

@@ -313,9 +313,20 @@ export class Discovery {
     const { paths } = this;
     this.uptimeMs = Math.max(this.uptimeMs + 0.001, this.bindings.clock.now() - this.startedAt);
     return writeDatagram(this.bindings.cipher, keys[0]!, {
-      ...{ kind, ring, nodeId, incarnation: this.incarnation, uptimeMs: this.uptimeMs },
-      ...{ isGateway, isEstablished: this.isEstablished, rotationMs, ...(paths && { paths }) },
-      ...{ toIncarnation: 0, echoMs: 0, gateways: [], refusal: '', ...fields },
+      kind,
+      ring,
+      nodeId,
+      incarnation: this.incarnation,
+      uptimeMs: this.uptimeMs,
+      isGateway,
+      isEstablished: this.isEstablished,
+      rotationMs,
+      ...(paths && { paths }),
+      toIncarnation: 0,
+      echoMs: 0,
+      gateways: [],
+      refusal: '',
+      ...fields,
     });
   }
 }

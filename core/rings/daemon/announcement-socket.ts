@@ -93,7 +93,9 @@ export class AnnouncementSocket {
   private async bind(address: string, reuseAddr: boolean): Promise<Socket> {
     const { type } = this;
     const socket = createSocket({
-      ...{ type, reuseAddr, ipv6Only: type === 'udp6' },
+      type,
+      reuseAddr,
+      ipv6Only: type === 'udp6',
       // All addresses are numeric. The default lookup would delay a datagram until another multicast interface is selected.
       lookup: (host, _options, done) => done(null, host, type === 'udp4' ? 4 : 6),
     });

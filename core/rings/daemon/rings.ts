@@ -127,7 +127,11 @@ class Rings {
     if (backbone?.problem !== undefined)
       problems.push(RINGS.raise('rings-gateway-cannot-join', { cause: backbone.problem }));
     return ringsViewOf({
-      ...{ nodeId: config.localNode.nodeId, config: config.rings!, wide: this.readWide(), findings, problems },
+      nodeId: config.localNode.nodeId,
+      config: config.rings!,
+      wide: this.readWide(),
+      findings,
+      problems,
       hasAddress: (this.address ?? config.rings!.address) !== undefined,
       backbone: backbone?.view,
       remembered: [...this.connectedAt.keys()],
@@ -190,7 +194,10 @@ class Rings {
     const log = loggerOf('RINGS');
     const keys = (this.backboneKeys = new BackboneKeys(this.keys, log));
     this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
-      ...{ clock: nodeClock, entropy: new NodeEntropy(), cipher: systemCipher(), log },
+      clock: nodeClock,
+      entropy: new NodeEntropy(),
+      cipher: systemCipher(),
+      log,
       store: this.daemon.get(machinePart).bindings!.store!,
       multicast: (bytes) => socket.multicast(bytes),
       unicast: (bytes, to) => socket.unicast(bytes, to),

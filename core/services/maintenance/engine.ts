@@ -238,7 +238,10 @@ export class MaintenanceEngine implements ServiceEngine, SyncParticipant, Mainte
   private beginDrain(node: number): Drain {
     const { members, queries, context } = this;
     const drain = new Drain(node, {
-      ...{ members, queries, clock: context.clock, workloads: node === context.nodeId ? this.workloads : undefined },
+      members,
+      queries,
+      clock: context.clock,
+      workloads: node === context.nodeId ? this.workloads : undefined,
       changed: () => this.announce(),
       answered: (isRemoval, refusal) => {
         const outcome = { ring: members.ring, node, isRemoval, ...(refusal !== undefined && { refusal }) };

@@ -41,7 +41,10 @@ export function votingOf(options: VotequorumOptions, settings: readonly DeviceSe
   const { votesById: votes, expectedVotes, twoNode, waitForAll, tieBreaker } = options;
   const isLastMan = options.lastManStanding && [...votes.values()].every((one) => one <= 1);
   return {
-    ...{ votes, expectedVotes, twoNode, waitForAll },
+    votes,
+    expectedVotes,
+    twoNode,
+    waitForAll,
     ...(tieBreaker.kind !== 'none' && {
       tieBreaker: tieBreaker.kind === 'list' ? tieBreaker.nodeIds : tieBreaker.kind,
     }),

@@ -104,7 +104,9 @@ export class Definition {
     const { digest, file, nodes } = (this.source = source);
     if (files === undefined && nodes === record?.nodes) return;
     this.change(ring, {
-      ...{ digest, file, nodes },
+      digest,
+      file,
+      nodes,
       // This forgets the entities that have been removed.
       ...(settled && hasItsText && { locks: locksOf(settled) }),
       ...(settled?.rules.has('commonPolicy') && hasItsText && record?.frozen && { frozen: frozenOf(settled) }),

@@ -55,7 +55,10 @@ export class ApplicationHistory {
   ) {
     const { nodeId, clock, log, store } = replica.context;
     this.stored = new History({
-      ...{ nodeId, clock, log, store },
+      nodeId,
+      clock,
+      log,
+      store,
       idOf: ({ id }) => id,
       // The retries on a broken standby must not displace the application's moves.
       workloadOf: ({ application, kind }) => (kind === 'failed' ? `${application} ${kind}` : application),

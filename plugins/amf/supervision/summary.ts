@@ -38,7 +38,9 @@ export function summaryOf(
   const units = application.instances.flatMap((one) => runningUnitsOf(one, circumstances));
   const nodes = [...new Set(units.map(hostOf))];
   const summary = (state: ApplicationSummary['state'], event?: ApplicationEvent, reason = event?.reason ?? '') => ({
-    ...{ state, nodes, reason },
+    state,
+    nodes,
+    reason,
     ...(event && { sinceMs: event.timeMs }),
   });
   const change = last('started', 'stopped');

@@ -236,7 +236,10 @@ export class Membership {
     // Other nodes may count a configured disk that this one has not registered yet.
     const deviceVotes = device ? Math.max(device.votes, diskVotes ?? 0) : diskVotes;
     const voting = () => ({
-      ...{ votes, expectedVotes, twoNode, deviceVote: device?.vote(devicePollMs) },
+      votes,
+      expectedVotes,
+      twoNode,
+      deviceVote: device?.vote(devicePollMs),
       device: deviceVotes === undefined ? undefined : votingDeviceOf(deviceVotes, devicePollMs),
       current: {
         votes: new Map(this.nodes.members.map(({ id, votes }) => [id, votes])),

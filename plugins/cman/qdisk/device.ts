@@ -35,7 +35,8 @@ export async function openDisk(device: Device): Promise<SharedDisk & { readonly 
     );
   }
   return {
-    ...{ label, sectorBytes },
+    label,
+    sectorBytes,
     read: () => readSlots(device),
     write: (node, sector) => device.write(slotOffset(node, sectorBytes), sector),
   };

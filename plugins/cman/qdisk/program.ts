@@ -45,7 +45,14 @@ export async function useQuorumDisk(settings: Settings, given: ProgramBindings, 
   const unixTime = (): number => Math.floor(now() / 1000);
   const heuristics = new Heuristics(settings.heuristics, clock, programs.run, log);
   const keeper = new Keeper({
-    ...{ node, rules: settings.rules, clock, disk, cman, restart, log, unixTime },
+    node,
+    rules: settings.rules,
+    clock,
+    disk,
+    cman,
+    restart,
+    log,
+    unixTime,
     score: () => heuristics.score,
     incarnation: (BigInt(unixTime()) << 32n) | BigInt(randomInt(2 ** 32)),
     report: (report) => status.write(report),

@@ -39,7 +39,9 @@ export class Holdings {
     events: { loaded(): void; changed(): void },
   ) {
     this.records = new StartRecords<Stored>({
-      ...{ disk: context.capability<RecordDisk>('recordDisk'), clock: context.clock, log: context.log },
+      disk: context.capability<RecordDisk>('recordDisk'),
+      clock: context.clock,
+      log: context.log,
       isValid: ({ isComplete, service, sinceMs }) =>
         isComplete !== undefined || (typeof sinceMs === 'number' && resourceIdsOf(service!.root).length > 0),
       changed: () => {

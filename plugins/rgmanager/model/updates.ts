@@ -83,7 +83,14 @@ function newRecord(cluster: Cluster, policy: ServicePolicy): ServiceRecord {
   const { nodes } = cluster.state;
   const unknown = nodesIn(nodes).filter((nodeId) => nodes[nodeId]!.isUnknown === true);
   return {
-    ...{ policy, state: 'stopped', owner: 0, lastOwner: 0, partial: false, restarts: 0, restartTimes: [], timeMs: 0 },
+    policy,
+    state: 'stopped',
+    owner: 0,
+    lastOwner: 0,
+    partial: false,
+    restarts: 0,
+    restartTimes: [],
+    timeMs: 0,
     reason: policy.autostart ? 'autostart is set' : 'autostart is not set',
     tasks: {},
     copies: Object.fromEntries(unknown.map((nodeId) => [nodeId, 'unknown'])),

@@ -49,7 +49,9 @@ class StoreRun extends ClusterRun {
       this.machines.set(node, machine);
     }
     this.cluster = new SimulatedCluster({
-      ...{ nodes: this.nodeIds, seed, parameters: QUICK_RING },
+      nodes: this.nodeIds,
+      seed,
+      parameters: QUICK_RING,
       plugins: (node) => [...quorumPlugins(node, votes), amfPlugin, storePlugin],
       capabilities: (node) => this.machines.get(node)!.capabilities,
     });

@@ -51,7 +51,10 @@ export class HandoverCluster {
   constructor(application: object, { old = [] as readonly number[], seed = 1, takeoverDelay = 0 } = {}) {
     const file = JSON.stringify({ startupTimeout: 500, takeoverDelay, applications: { app: application } });
     this.cluster = new SimulatedCluster({
-      ...{ nodes: NODES, seed, coreServices: false, parameters: QUICK_RING },
+      nodes: NODES,
+      seed,
+      coreServices: false,
+      parameters: QUICK_RING,
       plugins: (id) => [
         ...quorumPlugins(id, new Map(NODES.map((node) => [node, 1]))),
         maintenancePlugin(() => this.cluster.node(id).host),

@@ -29,7 +29,10 @@ export const TRIAL_EPISODES = [
 ] as const;
 
 const applicationOf = (name: string, more: object = {}): object => ({
-  ...{ nodes: ['1', '2', '3'], retry: true, fenceOnStopFailure: true, ...more },
+  nodes: ['1', '2', '3'],
+  retry: true,
+  fenceOnStopFailure: true,
+  ...more,
   components: { a: { agent: 'ocf:test:Address', parameters: { name }, commandTimeout: 2000, monitorInterval: 1000 } },
 });
 

@@ -49,7 +49,9 @@ describe("AMF: corosync.conf's section at an upgrade", function () {
     };
     const machine = new AgentMachine(1, () => cluster, '');
     const cluster: SimulatedCluster = new SimulatedCluster({
-      ...{ nodes: [1], seed: 1, parameters: QUICK_RING },
+      nodes: [1],
+      seed: 1,
+      parameters: QUICK_RING,
       plugins: () => [...quorumPlugins(1, new Map([[1, 1]])), active.length === 0 ? released : amfPlugin, storePlugin],
       capabilities: () => ({ ...machine.capabilities, files: () => files }),
     });

@@ -67,7 +67,7 @@ describe('CKPT engine and a hostile client', () => {
     const huge = { ...attributes, maxSectionSize: 2 ** 50, checkpointSize: 2 ** 50, maxSectionIdSize: 65_535 };
     expect(await open({ attributes: huge })).to.equal(SaErrorCode.OK);
     expect(await open({ attributes: huge }), 'the same handle again').to.equal(INVALID_PARAM);
-    expect(await open({ handle: 2, flags: 1, ...{ attributes: undefined as never } })).to.equal(SaErrorCode.OK);
+    expect(await open({ handle: 2, flags: 1, attributes: undefined as never })).to.equal(SaErrorCode.OK);
 
     const section = { handle: 1, id: bytes('s'), expiration: SA_TIME_END, data: bytes('x') };
     expect(await rogue.error(Operations.sectionCreate, section)).to.equal(SaErrorCode.OK);

@@ -43,9 +43,14 @@ describe('batches between a library and its daemon', () => {
     room = Infinity;
     const events = new EventWriter();
     const service: ClientService = {
-      ...{ name: 'cpg', alwaysOpen: false, takesBatches },
-      ...{ isFlowControlled: () => true, isUnanswered: () => true, isKept: () => true },
-      ...{ clientConnected: () => undefined, clientDisconnected: () => undefined },
+      name: 'cpg',
+      alwaysOpen: false,
+      takesBatches,
+      isFlowControlled: () => true,
+      isUnanswered: () => true,
+      isKept: () => true,
+      clientConnected: () => undefined,
+      clientDisconnected: () => undefined,
       request: (_, client, request) => {
         fixture.ring.room = served.push(Text.decode(requestBody(request))) < room;
         client.event(events.completion(callOf(request), [requestBody(request)]));

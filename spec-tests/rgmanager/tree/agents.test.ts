@@ -80,14 +80,19 @@ exit $(cat ${directory}/code)\n`;
     writeAgent('own/app.sh', APP_METADATA);
     const [plain, enforced] = await started(app('a', 'port="80"') + app('b', '__enforce_timeouts="1"'));
     expect(plain).to.include({
-      ...{ call: 'start', name: 'a', port: '80', mode: 'plain', group: 's' },
-      ...{ OCF_ROOT: `${directory}/own`, OCF_RA_VERSION_MAJOR: '1', OCF_RA_VERSION_MINOR: '2', OCF_CHECK_LEVEL: '0' },
-      ...{
-        OCF_RESOURCE_INSTANCE: 'app:a',
-        OCF_RESOURCE_TYPE: 'app',
-        RGMANAGER_meta_refcnt: '0',
-        RGMANAGER_meta_timeout: '20',
-      },
+      call: 'start',
+      name: 'a',
+      port: '80',
+      mode: 'plain',
+      group: 's',
+      OCF_ROOT: `${directory}/own`,
+      OCF_RA_VERSION_MAJOR: '1',
+      OCF_RA_VERSION_MINOR: '2',
+      OCF_CHECK_LEVEL: '0',
+      OCF_RESOURCE_INSTANCE: 'app:a',
+      OCF_RESOURCE_TYPE: 'app',
+      RGMANAGER_meta_refcnt: '0',
+      RGMANAGER_meta_timeout: '20',
     });
     expect(plain).not.to.have.any.keys('weight', 'directory', 'HOME');
     expect(enforced).to.include({ RGMANAGER_meta_timeout: '0' });

@@ -23,7 +23,11 @@ describe("the reader of cluster.conf's <rm> section", () => {
     ];
     expect(services[1]).to.deep.include({
       domain: { name: 'd', ordered: true, restricted: false, nofailback: true, members },
-      ...{ autostart: false, exclusive: true, recovery: 'restart-disable', priority: 7, hardRecovery: true },
+      autostart: false,
+      exclusive: true,
+      recovery: 'restart-disable',
+      priority: 7,
+      hardRecovery: true,
       restartLimit: { count: 2, withinMs: 300_000 },
       depend: { service: 'vm:db', mode: 'soft' },
     });

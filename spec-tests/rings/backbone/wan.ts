@@ -111,8 +111,14 @@ export class Wan {
   get views(): RingsView[] {
     return this.nodes.map(({ nodeId, wide: { status }, connector: { findings, backbone } }) =>
       ringsViewOf({
-        ...{ nodeId, config: { name: status.ring, wide: status.wide, rings: [] }, hasAddress: true },
-        ...{ wide: status, findings, backbone: backbone?.view, remembered: [], problems: [] },
+        nodeId,
+        config: { name: status.ring, wide: status.wide, rings: [] },
+        hasAddress: true,
+        wide: status,
+        findings,
+        backbone: backbone?.view,
+        remembered: [],
+        problems: [],
       }),
     );
   }
@@ -233,7 +239,10 @@ export class Wan {
         this.pingPlugin(position === 0),
       ];
       const node = new ChoraleNode({
-        ...{ clock, entropy, store: memoryStore(), loggerOf: () => this.loggerOf(nodeId) },
+        clock,
+        entropy,
+        store: memoryStore(),
+        loggerOf: () => this.loggerOf(nodeId),
         transport: new FaultyTransport(this.takeFrames(4096), network, position, positions, direct),
         options: {
           nodeId,
@@ -259,20 +268,21 @@ export class Wan {
     };
     const connector: Connector = new Connector({ nodeId, address, port: 5416, mtu: 1280 }, settings, {
       ...this.announcements.bindingsOf(address, clock),
-      ...{ store: memoryStore(), log: this.loggerOf(nodeId), isConnected: () => true },
+      store: memoryStore(),
+      log: this.loggerOf(nodeId),
+      isConnected: () => true,
       openLink: (_options, log, done) =>
         this.scheduler.call(this.scheduler.now, () => {
           const transport = VirtualLinks.make({
-            ...{ links: { count: 1, mode: 'passive', mtu: 1280, lastSeq: 0 }, networks: [this.backbone] },
-            ...{
-              node: nodeId - 1,
-              nodeIds: this.nodeIds,
-              tokenMs: 3000,
-              frames: this.takeFrames(DEFAULT_SLOTS),
-              clock,
-              log,
-              guard: direct,
-            },
+            links: { count: 1, mode: 'passive', mtu: 1280, lastSeq: 0 },
+            networks: [this.backbone],
+            node: nodeId - 1,
+            nodeIds: this.nodeIds,
+            tokenMs: 3000,
+            frames: this.takeFrames(DEFAULT_SLOTS),
+            clock,
+            log,
+            guard: direct,
           });
           done({ transport });
         }),
@@ -304,7 +314,10 @@ export class Wan {
   private pingPlugin(sends: boolean): Plugin {
     const service = { id: 60, name: 'ping' };
     return definePlugin({
-      ...{ name: 'ping', version: '1.0.0', sdk: 1, service },
+      name: 'ping',
+      version: '1.0.0',
+      sdk: 1,
+      service,
       create: ({ ring, clock, nodeId }) => {
         let sentAt = 0;
         const timer = clock.timer(() => {

@@ -72,7 +72,11 @@ function forRelay(drawn: Plan, kind: RelayKind, random: Random): Plan {
   const messages = { leastBytes: 12, mostBytes: random.pick([12, 4000]), safe: 0.5, everyMs: random.pick([200, 2000]) };
   const mode = random.pick(['passive', 'active', 'rr'] as const);
   return {
-    ...{ ...plan, boundMs, endAt: quietAt + boundMs + 2000, failover: kind, byzantine: false },
+    ...plan,
+    boundMs,
+    endAt: quietAt + boundMs + 2000,
+    failover: kind,
+    byzantine: false,
     links: { count: random.pick([1, 1, 2]), mode, mtu: 1500, lastSeq: 0, relay: [...plan.nodes.keys()] },
     episodes: draw(random, count, FORMED_MS, quietAt),
     traffic: plan.nodes.map((_, node) => ({ ...messages, kind: 'steady', node, at: 0, until: quietAt })),

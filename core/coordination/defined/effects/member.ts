@@ -104,7 +104,13 @@ export class EffectMember {
       return this.askForSurvey();
     if (before !== undefined) this.drop(before);
     const run: Run = {
-      ...{ key, stamp, index, timer, name, code: this.host.code, isOverdue: false },
+      key,
+      stamp,
+      index,
+      timer,
+      name,
+      code: this.host.code,
+      isOverdue: false,
       runsAlone: invocation.history?.runsAlone === true,
       guardsSettings: runs.settings.areUnknownFor(invocation),
       overdue: () => {

@@ -107,7 +107,11 @@ export class EffectThread {
     const { clock } = this.host.context;
     const { key, timer, guardsSettings } = work;
     const run: Run = {
-      ...{ run: ++this.lastRun, key: key.slice(TIMER_PREFIX.length), timer, guardsSettings, work },
+      run: ++this.lastRun,
+      key: key.slice(TIMER_PREFIX.length),
+      timer,
+      guardsSettings,
+      work,
       deadline: clock.timer(() => this.phaseEnded(run)),
       began: clock.now(),
       phase: 'running',

@@ -105,7 +105,13 @@ export class Keeper {
   follow({ votes, masterWins, reboot, stopCman, ioTimeout, paranoid, allowKill, maxErrorCycles }: Rules): void {
     this.rules = {
       ...this.rules,
-      ...{ votes, reboot, stopCman, ioTimeout, paranoid, allowKill, maxErrorCycles },
+      votes,
+      reboot,
+      stopCman,
+      ioTimeout,
+      paranoid,
+      allowKill,
+      maxErrorCycles,
       masterWins: masterWins && this.rules.masterWins,
     };
     this.member.rules = this.rules;
@@ -331,9 +337,17 @@ export class Keeper {
     const { state, initializing, visible, master, quorate } = this.member;
     const score = this.given.score();
     return {
-      ...{ time: unixTime(), node, score: score.score, mostScore: score.max },
+      time: unixTime(),
+      node,
+      score: score.score,
+      mostScore: score.max,
       neededScore: neededScore(this.rules, score),
-      ...{ state, initializing, visible, master, quorate, counts: this.counts },
+      state,
+      initializing,
+      visible,
+      master,
+      quorate,
+      counts: this.counts,
     };
   }
 }

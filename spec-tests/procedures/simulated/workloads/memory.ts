@@ -11,13 +11,12 @@ const HOUR = 3_600_000_000_000n;
 /** Synchronization itself carries the first chunks, at full speed. */
 const CHECKPOINT_BYTES = BALLAST_BYTES + 128 * 1024;
 const CHECKPOINT = {
-  ...{ creationFlags: ckpt.CreationFlags.WR_ALL_REPLICAS, retentionDuration: HOUR },
-  ...{
-    checkpointSize: 2 * CHECKPOINT_BYTES,
-    maxSections: 10_000,
-    maxSectionSize: CHECKPOINT_BYTES,
-    maxSectionIdSize: 8,
-  },
+  creationFlags: ckpt.CreationFlags.WR_ALL_REPLICAS,
+  retentionDuration: HOUR,
+  checkpointSize: 2 * CHECKPOINT_BYTES,
+  maxSections: 10_000,
+  maxSectionSize: CHECKPOINT_BYTES,
+  maxSectionIdSize: 8,
 };
 const QUEUE = { creationFlags: msg.CreationFlags.PERSISTENT, size: [65536, 65536, 65536, 65536], retentionTime: 0n };
 const ACCESS = ckpt.OpenFlags.READ | ckpt.OpenFlags.WRITE;

@@ -9,7 +9,11 @@ const mutation = (
   find: string,
   replace: string,
 ): Mutation => ({
-  ...{ id: `relay-${id}`, breaks, file: `core/${file}`, find, replace },
+  id: `relay-${id}`,
+  breaks,
+  file: `core/${file}`,
+  find,
+  replace,
   properties: ['failover'],
   options: { failover },
 });
