@@ -287,6 +287,8 @@ export default tseslint.config(
     },
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
+  // The manual quotes the examples, and the released programs never change.
+  { ignores: ['examples/**', 'spec-tests/released/programs/**'], rules: { 'no-duplicate-imports': 'error' } },
   { plugins: { chorale } },
   // A new folder needs an entry in the tables.
   mayImport('core', ['core/base']),

@@ -2,8 +2,7 @@
  * Measures the cost of one typical call of each SA Forum service in requests, ring messages, packets, CPU time and wake-ups, with
  * concurrent calls on three loopback daemons, or the same work on Redis. Prints one JSON line per measurement. See README.md.
  */
-import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
-import type { LibraryBindings } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, daemonBindings, type LibraryBindings } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags as CheckpointFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
 import { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
@@ -11,8 +10,7 @@ import { MsgLibrary, OpenFlags } from 'chorale/msg';
 import { Option } from 'commander';
 import { flushAndExit } from '../core/platform/process-end.js';
 import { benchCommand, numbers, ratio } from './ais/command.js';
-import { CALLS } from './ais/least-costs.js';
-import type { Call } from './ais/least-costs.js';
+import { CALLS, type Call } from './ais/least-costs.js';
 import { LoopbackRing } from './ais/loopback.js';
 import { rateOfLines } from './ais/measure.js';
 import { ReplicatedRedis } from './ais/redis.js';

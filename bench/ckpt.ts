@@ -3,8 +3,14 @@
  * line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
-import { CkptLibrary, CreationFlags, OpenFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
-import type { Ckpt, CkptCheckpoint } from 'chorale/ckpt';
+import {
+  CkptLibrary,
+  CreationFlags,
+  OpenFlags,
+  SA_CKPT_DEFAULT_SECTION_ID,
+  type Ckpt,
+  type CkptCheckpoint,
+} from 'chorale/ckpt';
 import { bench, benchCommand, ratio } from './ais/command.js';
 import { cpgGroup } from './ais/cpg-group.js';
 import type { LoopbackRing } from './ais/loopback.js';

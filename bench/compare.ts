@@ -12,13 +12,20 @@ import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
 import { otherBuildIn, programsIn } from './compare/other-build.js';
 import { pictureOf } from './compare/picture.js';
-import { nameOf, QUICK, runsOf, SECTIONS, stepsOf, DEFAULTS } from './compare/plan.js';
-import type { Peer, Section, Step } from './compare/plan.js';
+import {
+  nameOf,
+  QUICK,
+  runsOf,
+  SECTIONS,
+  stepsOf,
+  DEFAULTS,
+  type Peer,
+  type Section,
+  type Step,
+} from './compare/plan.js';
 import { durationText, Progress } from './compare/progress.js';
-import { jobsOf, readReport, reportOf, writeReport } from './compare/report.js';
-import type { Report, Settings } from './compare/report.js';
-import { sameJob } from './compare/results.js';
-import type { Measurement } from './compare/results.js';
+import { jobsOf, readReport, reportOf, writeReport, type Report, type Settings } from './compare/report.js';
+import { sameJob, type Measurement } from './compare/results.js';
 import { markdownOf, short, textOf, withTable } from './compare/table.js';
 import { readScheduling, schedulingText } from './ring/proc.js';
 import { wholeNumber } from './whole-number.js';

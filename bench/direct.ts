@@ -2,8 +2,7 @@
  * Measures round trips of short messages between two nodes in alternating runs: chorale/direct in C and TypeScript, and plain UDP and
  * TCP sockets. See docs/programming/direct.md.
  */
-import { execFileSync, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

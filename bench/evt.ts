@@ -7,8 +7,7 @@ import { ChannelOpenFlags, EvtLibrary, SA_EVT_EVENTID_LOST } from 'chorale/evt';
 import { bench, benchCommand, numbers, ratio } from './ais/command.js';
 import { cpgGroup } from './ais/cpg-group.js';
 import type { LoopbackRing } from './ais/loopback.js';
-import { rateOf } from './ais/measure.js';
-import type { Load } from './ais/measure.js';
+import { rateOf, type Load } from './ais/measure.js';
 
 const NODES = 3;
 /** Events in flight to the slowest subscriber: fewer than the service queues for it. */

@@ -3,8 +3,7 @@
  * daemons. Prints one JSON line per run. See README.md.
  */
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
-import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
-import type { Lck } from 'chorale/lck';
+import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags, type Lck } from 'chorale/lck';
 import { bench, benchCommand, numbers, ratio } from './ais/command.js';
 import { cpgGroup } from './ais/cpg-group.js';
 import type { LoopbackRing } from './ais/loopback.js';

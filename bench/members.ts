@@ -7,12 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command, Option } from 'commander';
-import { MemberGroup } from './cpg/member-group.js';
-import type { Senders } from './cpg/member-group.js';
-import { configurationOf } from './ring/cluster-config.js';
-import type { Transport } from './ring/cluster-config.js';
-import { DaemonProcess } from './ring/daemon-process.js';
-import type { System } from './ring/daemon-process.js';
+import { MemberGroup, type Senders } from './cpg/member-group.js';
+import { configurationOf, type Transport } from './ring/cluster-config.js';
+import { DaemonProcess, type System } from './ring/daemon-process.js';
 import { NetlabHosts } from './ring/hosts.js';
 import { wholeNumber } from './whole-number.js';
 

@@ -7,8 +7,7 @@ import { MsgLibrary, OpenFlags } from 'chorale/msg';
 import { bench, benchCommand, ratio } from './ais/command.js';
 import { cpgGroup } from './ais/cpg-group.js';
 import type { LoopbackRing } from './ais/loopback.js';
-import { rateOf } from './ais/measure.js';
-import type { Load } from './ais/measure.js';
+import { rateOf, type Load } from './ais/measure.js';
 
 /** Sent and not yet received. */
 const AHEAD = 200;

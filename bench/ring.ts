@@ -7,10 +7,8 @@ import { flushAndExit } from '../core/platform/process-end.js';
 import { runChorale } from './ring/chorale-cluster.js';
 import type { Transport } from './ring/cluster-config.js';
 import { runCorosync } from './ring/corosync-cluster.js';
-import { LoopbackHosts, NetlabHosts } from './ring/hosts.js';
-import type { Hosts } from './ring/hosts.js';
-import { rounded, summaryOf } from './ring/result.js';
-import type { Run, Work } from './ring/result.js';
+import { LoopbackHosts, NetlabHosts, type Hosts } from './ring/hosts.js';
+import { rounded, summaryOf, type Run, type Work } from './ring/result.js';
 import { wholeNumber } from './whole-number.js';
 
 interface Options {

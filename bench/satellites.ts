@@ -2,8 +2,7 @@
  * Measures satellites of real daemons, all in one process group: time to connect, cost to the parents, throughput, latency, and
  * failover when a parent is killed. Run `npm run build:ts`, then `npx tsx bench/satellites.ts 1000`.
  */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,8 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { silentLogger } from '../core/base/logger.js';
 import { satelliteKey, masterKey } from '../core/base/satellite-keys.js';
-import { openCpg } from '../core/client/cpg/index.js';
-import type { CpgClient } from '../core/client/cpg/index.js';
+import { openCpg, type CpgClient } from '../core/client/cpg/index.js';
 import { freePort } from '../core/platform/free-port.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { nodeClock } from '../core/platform/node-clock.js';

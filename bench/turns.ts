@@ -3,8 +3,7 @@ import { Command } from 'commander';
 import { messageOf } from '../core/base/errors.js';
 import { KNOWN_TURNS } from './turns/known.js';
 import { Rig } from './turns/rig.js';
-import { selectRows } from './turns/row.js';
-import type { Row, Scenario } from './turns/row.js';
+import { selectRows, type Row, type Scenario } from './turns/row.js';
 import { SCENARIOS } from './turns/scenarios.js';
 
 const LIMIT_MS = 25;

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,8 +10,8 @@ import {
   instanceOf,
   makeLayout,
   temporaryDirectory,
+  type LoopbackLayout,
 } from '../../core/platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { ENCRYPTION } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));

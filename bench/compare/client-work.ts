@@ -2,8 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DaemonProcess } from '../ring/daemon-process.js';
 import type { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
-import { WARM_UP } from './plan.js';
-import type { Work } from './plan.js';
+import { WARM_UP, type Work } from './plan.js';
 import type { Worker } from './worker.js';
 
 /** The output of cpg-bench. */

@@ -2,8 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { configurationOf } from '../ring/cluster-config.js';
-import { DaemonProcess } from '../ring/daemon-process.js';
-import type { System } from '../ring/daemon-process.js';
+import { DaemonProcess, type System } from '../ring/daemon-process.js';
 import type { Hosts } from '../ring/hosts.js';
 import {
   forgetPeak,
@@ -12,8 +11,8 @@ import {
   readUdpOverflows,
   schedulingText,
   usageOf,
+  type Usage,
 } from '../ring/proc.js';
-import type { Usage } from '../ring/proc.js';
 import type { Ring } from './plan.js';
 
 const STARTING_MS = 30_000;

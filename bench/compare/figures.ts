@@ -1,7 +1,15 @@
 import { MIN_COSTS } from '../ais/least-costs.js';
 import { isLayout } from '../distance/layouts.js';
-import { LARGE_RING, MAIN_RING, ENCRYPTED_RING, SERVICE_RINGS } from './plan.js';
-import type { Job, Peer, Ring, Work } from './plan.js';
+import {
+  LARGE_RING,
+  MAIN_RING,
+  ENCRYPTED_RING,
+  SERVICE_RINGS,
+  type Job,
+  type Peer,
+  type Ring,
+  type Work,
+} from './plan.js';
 
 /** The results of one run of a job. Figures that do not apply are absent. */
 export interface Values {

@@ -2,8 +2,7 @@ import { availableParallelism } from 'node:os';
 import type { MemberGroup } from '../cpg/member-group.js';
 import type { DaemonRing } from './daemon-ring.js';
 import type { Values } from './figures.js';
-import { MEMBER_FLOOD_SIZES, WARM_UP } from './plan.js';
-import type { Work } from './plan.js';
+import { MEMBER_FLOOD_SIZES, WARM_UP, type Work } from './plan.js';
 import type { Worker } from './worker.js';
 
 /** The unmeasured start of a flood. */

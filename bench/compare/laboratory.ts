@@ -31,8 +31,10 @@ import {
   isServicesRing,
   nameOf,
   needsWarmUp,
+  type Job,
+  type Peer,
+  type Step,
 } from './plan.js';
-import type { Job, Peer, Step } from './plan.js';
 import { RatesWorker } from './rates-work.js';
 import type { Measurement } from './results.js';
 import { RingsWorker } from './rings-work.js';

@@ -1,12 +1,8 @@
 import type { System } from '../ring/daemon-process.js';
-import { logAxis } from './log-axis.js';
-import type { LogAxis } from './log-axis.js';
-import { MAIN_RING, sizeText, SYSTEMS } from './plan.js';
-import type { Job } from './plan.js';
-import { jobsOf } from './report.js';
-import type { Report } from './report.js';
-import { sameJob, spreadOf } from './results.js';
-import type { Spread } from './results.js';
+import { logAxis, type LogAxis } from './log-axis.js';
+import { MAIN_RING, sizeText, SYSTEMS, type Job } from './plan.js';
+import { jobsOf, type Report } from './report.js';
+import { sameJob, spreadOf, type Spread } from './results.js';
 import type { Values } from './figures.js';
 
 /** One system's figure by message size. */

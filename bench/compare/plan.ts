@@ -1,5 +1,4 @@
-import { CALLS } from '../ais/least-costs.js';
-import type { Call } from '../ais/least-costs.js';
+import { CALLS, type Call } from '../ais/least-costs.js';
 import type { Senders } from '../cpg/member-group.js';
 import { LAYOUTS, isLayout } from '../distance/layouts.js';
 import { paceText, pacesOf, type Pace } from '../rates/paces.js';

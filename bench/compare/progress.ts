@@ -1,5 +1,4 @@
-import { secondsOf } from './plan.js';
-import type { Step } from './plan.js';
+import { secondsOf, type Step } from './plan.js';
 
 /** Tracks a sequence of steps, and estimates the remaining time from the completed ones. */
 export class Progress {

@@ -2,10 +2,8 @@ import { renameSync, readFileSync, writeFileSync } from 'node:fs';
 import { rounded } from '../ring/result.js';
 import type { Machine } from './machine.js';
 import type { OtherBuild } from './other-build.js';
-import { planOf } from './plan.js';
-import type { Job, PlanOptions, Section } from './plan.js';
-import { costsOf, rowsOf } from './results.js';
-import type { CostRow, Measurement, Row } from './results.js';
+import { planOf, type Job, type PlanOptions, type Section } from './plan.js';
+import { costsOf, rowsOf, type CostRow, type Measurement, type Row } from './results.js';
 
 /** The options of a comparison. */
 export type Settings = Omit<PlanOptions, 'sections'> & {

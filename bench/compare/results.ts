@@ -1,9 +1,17 @@
 import { isLayout } from '../distance/layouts.js';
 import { median } from '../ring/result.js';
-import { COORDINATION_GOALS, COSTS, goalOf, goalText, headlinesOf, isAhead, isMet } from './figures.js';
-import type { Figure, Values } from './figures.js';
-import { DIVIDED_RING, PEERS, counterpartOn, nameOf, ringFor } from './plan.js';
-import type { Job, Peer, Work } from './plan.js';
+import {
+  COORDINATION_GOALS,
+  COSTS,
+  goalOf,
+  goalText,
+  headlinesOf,
+  isAhead,
+  isMet,
+  type Figure,
+  type Values,
+} from './figures.js';
+import { DIVIDED_RING, PEERS, counterpartOn, nameOf, ringFor, type Job, type Peer, type Work } from './plan.js';
 
 /** One run of a job by one peer. */
 export interface Measurement {

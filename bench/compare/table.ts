@@ -13,8 +13,9 @@ import {
   SERVICE_PEERS,
   SERVICE_RINGS,
   SYSTEMS,
+  type Peer,
+  type Ring,
 } from './plan.js';
-import type { Peer, Ring } from './plan.js';
 import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';
 

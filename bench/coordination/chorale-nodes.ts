@@ -1,12 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { configFile, instanceOf, makeLayout } from '../../core/platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
+import { connect, type Cluster } from 'chorale';
+import { configFile, instanceOf, makeLayout, type LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { inCheckout } from '../checkout.js';
-import { NODES } from './system.js';
-import type { Client, Servers, System } from './system.js';
+import { NODES, type Client, type Servers, type System } from './system.js';
 
 /** Three daemons of this build on loopback addresses, with votequorum. */
 export class ChoraleNodes implements System {

@@ -9,8 +9,7 @@ import { statusField } from '../ring/proc.js';
 import { ChoraleNodes } from './chorale-nodes.js';
 import { IN_FLIGHT, VALUE, outage, rate, retried } from './measure.js';
 import { KEYS, keyOf, storeNamed } from './sized-service.js';
-import { NODES } from './system.js';
-import type { Servers } from './system.js';
+import { NODES, type Servers } from './system.js';
 
 const ROUNDS = 3;
 const FILL_KEYS = 1000;

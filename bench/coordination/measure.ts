@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Values } from '../compare/figures.js';
 import { usageOf } from '../ring/proc.js';
-import { NODES } from './system.js';
-import type { Client, Servers, System } from './system.js';
+import { NODES, type Client, type Servers, type System } from './system.js';
 
 export const VALUE = 'x'.repeat(100);
 const KEYS = 1000;

@@ -1,7 +1,6 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { NODES } from './system.js';
-import type { Servers, System } from './system.js';
+import { NODES, type Servers, type System } from './system.js';
 
 // The clients are loaded only by the run that needs them. These are the parts of their interfaces that it uses.
 const load = createRequire(import.meta.url);

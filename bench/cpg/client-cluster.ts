@@ -1,10 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { configurationOf } from '../ring/cluster-config.js';
-import type { Transport } from '../ring/cluster-config.js';
-import { DaemonProcess } from '../ring/daemon-process.js';
-import type { System } from '../ring/daemon-process.js';
+import { configurationOf, type Transport } from '../ring/cluster-config.js';
+import { DaemonProcess, type System } from '../ring/daemon-process.js';
 import type { Hosts } from '../ring/hosts.js';
 import { UsageWatch } from '../ring/usage.js';
 

@@ -1,5 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process';
-import type { ChildProcess, StdioOptions } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import type { Hosts, NetlabHosts } from '../ring/hosts.js';

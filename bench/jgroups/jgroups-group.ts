@@ -2,8 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inCheckout } from '../checkout.js';
-import { Member, MemberGroup } from '../cpg/member-group.js';
-import type { Flood, Flooded, Pinged } from '../cpg/member-group.js';
+import { Member, MemberGroup, type Flood, type Flooded, type Pinged } from '../cpg/member-group.js';
 import type { Hosts } from '../ring/hosts.js';
 import { DISCOVERY, KEY, stackOf } from './stack.js';
 

@@ -14,8 +14,7 @@ import { NodeEntropy } from '../../core/platform/node-entropy.js';
 import { ChoraleNode } from '../../core/node/node.js';
 import { WriteBehindStore } from '../../core/host/write-behind-store.js';
 import { tuningPlugin } from '../../core/services/tuning/index.js';
-import type { LoadGenerator, LoadReading } from '../../spec-tests/support/load-generator.js';
-import { loadPlugin } from '../../spec-tests/support/load-generator.js';
+import { loadPlugin, type LoadGenerator, type LoadReading } from '../../spec-tests/support/load-generator.js';
 
 export interface NodeSettings {
   readonly configuration: string;

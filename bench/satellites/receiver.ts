@@ -1,7 +1,6 @@
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { RingFn, multicastHead, nameField } from '../../core/protocol/cpg.js';
-import { EntryType } from '../../core/satellites/link/entries.js';
-import type { Entry } from '../../core/satellites/link/entries.js';
+import { EntryType, type Entry } from '../../core/satellites/link/entries.js';
 import { readMessage } from '../../core/satellites/link/group-entries.js';
 import { Outgoing } from '../../core/satellites/satellite/outgoing.js';
 import type { Satellite } from '../../core/satellites/satellite/satellite.js';

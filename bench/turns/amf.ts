@@ -19,8 +19,8 @@ import {
   succeeds,
   times,
   until,
+  type Scenario,
 } from './row.js';
-import type { Scenario } from './row.js';
 
 /** The others are on absent nodes, so that the machine need not run thousands of processes. */
 const RUNNING = 50;

@@ -1,6 +1,5 @@
 import { CsErrorCode } from '../../core/base/errors.js';
-import { EventReader, RequestWriter } from '../../core/protocol/operations.js';
-import type { Codec, Operation } from '../../core/protocol/operations.js';
+import { EventReader, RequestWriter, type Codec, type Operation } from '../../core/protocol/operations.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 
 /** A message with the default of each field that is not given. */

@@ -8,8 +8,7 @@ import {
   SectionsChosen,
 } from '../../plugins/ckpt/operations.js';
 import type { Caller } from './caller.js';
-import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import { DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, until, type Scenario } from './row.js';
 
 const MAX_CHECKPOINTS = AIS_LIMITS.ckpt.max_checkpoints.default;
 const SECTIONS = 100_000;

@@ -4,8 +4,20 @@ import { Operations as Manager, NodeOperations } from '../../plugins/rgmanager/o
 import type { RequestResult } from '../../plugins/rgmanager/types.js';
 import type { Caller } from './caller.js';
 import { fenceDevice } from './fence.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import {
+  AT_ONCE,
+  DUMP,
+  MEMBERSHIP,
+  STATUS,
+  atOnce,
+  fill,
+  ignored,
+  range,
+  row,
+  times,
+  until,
+  type Scenario,
+} from './row.js';
 
 const SERVICES = 1400;
 const names = range(SERVICES).map((i) => `s${i}`);

@@ -11,8 +11,20 @@ import { MAX_TOPICS, Topics } from '../../core/coordination/protocol/topics.js';
 import { MAX_VALUE_BYTES, encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SessionOperation } from '../../core/protocol/sessions.js';
 import { filled } from './caller.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, fill, ignored, range, row, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import {
+  AT_ONCE,
+  DUMP,
+  MEMBERSHIP,
+  STATUS,
+  atOnce,
+  fill,
+  ignored,
+  range,
+  row,
+  times,
+  until,
+  type Scenario,
+} from './row.js';
 
 const KEYS = 100_000;
 const value = encodeValue('a short value');

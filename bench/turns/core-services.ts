@@ -4,16 +4,14 @@ import { openCfg } from '../../core/client/cfg/index.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import { connect } from '../../core/client/connect.js';
 import { ControlClient } from '../../core/client/control-client.js';
-import { openCpg } from '../../core/client/cpg/index.js';
-import type { CpgClient } from '../../core/client/cpg/index.js';
+import { openCpg, type CpgClient } from '../../core/client/cpg/index.js';
 import { openEvs } from '../../core/client/evs/index.js';
 import { openQuorum } from '../../core/client/quorum/index.js';
 import { openVotequorum } from '../../core/client/votequorum/index.js';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { DATA_LIMIT, GROUP_LIMIT } from '../../core/protocol/evs.js';
 import { Operations as Clm } from '../../plugins/clm/operations.js';
-import { AT_ONCE, MEMBERSHIP, atOnce, fill, ignored, range, row, times } from './row.js';
-import type { Row, Scenario } from './row.js';
+import { AT_ONCE, MEMBERSHIP, atOnce, fill, ignored, range, row, times, type Row, type Scenario } from './row.js';
 import type { Rig } from './rig.js';
 import { sendZeroCopy } from './zero-copy.js';
 

@@ -5,8 +5,7 @@ import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js
 import { MAX_STEPS } from '../../core/coordination/protocol/map.js';
 import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';
 import { call, useAllKeys } from './coordination.js';
-import { DUMP, MEMBERSHIP, STATUS, atOnce, fill, row, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import { DUMP, MEMBERSHIP, STATUS, atOnce, fill, row, times, until, type Scenario } from './row.js';
 
 const invocation = (name: string, ...args: unknown[]) => ({ name, args: args.map((one) => encodeValue(one)) });
 

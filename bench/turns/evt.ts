@@ -2,8 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AIS_LIMITS, OVERHEAD_BYTES } from '../../core/base/ais-limits.js';
 import { FilterType, Limits, Operations as Evt } from '../../plugins/evt/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times } from './row.js';
-import type { Scenario } from './row.js';
+import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, range, row, times, type Scenario } from './row.js';
 
 const MAX_CHANNELS = AIS_LIMITS.evt.max_channels.default;
 const MAX_RETAINED = AIS_LIMITS.evt.max_channel_overhead.default / OVERHEAD_BYTES.event;

@@ -1,8 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fenceDevice } from './fence.js';
-import { range, row, until } from './row.js';
-import type { Scenario } from './row.js';
+import { range, row, until, type Scenario } from './row.js';
 
 /** Each start runs a process. */
 const SERVICES = 30;

@@ -1,5 +1,4 @@
-import { DurableEngine, Nothing, definePlugin, jsonCodec, ordered } from 'chorale/sdk';
-import type { PluginContext } from 'chorale/sdk';
+import { DurableEngine, Nothing, definePlugin, jsonCodec, ordered, type PluginContext } from 'chorale/sdk';
 
 const SERVICE = { id: 52, name: 'faulty' } as const;
 const number = jsonCodec<number>();

@@ -8,8 +8,7 @@ import type { FencedBy } from '../../plugins/fence/state.js';
 import type { FenceStatus } from '../../plugins/fence/status.js';
 import type { Caller } from './caller.js';
 import type { Rig } from './rig.js';
-import { AT_ONCE, fill, row, until } from './row.js';
-import type { Scenario } from './row.js';
+import { AT_ONCE, fill, row, until, type Scenario } from './row.js';
 
 /** fence_node's report that it has fenced n2. Node.js 20 cannot connect to an abstract address without padding. */
 const REPORT_EXTERNAL = String.raw`

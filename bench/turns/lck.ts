@@ -2,8 +2,20 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AIS_LIMITS } from '../../core/base/ais-limits.js';
 import { LockFlags, LockMode, Operations as Lck } from '../../plugins/lck/operations.js';
 import type { Caller } from './caller.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times } from './row.js';
-import type { Scenario } from './row.js';
+import {
+  AT_ONCE,
+  DUMP,
+  MEMBERSHIP,
+  STATUS,
+  atOnce,
+  bytes,
+  fill,
+  ignored,
+  range,
+  row,
+  times,
+  type Scenario,
+} from './row.js';
 
 const MAX_LOCKS = AIS_LIMITS.lck.max_resource_locks.default;
 const LOCKS = 100_000;

@@ -1,10 +1,22 @@
 import { AIS_LIMITS } from '../../core/base/ais-limits.js';
 import { Content } from '../../plugins/msg/messages.proto.js';
 import { GroupPolicy, MAX_MESSAGE_BYTES, Operations as Msg, OpenFlags } from '../../plugins/msg/operations.js';
-import { filled } from './caller.js';
-import type { Caller } from './caller.js';
-import { AT_ONCE, DUMP, MEMBERSHIP, STATUS, atOnce, bytes, fill, ignored, range, row, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import { filled, type Caller } from './caller.js';
+import {
+  AT_ONCE,
+  DUMP,
+  MEMBERSHIP,
+  STATUS,
+  atOnce,
+  bytes,
+  fill,
+  ignored,
+  range,
+  row,
+  times,
+  until,
+  type Scenario,
+} from './row.js';
 
 const MAX_QUEUES = AIS_LIMITS.msg.max_queues.default;
 const MAX_MEMBERS = AIS_LIMITS.msg.max_group_queues.default;

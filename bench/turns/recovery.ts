@@ -10,8 +10,7 @@ import { ValueType } from '../../core/protocol/cmap.js';
 import type { Caller } from './caller.js';
 import { call, writeAll } from './coordination.js';
 import { Operations as Faulty } from './faulty-service.js';
-import { fill, ignored, range, row, succeeds, times, until } from './row.js';
-import type { Scenario } from './row.js';
+import { fill, ignored, range, row, succeeds, times, until, type Scenario } from './row.js';
 
 /** An operator's remedies for a durable service. */
 export const recovery: Scenario = {

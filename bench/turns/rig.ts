@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,8 +13,7 @@ import { freePort } from '../../core/platform/free-port.js';
 import { addressOf, temporaryDirectory } from '../../core/platform/loopback-layout.js';
 import { Caller } from './caller.js';
 import type { LongestTurn } from './probe.js';
-import { AT_ONCE, section, until } from './row.js';
-import type { Scenario } from './row.js';
+import { AT_ONCE, section, until, type Scenario } from './row.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
 const PROBE = new URL('./probe.js', import.meta.url).href;

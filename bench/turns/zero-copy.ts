@@ -5,8 +5,7 @@ import { CpgClient } from '../../core/client/cpg/client.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { responseBody } from '../../core/protocol/client-message.js';
 import { FRAGMENT_LIMIT, RequestId } from '../../core/protocol/cpg.js';
-import { request } from '../../core/protocol/packet.js';
-import type { Packet } from '../../core/protocol/packet.js';
+import { request, type Packet } from '../../core/protocol/packet.js';
 import type { Rig } from './rig.js';
 import { atOnce, bytes } from './row.js';
 

@@ -1,5 +1,9 @@
-import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY, parseClusterDocument } from './cluster-document.js';
-import type { ClusterElement } from './cluster-document.js';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  FENCING_DOCUMENT_KEY,
+  parseClusterDocument,
+  type ClusterElement,
+} from './cluster-document.js';
 import { attempt } from './errors.js';
 import { PARAMETER_SECTIONS } from './service-table.js';
 

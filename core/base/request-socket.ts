@@ -1,6 +1,5 @@
 import { concat } from './bytes.js';
-import { peerUserOf } from './sockets.js';
-import type { ListenOptions, ListeningSocket, Sockets } from './sockets.js';
+import { peerUserOf, type ListenOptions, type ListeningSocket, type Sockets } from './sockets.js';
 
 const MAX_UNPRIVILEGED_CONNECTIONS = 64;
 

@@ -5,10 +5,8 @@ import { RefusedRequest } from '../protocol/refusals.js';
 import { releasedRefusal } from '../protocol/released-texts.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import type { NodeState, NodeStatus, ServiceState } from '../protocol/node-status.js';
-import { connect } from './connect.js';
-import type { ConnectOptions } from './connect.js';
-import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
-import type { DurableState } from '../protocol/control.js';
+import { connect, type ConnectOptions } from './connect.js';
+import { CONTROL_SERVICE, ControlRequest, type DurableState } from '../protocol/control.js';
 import {
   DumpReply,
   LeaveRequest,

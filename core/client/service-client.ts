@@ -3,8 +3,7 @@ import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
-import { EventStream, reasonOf } from './event-stream.js';
-import type { StreamOwner } from './event-stream.js';
+import { EventStream, reasonOf, type StreamOwner } from './event-stream.js';
 import { RESPONSE_HEADER, Track } from '../protocol/packet.js';
 
 export interface ServiceClientOptions {

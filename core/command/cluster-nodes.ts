@@ -1,7 +1,5 @@
-import { openCmap } from '../client/cmap/index.js';
-import type { CmapClient } from '../client/cmap/index.js';
-import { usage, withService } from './context.js';
-import type { DaemonChoice } from './context.js';
+import { openCmap, type CmapClient } from '../client/cmap/index.js';
+import { usage, withService, type DaemonChoice } from './context.js';
 
 /** An entry of the nodelist. */
 export interface ClusterNode {

@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import { assignmentsIn } from './directive-tree.js';
-import type { Assignment, Section } from './directive-tree.js';
+import { assignmentsIn, type Assignment, type Section } from './directive-tree.js';
 import { ACCESS_DIRECTIVES } from './directives/access.js';
 import type { Environment } from './environment.js';
 import type { Origin, Place, Report } from './errors.js';

@@ -1,6 +1,5 @@
 import { bundledNameOf } from '../base/service-table.js';
-import { assignment, section } from './directive-tree.js';
-import type { Section } from './directive-tree.js';
+import { assignment, section, type Section } from './directive-tree.js';
 import type { Origin } from './errors.js';
 
 const DEFAULT_SERVICES = ['clm', 'evt', 'ckpt', 'msg', 'lck', 'tmr'].map((name) => `openais_${name}`);

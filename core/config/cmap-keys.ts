@@ -1,5 +1,4 @@
-import { findDirective } from './directives/index.js';
-import type { Directive } from './directives/index.js';
+import { findDirective, type Directive } from './directives/index.js';
 import type { CmapType } from './model.js';
 
 /** Keys that exist only at run time. */

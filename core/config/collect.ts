@@ -1,18 +1,15 @@
 import { isAccessSection } from './access.js';
 import { findDirective, isInFreeSection, isSection, nearestDirective, nearestSection } from './directives/index.js';
-import { assignmentsIn, joinPath, sectionsIn } from './directive-tree.js';
+import { assignmentsIn, joinPath, sectionsIn, type Assignment, type Section } from './directive-tree.js';
 import { isCmapKey } from '../base/cmap-key.js';
 import { SERVICE_SETTINGS, isSecretParameter } from '../base/passwords.js';
 import { nodeDirective } from './node-settings.js';
 import { ConfigStore } from './store.js';
 import { bareValue } from './text/decorations.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
-import { HIDDEN, Report } from './errors.js';
-import { readBare, readValue } from './values.js';
-import type { Assignment, Section } from './directive-tree.js';
-import type { Origin } from './errors.js';
+import { HIDDEN, Report, type Origin } from './errors.js';
+import { readBare, readValue, type RawKey } from './values.js';
 import type { CmapEntry } from './model.js';
-import type { RawKey } from './values.js';
 
 /** A user or group, not yet resolved. */
 export interface NamedId {

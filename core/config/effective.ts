@@ -1,10 +1,8 @@
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
 import { MASK, SERVICE_SETTINGS, maskedSetting, withoutPasswords } from '../base/passwords.js';
-import { SETTINGS_ELEMENTS } from './cluster-conf/document.js';
-import type { DocumentNode } from './cluster-conf/document.js';
+import { SETTINGS_ELEMENTS, type DocumentNode } from './cluster-conf/document.js';
 import { directiveOfKey } from './cmap-keys.js';
-import { fieldSettings } from './directives/fields.js';
-import type { SettingValue } from './directives/fields.js';
+import { fieldSettings, type SettingValue } from './directives/fields.js';
 import { findDirective, nearestDirective } from './directives/index.js';
 import { INTERFACE_DIRECTIVES } from './directives/interface.js';
 import { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';

@@ -1,7 +1,6 @@
-import type { Report } from './errors.js';
 import type { KeySource, TotemConfig, TransportName } from './model.js';
 import type { ConfigStore } from './store.js';
-import { HIDDEN } from './errors.js';
+import { HIDDEN, type Report } from './errors.js';
 
 const KEY_FILE = '/etc/corosync/authkey';
 /** AEAD ciphers, which need no separate hash and have replay protection. */

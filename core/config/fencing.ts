@@ -1,11 +1,8 @@
-import { FENCING_DOCUMENT_KEY } from '../base/cluster-document.js';
-import type { ClusterElement } from '../base/cluster-document.js';
+import { FENCING_DOCUMENT_KEY, type ClusterElement } from '../base/cluster-document.js';
 import { isSecretParameter, withoutPasswords } from '../base/passwords.js';
 import { CONFIGURED_VALUE_LIMIT } from '../services/cmap/configuration.js';
-import { assignmentsIn, sectionsIn } from './directive-tree.js';
-import type { Assignment, Section } from './directive-tree.js';
-import { Report } from './errors.js';
-import type { Origin } from './errors.js';
+import { assignmentsIn, sectionsIn, type Assignment, type Section } from './directive-tree.js';
+import { Report, type Origin } from './errors.js';
 import type { NodeConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 import { nearest } from './text/words.js';

@@ -1,10 +1,8 @@
 import { buildConfig } from './build.js';
 import { collect, collectUidGid } from './collect.js';
 import { readDropIns } from './drop-ins.js';
-import { encryptionOf } from './encryption.js';
-import type { Encryption } from './encryption.js';
-import { Report } from './errors.js';
-import type { Place } from './errors.js';
+import { encryptionOf, type Encryption } from './encryption.js';
+import { Report, type Place } from './errors.js';
 import { thisHost } from './host.js';
 import { sourceOf } from './sources/choose.js';
 import { sectionsOf } from './sources/sections.js';

@@ -1,8 +1,7 @@
 import { resolve } from 'node:path';
 import { subsystemKey } from '../base/subsystems.js';
 import { readFields } from './directives/fields.js';
-import { LOG_FORMAT, LOG_TARGETS } from './directives/logging.js';
-import type { PRIORITIES } from './directives/logging.js';
+import { LOG_FORMAT, LOG_TARGETS, type PRIORITIES } from './directives/logging.js';
 import { nearest } from './text/words.js';
 import type { Severity } from '../base/logger.js';
 import type { Report } from './errors.js';

@@ -1,11 +1,10 @@
 import { familyOf, withoutZone } from './addresses.js';
 import { addressOn } from './host-names.js';
 import { checkAddresses, checkOwnLinks } from './node-addresses.js';
-import { deriveNodeId, findLocalNode } from './resolve.js';
+import { deriveNodeId, findLocalNode, type NameResolver } from './resolve.js';
 import type { Environment } from './environment.js';
 import type { Origin, Report, UnmatchedNodes } from './errors.js';
 import type { ClusterConfig, IpVersion, NodeConfig, TransportName } from './model.js';
-import type { NameResolver } from './resolve.js';
 import type { ConfigStore } from './store.js';
 
 /** Corosync's PROCESSOR_COUNT_MAX; the message formats have room for no more. */

@@ -1,5 +1,4 @@
-import { readOptions } from '../services/votequorum/options.js';
-import type { QuorumKeys } from '../services/votequorum/options.js';
+import { readOptions, type QuorumKeys } from '../services/votequorum/options.js';
 import type { Origin, Report } from './errors.js';
 import type { QuorumConfig, ServiceConfig } from './model.js';
 import type { NodeList } from './nodes.js';

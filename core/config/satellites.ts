@@ -1,5 +1,4 @@
-import { parseNodeIds, isAmong } from '../base/node-ids.js';
-import type { NodeIds } from '../base/node-ids.js';
+import { parseNodeIds, isAmong, type NodeIds } from '../base/node-ids.js';
 import { readFields } from './directives/fields.js';
 import { SATELLITES_DIRECTIVES } from './directives/satellites.js';
 import type { Origin, Report } from './errors.js';

@@ -2,8 +2,7 @@ import { jsonInSteps } from '../base/json-in-steps.js';
 import type { Steps } from '../base/turns.js';
 import { jsonReplacer } from '../base/plain-json.js';
 import { bodyOf } from '../protocol/packet.js';
-import { CONTROL_SERVICE, ControlRequest } from '../protocol/control.js';
-import type { DurableState } from '../protocol/control.js';
+import { CONTROL_SERVICE, ControlRequest, type DurableState } from '../protocol/control.js';
 import { responseMessage } from '../protocol/client-message.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
@@ -39,8 +38,7 @@ import type { ListQuery, ListView } from '../protocol/lists.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../protocol/maintenance.js';
 import type { ManageRequest, RotationReply, RotationRequest } from '../protocol/management.js';
 import type { LogPage, Overview } from '../protocol/overview.js';
-import { refusalOf } from '../protocol/refusals.js';
-import type { RefusalCode } from '../protocol/refusals.js';
+import { refusalOf, type RefusalCode } from '../protocol/refusals.js';
 import { LongResponses } from './long-responses.js';
 
 export interface ControlCaller extends Pick<Client, 'uid' | 'pid'> {

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { levelOf } from '../base/features.js';
-import type { AnnouncedFeature } from '../base/features.js';
+import { levelOf, type AnnouncedFeature } from '../base/features.js';
 import type { ChoraleNode } from '../node/node.js';
 
 const POLL_MS = 20;

@@ -4,8 +4,7 @@ import { rethrowViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import { canonicalAddress, familyOf, scopeOf, withoutZone } from '../config/addresses.js';
 import type { Environment } from '../config/environment.js';
-import { addressOn, namedAddresses } from '../config/host-names.js';
-import type { LinkAddress, NamedAddress } from '../config/host-names.js';
+import { addressOn, namedAddresses, type LinkAddress, type NamedAddress } from '../config/host-names.js';
 import type { ClusterConfig } from '../config/model.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 

@@ -5,8 +5,7 @@ import { OWN_CIPHER_BYTES } from './encryption/key-ring.js';
 import { IPV6_EXTRA_BYTES, type TransportOptions } from '../net/options.js';
 import type { Peer } from '../net/transport.js';
 import type { FailureDetectorOptions } from '../net/failure-detector/options.js';
-import { DEFAULT_RING_PARAMETERS } from '../totem/srp/parameters.js';
-import type { RingParameters } from '../totem/srp/parameters.js';
+import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../totem/srp/parameters.js';
 import { MCAST_OVERHEAD } from '../totem/wire/mcast.js';
 
 export function transportOptionsOf(config: ClusterConfig): TransportOptions {

@@ -10,14 +10,12 @@ import { attempt, messageOf } from '../base/errors.js';
 import type { PluginImporter } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
 import type { Plugin } from '../host/plugin.js';
-import type { LoadRequest } from '../host/plugin-instance.js';
-import { describePlugin } from '../host/plugin-instance.js';
+import { describePlugin, type LoadRequest } from '../host/plugin-instance.js';
 import { keepingStates, statesToKeep } from '../host/restart-state.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
-import { isOptional, leftOut } from './optional-services.js';
-import type { LeftOutService } from './optional-services.js';
+import { isOptional, leftOut, type LeftOutService } from './optional-services.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */

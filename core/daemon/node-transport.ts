@@ -9,8 +9,7 @@ import { framePoolOf } from '../net/frame-pool.js';
 import type { TransportOptions } from '../net/options.js';
 import type { Transport } from '../net/transport.js';
 import { KeyRing } from './encryption/key-ring.js';
-import type { KnetDriver } from './knet/knet-driver.js';
-import { openKnet } from './knet/knet-driver.js';
+import { openKnet, type KnetDriver } from './knet/knet-driver.js';
 import { transportOptionsOf } from './node-options.js';
 
 /** Transport options that do not come from the configuration. Missing ones have defaults. */

@@ -3,8 +3,7 @@ import { closeSync, readSync, writeSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { attempt } from '../base/errors.js';
 import { loadNative } from '../platform/native.js';
-import { PendingProbes, measurePath } from './path.js';
-import type { Path } from './path.js';
+import { PendingProbes, measurePath, type Path } from './path.js';
 
 const ECHO = {
   4: { request: 8, reply: 0, ipHeaderBytes: 20 },

@@ -5,15 +5,12 @@ import type { Condition } from '../base/conditions.js';
 import { CsError, CsErrorCode, attempt, causesOf, messageOf } from '../base/errors.js';
 import { silentLogger } from '../base/logger.js';
 import { ControlClient } from '../client/control-client.js';
-import { ConfigError, formatProblem } from '../config/errors.js';
-import type { Place } from '../config/errors.js';
+import { ConfigError, formatProblem, type Place } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
-import { loadConfig } from '../config/load.js';
-import type { LoadedConfig } from '../config/load.js';
+import { loadConfig, type LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { defaultSource } from '../config/sources/default.js';
-import { isWarning } from '../config/validation/faults.js';
-import type { Fault } from '../config/validation/faults.js';
+import { isWarning, type Fault } from '../config/validation/faults.js';
 import { EMBEDDED_SOURCE } from '../protocol/embedded-settings.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { decodeReport, diskSpace } from '../daemon/node-report.js';
@@ -24,13 +21,11 @@ import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync
 import { conditionsOf } from '../protocol/node-warnings.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { validate } from '../roles/validate.js';
-import { ok, problem, unchecked, warning } from './finding.js';
-import type { Check, Finding } from './finding.js';
+import { ok, problem, unchecked, warning, type Check, type Finding } from './finding.js';
 import { aisQuorumFindings, clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
 import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
-import { interfaceOf, ownLinks, surveyPeers, withLaterStatus, withPortsInUse } from './survey.js';
-import type { Surveyor } from './survey.js';
+import { interfaceOf, ownLinks, surveyPeers, withLaterStatus, withPortsInUse, type Surveyor } from './survey.js';
 
 export type { Finding, Status } from './finding.js';
 

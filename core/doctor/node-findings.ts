@@ -2,10 +2,8 @@ import { AIS_LIMITS } from '../base/ais-limits.js';
 import { duration } from '../base/duration.js';
 import { findDirective } from '../config/directives/index.js';
 import type { ClusterConfig } from '../config/model.js';
-import { differingSettings, sharedSettings } from '../daemon/node-report.js';
-import type { DiskSpace, NodeReport } from '../daemon/node-report.js';
-import { ok, problem, unchecked, warning } from './finding.js';
-import type { Finding } from './finding.js';
+import { differingSettings, sharedSettings, type DiskSpace, type NodeReport } from '../daemon/node-report.js';
+import { ok, problem, unchecked, warning, type Finding } from './finding.js';
 
 const MIB = 1024 * 1024;
 const FULL_BYTES = MIB;

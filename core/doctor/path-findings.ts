@@ -1,10 +1,8 @@
 import type { ClusterConfig } from '../config/model.js';
 import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { payloadBytes } from '../knet/sizes.js';
-import { ok, problem, unchecked, warning } from './finding.js';
-import type { Finding } from './finding.js';
-import { MAX_IP_BYTES } from './path.js';
-import type { Path } from './path.js';
+import { ok, problem, unchecked, warning, type Finding } from './finding.js';
+import { MAX_IP_BYTES, type Path } from './path.js';
 import type { LinkSurvey } from './survey.js';
 
 /** Fewer lost probes may be chance. */

@@ -1,6 +1,5 @@
 import type { NodeReport } from '../daemon/node-report.js';
-import { ok, problem, unchecked, warning } from './finding.js';
-import type { Finding } from './finding.js';
+import { ok, problem, unchecked, warning, type Finding } from './finding.js';
 import { clockFinding, clockOffset, diskFinding, fileFindings, settingsFinding } from './node-findings.js';
 import { pathFindings } from './path-findings.js';
 import type { LinkSurvey, PeerSurvey, Surveyor } from './survey.js';

@@ -1,10 +1,8 @@
 import { createSocket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
-import type { Socket } from 'node:net';
+import { isIPv6, type Socket } from 'node:net';
 import { withScope } from '../base/ip-address.js';
 import { BANNER, OLD_BANNER, REPORT_REQUEST } from '../net/failure-detector/liveness-connections.js';
-import { connectTo, probePeer } from '../platform/peer-probe.js';
-import type { Route } from '../platform/peer-probe.js';
+import { connectTo, probePeer, type Route } from '../platform/peer-probe.js';
 
 /** `refused` and `unreachable` are ICMP errors or a reset, from the host or from a firewall. */
 export type NoAnswer = 'refused' | 'unreachable' | 'silent';

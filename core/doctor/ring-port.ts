@@ -1,5 +1,4 @@
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { withScope } from '../base/ip-address.js';
@@ -8,8 +7,7 @@ import type { KeyRing } from '../daemon/encryption/key-ring.js';
 import { KnetPacket, PacketType, writePmtud } from '../knet/packet.js';
 import { encryptedBytes, probeBytes } from '../knet/sizes.js';
 import { canonicalAddress } from '../net/failure-detector/options.js';
-import { PendingProbes } from './path.js';
-import type { Probe } from './path.js';
+import { PendingProbes, type Probe } from './path.js';
 
 /** The packets that have arrived from one peer. */
 export interface Heard {

@@ -10,12 +10,9 @@ import type { Route } from '../platform/peer-probe.js';
 import type { LinkHostView } from '../protocol/control.proto.js';
 import type { Overview } from '../protocol/overview.js';
 import { echoPath } from './echo.js';
-import { MAX_IP_BYTES, SMALL_BYTES, measurePath } from './path.js';
-import type { Path } from './path.js';
-import { askDaemon, knockAtRingPort } from './ports.js';
-import type { NoAnswer, TcpAnswer } from './ports.js';
-import { RingPort } from './ring-port.js';
-import type { Heard } from './ring-port.js';
+import { MAX_IP_BYTES, SMALL_BYTES, measurePath, type Path } from './path.js';
+import { askDaemon, knockAtRingPort, type NoAnswer, type TcpAnswer } from './ports.js';
+import { RingPort, type Heard } from './ring-port.js';
 
 /** The observations of one peer on one link. */
 export interface LinkSurvey extends Route {

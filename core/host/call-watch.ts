@@ -1,5 +1,4 @@
-import { HOOK_BITS, SamplerCell } from '../base/call-sampler.js';
-import type { CallSampler } from '../base/call-sampler.js';
+import { HOOK_BITS, SamplerCell, type CallSampler } from '../base/call-sampler.js';
 import { printable } from '../base/printable.js';
 import type { Stopwatch } from '../base/stopwatch.js';
 import type { Plugin } from './plugin.js';

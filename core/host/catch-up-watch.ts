@@ -1,6 +1,5 @@
 import { nodeList } from '../base/node-list.js';
-import { describeObstacles } from './departure.js';
-import type { ServiceAnswer } from './departure.js';
+import { describeObstacles, type ServiceAnswer } from './departure.js';
 
 /** A catch-up without progress for this long has stalled. One that would save the last copy gets more time. */
 const STALL_MS = 10_000;

@@ -10,8 +10,7 @@ import { MAX_CLIENT_MESSAGE_BYTES, RESPONSE_HEADER_BYTES } from '../protocol/cli
 import type { ClientService } from './client-service.js';
 import { ClientSession, rulesOf } from './client-session.js';
 import type { ClientChannel, ClientGate, Credentials } from './client-transport.js';
-import type { RequestPostponed } from './service-engine.js';
-import type { RequestRoom } from './service-engine.js';
+import type { RequestPostponed, RequestRoom } from './service-engine.js';
 
 /** Up to this length a request is copied word by word: that is cheaper than a view for TypedArray.set. */
 const SHORT_BYTES = 256;

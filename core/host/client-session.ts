@@ -1,21 +1,17 @@
 import { toByteParts } from '../base/bytes.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
-import { grantFor } from '../base/grant.js';
-import type { Grant } from '../base/grant.js';
+import { grantFor, type Grant } from '../base/grant.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { MessageView } from '../base/message-view.js';
 import { BATCH, CAN_BATCH_AT, MAX_BATCHED_BYTES } from '../protocol/batches.js';
 import { REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
-import { MERGED_AT, aligned } from '../protocol/list.js';
-import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
+import { MERGED_AT, aligned, type EventList, type RequestMerging, type SharedEvent } from '../protocol/list.js';
 import { lengthOf } from '../protocol/operations.js';
 import { SERVICE_BY_NAME } from '../protocol/sessions.js';
 import type { ClientHub } from './client-hub.js';
-import { RequestFailure } from './client-service.js';
-import type { ClientService } from './client-service.js';
+import { RequestFailure, type ClientService } from './client-service.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from './client-transport.js';
-import { RequestPostponed } from './service-engine.js';
-import type { Client } from './service-engine.js';
+import { RequestPostponed, type Client } from './service-engine.js';
 
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;

@@ -1,7 +1,6 @@
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
-import { REPLICA_CHECK, stays } from './departure.js';
-import type { Departure, DepartureAnswer, ServiceAnswer } from './departure.js';
+import { REPLICA_CHECK, stays, type Departure, type DepartureAnswer, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
 import type { ServiceEngine } from './service-engine.js';
 

@@ -1,6 +1,5 @@
 import { PluginError } from './errors.js';
-import { describe } from './plugin.js';
-import type { Plugin } from './plugin.js';
+import { describe, type Plugin } from './plugin.js';
 import type { ServiceEngine } from './service-engine.js';
 
 /** Checks that a plugin created the engine that its manifest declares. Throws a PluginError. */

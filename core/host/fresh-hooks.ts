@@ -1,6 +1,5 @@
 import type { ResolveHook } from 'node:module';
-import { freshUrl, ownContext } from './fresh-url.js';
-import type { FreshRules } from './fresh-url.js';
+import { freshUrl, ownContext, type FreshRules } from './fresh-url.js';
 
 /*
  * Module resolution hooks for Node.js 20, which runs them on a separate thread. Newer versions use the synchronous hooks in

@@ -1,11 +1,9 @@
 import { realpathSync } from 'node:fs';
-import module, { createRequire } from 'node:module';
-import type { ResolveFnOutput, ResolveHookContext } from 'node:module';
+import module, { createRequire, type ResolveFnOutput, type ResolveHookContext } from 'node:module';
 import { dirname, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '../base/errors.js';
-import { changedMs, findUp, freshUrl, markedUrl, ownContext, packageFolder } from './fresh-url.js';
-import type { FreshRules } from './fresh-url.js';
+import { changedMs, findUp, freshUrl, markedUrl, ownContext, packageFolder, type FreshRules } from './fresh-url.js';
 
 type Resolve = (specifier: string, context: ResolveHookContext) => ResolveFnOutput;
 /** `module.registerHooks`, since Node 22.15. */

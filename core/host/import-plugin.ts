@@ -6,10 +6,8 @@ import { SHARED_SERVICE_ID, USER_SERVICE_IDS_TEXT } from '../base/service-table.
 import { DEFINITION } from '../protocol/sessions.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
-import { locatePlugin } from './locate-plugin.js';
-import type { PluginSearchPaths } from './locate-plugin.js';
-import { checkManifest } from './plugin.js';
-import type { Plugin, PluginSettings } from './plugin.js';
+import { locatePlugin, type PluginSearchPaths } from './locate-plugin.js';
+import { checkManifest, type Plugin, type PluginSettings } from './plugin.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import { syntaxErrorLocation } from './syntax-error-location.js';
 

@@ -1,6 +1,5 @@
 import { concat } from '../base/bytes.js';
-import { ClientConnection } from '../protocol/client-connection.js';
-import type { Wire } from '../protocol/client-connection.js';
+import { ClientConnection, type Wire } from '../protocol/client-connection.js';
 import type { Clock, Timer } from '../base/clock.js';
 import type { CsError } from '../base/errors.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';

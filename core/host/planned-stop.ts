@@ -2,8 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import { nodeList } from '../base/node-list.js';
 import { CatchUpWatch } from './catch-up-watch.js';
-import { describeObstacles } from './departure.js';
-import type { Departure, ServiceAnswer } from './departure.js';
+import { describeObstacles, type Departure, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
 
 const POLL_MS = 25;

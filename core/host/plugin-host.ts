@@ -15,12 +15,18 @@ import type { SyncEngine } from '../sync/sync-engine.js';
 import { checkRingExtensions, loadOrder, provided } from './load-order.js';
 import { LocalService } from './local-service.js';
 import { LocalWorkTable } from './local-work.js';
-import { PlannedStop } from './planned-stop.js';
-import type { StoppingNode } from './planned-stop.js';
-import { checkManifest } from './plugin.js';
-import type { Plugin } from './plugin.js';
-import { createInstance, describePlugin, dryRunOf, publish, withdraw } from './plugin-instance.js';
-import type { LoadRequest, PluginEnvironment, PluginInstance } from './plugin-instance.js';
+import { PlannedStop, type StoppingNode } from './planned-stop.js';
+import { checkManifest, type Plugin } from './plugin.js';
+import {
+  createInstance,
+  describePlugin,
+  dryRunOf,
+  publish,
+  withdraw,
+  type LoadRequest,
+  type PluginEnvironment,
+  type PluginInstance,
+} from './plugin-instance.js';
 import { SharedPhase } from './shared-phase.js';
 
 /**

@@ -1,7 +1,6 @@
 import { messageOf } from '../base/errors.js';
 import type { Container, ServiceIdentifier } from './container.js';
-import { defineModule } from './plugin.js';
-import type { Plugin, PluginContext } from './plugin.js';
+import { defineModule, type Plugin, type PluginContext } from './plugin.js';
 import type { ServiceEngine } from './service-engine.js';
 import { capability, tokens } from './tokens.js';
 

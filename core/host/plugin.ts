@@ -15,8 +15,7 @@ import { PluginError } from './errors.js';
 import type { NodeReferences } from './node-references.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
-import { SERVICE_ID_LIMIT } from './service-engine.js';
-import type { RingExtensionName, ServiceEngine, ServiceRing } from './service-engine.js';
+import { SERVICE_ID_LIMIT, type RingExtensionName, type ServiceEngine, type ServiceRing } from './service-engine.js';
 
 /** The version of the plugin API. The major number changes with incompatible changes. */
 export const SDK_VERSION = { major: 1, minor: 0 } as const;

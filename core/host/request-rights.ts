@@ -3,8 +3,7 @@ import { operatorDenial } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { USER_SERVICE_IDS } from '../base/service-table.js';
 import { refuseOperation } from './refusals.js';
-import { RequestPostponed } from './service-engine.js';
-import type { Client, RequestHandler, ServiceEngine } from './service-engine.js';
+import { RequestPostponed, type Client, type RequestHandler, type ServiceEngine } from './service-engine.js';
 
 type Caller = Pick<Client, 'pid' | 'uid' | 'satellite'>;
 

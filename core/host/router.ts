@@ -3,18 +3,22 @@ import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
 import { RateLimit } from '../base/log-limits.js';
-import { levelOf } from '../base/features.js';
-import type { AnnouncedFeature } from '../base/features.js';
+import { levelOf, type AnnouncedFeature } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
 import { MessageView } from '../base/message-view.js';
-import { Guarantee } from '../base/ring.js';
-import type { GroupAppender, GroupProxy, Position, ReadBarrier, Ring, RingGroup } from '../base/ring.js';
+import {
+  Guarantee,
+  type GroupAppender,
+  type GroupProxy,
+  type Position,
+  type ReadBarrier,
+  type Ring,
+  type RingGroup,
+} from '../base/ring.js';
 import { FIRST_NAMED_SERVICE_ID, SHARED_SERVICE_ID } from '../base/service-table.js';
-import { CausalLog } from './causal/causal-log.js';
-import type { LogOwner } from './causal/causal-log.js';
+import { CausalLog, type LogOwner } from './causal/causal-log.js';
 import { CausalOrder } from './causal/causal-order.js';
-import { SERVICE_ID_LIMIT, ringExtension } from './service-engine.js';
-import type { ServiceRing, ServiceRingExtensions } from './service-engine.js';
+import { SERVICE_ID_LIMIT, ringExtension, type ServiceRing, type ServiceRingExtensions } from './service-engine.js';
 import type { ServiceList } from '../sync/messages.js';
 import type { Inbox, RingView } from './turns/inbox.js';
 

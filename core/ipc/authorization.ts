@@ -1,6 +1,5 @@
 import { CsError } from '../base/errors.js';
-import { NO_USER } from '../base/grant.js';
-import type { AccessRule, Grant } from '../base/grant.js';
+import { NO_USER, type AccessRule, type Grant } from '../base/grant.js';
 import type { Credentials } from '../host/client-transport.js';
 
 /** An `access` section. */

@@ -1,6 +1,5 @@
 /** libqb clients send and read one message per chunk. The addon converts between such chunks and lists, in one call for each list. */
-import { ChunkField } from '../platform/native-ipc.js';
-import type { NativeIpc } from '../platform/native-ipc.js';
+import { ChunkField, type NativeIpc } from '../platform/native-ipc.js';
 import type { RingReader, RingWriter } from '../protocol/libqb/ring.js';
 import type { EventList, RequestMerging } from '../protocol/list.js';
 

@@ -3,10 +3,8 @@ import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { lengthOf } from '../protocol/operations.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-transport.js';
-import { ClientBacklog } from '../host/queues/client-backlog.js';
-import type { BacklogPool } from '../host/queues/client-backlog.js';
-import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
-import type { Carrier } from './carrier.js';
+import { ClientBacklog, type BacklogPool } from '../host/queues/client-backlog.js';
+import { BAD_MESSAGE, NO_MESSAGE, type Carrier } from './carrier.js';
 import { FlowControl } from '../protocol/libqb/layout.js';
 import type { EventList, SharedEvent } from '../protocol/list.js';
 

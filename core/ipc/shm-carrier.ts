@@ -1,13 +1,10 @@
 import { join } from 'node:path';
 import type { NativeAddon } from '../platform/native.js';
 import type { NativeIpcPoller } from '../platform/native-ipc.js';
-import { PeerWakeup } from '../protocol/libqb/wakeups.js';
-import type { Wakeups } from '../protocol/libqb/wakeups.js';
-import { BAD_MESSAGE, NO_MESSAGE } from './carrier.js';
-import type { Carrier, CarrierOptions } from './carrier.js';
+import { PeerWakeup, type Wakeups } from '../protocol/libqb/wakeups.js';
+import { BAD_MESSAGE, NO_MESSAGE, type Carrier, type CarrierOptions } from './carrier.js';
 import { expandEvents, RequestMerger } from './chunk-lists.js';
-import { ConnectionType } from '../protocol/libqb/handshake.js';
-import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
+import { ConnectionType, type ConnectionResponse } from '../protocol/libqb/handshake.js';
 import { BAD_CHUNK, RingReader, RingWriter } from '../protocol/libqb/ring.js';
 import { ConnectionRings, RingFiles } from '../protocol/libqb/ring-files.js';
 import type { EventList, RequestMerging } from '../protocol/list.js';

@@ -3,10 +3,15 @@ import { join } from 'node:path';
 import { CONTROL_BYTES, ControlWord } from '../protocol/libqb/layout.js';
 import type { NativeAddon } from '../platform/native.js';
 import type { NativeIpcPoller, NativeSharedMemory } from '../platform/native-ipc.js';
-import { BAD_MESSAGE, NO_MESSAGE, requestBuffer } from './carrier.js';
-import type { Carrier, CarrierOptions, RequestBuffer } from './carrier.js';
-import { ConnectionType } from '../protocol/libqb/handshake.js';
-import type { ConnectionResponse } from '../protocol/libqb/handshake.js';
+import {
+  BAD_MESSAGE,
+  NO_MESSAGE,
+  requestBuffer,
+  type Carrier,
+  type CarrierOptions,
+  type RequestBuffer,
+} from './carrier.js';
+import { ConnectionType, type ConnectionResponse } from '../protocol/libqb/handshake.js';
 
 const { EAGAIN, ENOBUFS, ECONNREFUSED } = constants.errno;
 const RETRYABLE: ReadonlySet<number> = new Set([EAGAIN, ENOBUFS, ECONNREFUSED]);

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReadLogOptions } from './index.js';
 import { ControlClient } from '../client/control-client.js';
-import { LogError } from './entry.js';
-import type { PlacedEntry } from './entry.js';
+import { LogError, type PlacedEntry } from './entry.js';
 import { recordReader } from './records.js';
 
 /** The interval at which a daemon is polled for new lines. */

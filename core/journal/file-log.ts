@@ -1,6 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { SEVERITIES } from '../base/logger.js';
-import type { Severity } from '../base/logger.js';
+import { SEVERITIES, type Severity } from '../base/logger.js';
 import type { PlacedEntry } from './entry.js';
 import { parseRecord, recordReader } from './records.js';
 

@@ -5,19 +5,16 @@
  * @packageDocumentation
  */
 import { stat } from 'node:fs/promises';
-import { SEVERITIES } from '../base/logger.js';
-import type { Severity } from '../base/logger.js';
+import { SEVERITIES, type Severity } from '../base/logger.js';
 import { messageOf } from '../base/errors.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
 import { CIRCULAR_HEADER, circularEntries } from './circular-file.js';
 import { daemonLog } from './daemon-log.js';
-import { LogError } from './entry.js';
-import type { LogEntry, PlacedEntry } from './entry.js';
+import { LogError, type LogEntry, type PlacedEntry } from './entry.js';
 import { entriesOf, lineReader } from './file-log.js';
 import { merge, placed } from './merge.js';
-import { openText } from './text-lines.js';
-import type { TextSource } from './text-lines.js';
+import { openText, type TextSource } from './text-lines.js';
 
 export { openFlightRecorder } from './program-recorder.js';
 export type { ProgramRecorder, ProgramRecorderOptions } from './program-recorder.js';

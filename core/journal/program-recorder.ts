@@ -2,8 +2,7 @@
 import { closeSync, ftruncateSync, writeSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { messageOf } from '../base/errors.js';
-import { SEVERITIES } from '../base/logger.js';
-import type { Severity } from '../base/logger.js';
+import { SEVERITIES, type Severity } from '../base/logger.js';
 import { createRecorderFile } from '../recorder/create-file.js';
 import { CIRCULAR_HEADER, lineOf } from './circular-file.js';
 import { LogError } from './entry.js';

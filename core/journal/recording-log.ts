@@ -1,14 +1,11 @@
 import type { ReadLogOptions } from './index.js';
-import { SEVERITIES } from '../base/logger.js';
-import type { Logger } from '../base/logger.js';
+import { SEVERITIES, type Logger } from '../base/logger.js';
 import { formatRingId } from '../base/ring.js';
 import { ReplayedDaemon } from '../roles/replay/replayed-daemon.js';
 import type { OrderedNode } from '../log/recent-lines.js';
 import { recordedInputs } from '../recorder/recorded-inputs.js';
-import { RecordingError, readRecording } from '../recorder/recording.js';
-import type { Recording } from '../recorder/recording.js';
-import { LogError } from './entry.js';
-import type { LogEntry, Place, PlacedEntry } from './entry.js';
+import { RecordingError, readRecording, type Recording } from '../recorder/recording.js';
+import { LogError, type LogEntry, type Place, type PlacedEntry } from './entry.js';
 
 /** The log of a recorded node, produced by replaying the recording as far as lines are consumed. */
 export async function* recordingLog(

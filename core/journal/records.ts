@@ -1,6 +1,5 @@
 import { attempt } from '../base/errors.js';
-import { SEVERITIES } from '../base/logger.js';
-import type { Severity } from '../base/logger.js';
+import { SEVERITIES, type Severity } from '../base/logger.js';
 import type { RingId } from '../base/ring.js';
 import type { LogRecord } from '../protocol/overview.js';
 import type { PlacedEntry } from './entry.js';

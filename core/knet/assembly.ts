@@ -1,5 +1,4 @@
-import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
-import type { FrameMemory } from '../net/frame-memory.js';
+import { LARGE_FRAME_BYTES, type FrameMemory } from '../net/frame-memory.js';
 import type { DuplicateWindow } from './duplicates.js';
 import type { KnetPacket } from './packet.js';
 

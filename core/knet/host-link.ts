@@ -2,8 +2,7 @@ import type { Link } from './link.js';
 import { LinkHealth } from './link-health.js';
 import { PathMtu } from './path-mtu.js';
 import type { RemoteHost } from './remote-host.js';
-import type { Traffic } from './traffic.js';
-import { LinkTraffic } from './traffic.js';
+import { LinkTraffic, type Traffic } from './traffic.js';
 
 /** The MTU that every network supports. */
 const MIN_MTU = { 4: 576, 6: 1280 } as const;

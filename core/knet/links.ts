@@ -16,8 +16,8 @@ import {
   setTarget,
   writePing,
   writePmtud,
+  type KnetPacket,
 } from './packet.js';
-import type { KnetPacket } from './packet.js';
 import { RemoteHost } from './remote-host.js';
 import { payloadBytes, probeBytes } from './sizes.js';
 import type { LinkChange } from './status.js';

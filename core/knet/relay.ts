@@ -4,11 +4,17 @@ import type { FrameMemory } from '../net/frame-memory.js';
 import type { RelayRoutes } from '../net/lease-relay.js';
 import type { HostLink } from './host-link.js';
 import type { Links } from './links.js';
-import { PROBE_BYTES, PacketType, readProbe, setProbePayload, writeProbe } from './packet.js';
-import type { KnetPacket, Probe } from './packet.js';
+import {
+  PROBE_BYTES,
+  PacketType,
+  readProbe,
+  setProbePayload,
+  writeProbe,
+  type KnetPacket,
+  type Probe,
+} from './packet.js';
 import type { RemoteHost } from './remote-host.js';
-import type { RelayStatus } from './status.js';
-import { mtuOf } from './status.js';
+import { mtuOf, type RelayStatus } from './status.js';
 
 /** The number of answering hosts that are tried as relays at once, as in memberlist. */
 const CANDIDATES = 3;

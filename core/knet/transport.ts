@@ -1,23 +1,36 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
-import type { FrameMemory } from '../net/frame-memory.js';
-import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
-import type { LinkSocket, PacketBatch } from '../net/link-socket.js';
-import { ALL_HOSTS } from '../net/link-socket.js';
+import { LARGE_FRAME_BYTES, type FrameMemory } from '../net/frame-memory.js';
+import { ALL_HOSTS, type LinkSocket, type PacketBatch } from '../net/link-socket.js';
 import type { LoopBack, MakeLoopBack } from '../net/loop-back.js';
 import type { FrameReceiver, Peer, Transport } from '../net/transport.js';
 import type { HostLink } from './host-link.js';
 import { Links } from './links.js';
 import type { KnetOptions } from './options.js';
-import { DATA_HEADER_BYTES, MAX_FRAGMENTS, KnetPacket, PacketType, setTarget, writeDataHeader } from './packet.js';
-import type { DataHeader } from './packet.js';
+import {
+  DATA_HEADER_BYTES,
+  MAX_FRAGMENTS,
+  KnetPacket,
+  PacketType,
+  setTarget,
+  writeDataHeader,
+  type DataHeader,
+} from './packet.js';
 import type { Link } from './link.js';
 import { Relay } from './relay.js';
 import type { RemoteHost } from './remote-host.js';
 import { encryptedBytes } from './sizes.js';
-import { ownStatistics, pathsOf, statisticsOf, statusOf } from './status.js';
-import type { LinkStatistics, LinkStatus, PathStatus, RelayStatus } from './status.js';
+import {
+  ownStatistics,
+  pathsOf,
+  statisticsOf,
+  statusOf,
+  type LinkStatistics,
+  type LinkStatus,
+  type PathStatus,
+  type RelayStatus,
+} from './status.js';
 import { Handling, Traffic } from './traffic.js';
 
 /**

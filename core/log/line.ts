@@ -1,6 +1,5 @@
-import { SEVERITIES } from '../base/logger.js';
+import { SEVERITIES, type Severity } from '../base/logger.js';
 import { printable } from '../base/printable.js';
-import type { Severity } from '../base/logger.js';
 
 /** One line on its way to a target. */
 export interface LogLine {

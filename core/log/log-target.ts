@@ -1,7 +1,6 @@
 import { Fifo } from '../base/fifo.js';
 import { SEVERITIES } from '../base/logger.js';
-import { createLogger, Transport } from './winston.js';
-import type { WinstonLogger } from './winston.js';
+import { createLogger, Transport, type WinstonLogger } from './winston.js';
 import type { LogLine } from './line.js';
 import type { Sink } from './sink.js';
 

@@ -2,13 +2,12 @@ import { RATE_LIMIT_PERIOD_MS, RateLimit } from '../base/log-limits.js';
 import { subsystemKey } from '../base/subsystems.js';
 import { ConfigError } from '../config/errors.js';
 import { DescriptorSink, FileSink, tryFile } from './file-sink.js';
-import { formatLine, formatPrefix, rankOf } from './line.js';
+import { formatLine, formatPrefix, rankOf, type LineStyle, type LogIdentity, type LogLine } from './line.js';
 import { LogTarget } from './log-target.js';
 import { FACILITY_NAMES, SyslogSink } from './syslog-sink.js';
 import type { Logger, LoggerOf, Severity } from '../base/logger.js';
 import type { LoggingConfig, LogTargets } from '../config/model.js';
 import type { LineDestination } from '../platform/native-calls.js';
-import type { LineStyle, LogIdentity, LogLine } from './line.js';
 import type { RecentLines } from './recent-lines.js';
 import type { Sink } from './sink.js';
 

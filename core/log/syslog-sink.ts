@@ -1,8 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { loadNative } from '../platform/native.js';
 import type { LineDestination } from '../platform/native-calls.js';
-import { formatTime } from './line.js';
-import type { LogIdentity } from './line.js';
+import { formatTime, type LogIdentity } from './line.js';
 import type { Sink } from './sink.js';
 
 /** syslog's facilities, by their numbers. 12 to 15 have no names. */

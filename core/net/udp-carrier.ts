@@ -1,5 +1,10 @@
-import { loadNative } from '../platform/native.js';
-import type { FrameBuffers, NativeAddon, NativeSocketOptions, NativeUdpEndpoints } from '../platform/native.js';
+import {
+  loadNative,
+  type FrameBuffers,
+  type NativeAddon,
+  type NativeSocketOptions,
+  type NativeUdpEndpoints,
+} from '../platform/native.js';
 import { bindWithRetry } from './bind.js';
 import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';

@@ -1,11 +1,14 @@
-import type {
-  FrameBuffers,
-  NativeAddon,
-  NativeCryptor,
-  NativeUdpEndpoints,
-  SuspectSender,
+import {
+  ALL_DESTINATIONS,
+  HEAD_BYTES,
+  TRANSMIT_FIELDS,
+  loadNative,
+  type FrameBuffers,
+  type NativeAddon,
+  type NativeCryptor,
+  type NativeUdpEndpoints,
+  type SuspectSender,
 } from '../platform/native.js';
-import { ALL_DESTINATIONS, HEAD_BYTES, TRANSMIT_FIELDS, loadNative } from '../platform/native.js';
 import { bindWithRetry } from './bind.js';
 import type { LinkAddress, LinkHost, LinkSocket, PacketBatch } from './link-socket.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from './options.js';

@@ -1,11 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { attempt, messageOf } from '../base/errors.js';
-import { silentLogger } from '../base/logger.js';
-import type { Logger } from '../base/logger.js';
-import type { FrameBuffers, NativeAddon } from '../platform/native.js';
-import { ALL_DESTINATIONS, loadNative } from '../platform/native.js';
-import { DEVICE_EVENT, QUEUES_FAILED } from '../platform/native-verbs.js';
-import type { NativeVerbsDevice, NativeVerbsEndpoints, NativeVerbsPort } from '../platform/native-verbs.js';
+import { silentLogger, type Logger } from '../base/logger.js';
+import { ALL_DESTINATIONS, loadNative, type FrameBuffers, type NativeAddon } from '../platform/native.js';
+import {
+  DEVICE_EVENT,
+  QUEUES_FAILED,
+  type NativeVerbsDevice,
+  type NativeVerbsEndpoints,
+  type NativeVerbsPort,
+} from '../platform/native-verbs.js';
 import { nodeClock } from '../platform/node-clock.js';
 import type { Carrier, SendingSockets } from './carrier.js';
 import { FrameMemory } from './frame-memory.js';

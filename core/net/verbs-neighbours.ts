@@ -1,12 +1,10 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
-import type { VerbsPlace } from '../platform/native-verbs.js';
-import { MAX_VERBS_PEERS } from '../platform/native-verbs.js';
+import { MAX_VERBS_PEERS, type VerbsPlace } from '../platform/native-verbs.js';
 import type { FrameMemory } from './frame-memory.js';
 import type { LinkSocket, PacketBatch } from './link-socket.js';
 import type { Peer } from './transport.js';
-import { HANDSHAKE_BYTES, readHandshake, writeHandshake } from './verbs-handshake.js';
-import type { Handshake } from './verbs-handshake.js';
+import { HANDSHAKE_BYTES, readHandshake, writeHandshake, type Handshake } from './verbs-handshake.js';
 
 /** The delay before an unanswered handshake is repeated. It doubles each time, up to the maximum. */
 const FIRST_RETRY_MS = 20;

@@ -1,5 +1,4 @@
-import { connect } from '../client/connect.js';
-import type { ConnectOptions } from '../client/connect.js';
+import { connect, type ConnectOptions } from '../client/connect.js';
 import { Channel } from '../client/session/channel.js';
 import type { ClusterPin } from '../client/session/cluster-pin.js';
 import { Notices } from '../protocol/sessions.js';

@@ -1,5 +1,4 @@
-import { SEVERITIES } from '../base/conditions.js';
-import type { ConditionSeverity } from '../base/conditions.js';
+import { SEVERITIES, type ConditionSeverity } from '../base/conditions.js';
 import { WITH_OWN_EVENT } from '../protocol/node-conditions.js';
 import type { NodeCondition } from '../protocol/node-warnings.js';
 import type { FoundEvent } from './events.js';

@@ -4,8 +4,7 @@ import { printable } from '../base/printable.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { loadNative } from '../platform/native.js';
 import type { Threshold } from './condition-events.js';
-import type { Warn, Target } from './events.js';
-import { lineOf } from './events.js';
+import { lineOf, type Warn, type Target } from './events.js';
 import { SyslogTarget } from './line-target.js';
 import { ClusterWatch } from './watch.js';
 

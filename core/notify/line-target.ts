@@ -1,7 +1,6 @@
 import { printable } from '../base/printable.js';
 import { SyslogSink } from '../log/syslog-sink.js';
-import { lineOf } from './events.js';
-import type { ClusterEvent, Warn, Target } from './events.js';
+import { lineOf, type ClusterEvent, type Warn, type Target } from './events.js';
 
 /** Facility daemon, severities notice and warning. */
 const EVENT = 3 * 8 + 5;

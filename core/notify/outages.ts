@@ -1,6 +1,5 @@
 import { WORKLOADS } from '../protocol/node-conditions.js';
-import { workloadsOf } from '../protocol/overview.js';
-import type { Overview } from '../protocol/overview.js';
+import { workloadsOf, type Overview } from '../protocol/overview.js';
 import type { FoundEvent } from './events.js';
 
 /** An outage without an error is reported at this poll, so that a quick switchover alarms nobody. */

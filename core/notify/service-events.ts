@@ -4,8 +4,7 @@ import { ControlClient } from '../client/control-client.js';
 import type { PluginEventView, PluginView } from '../protocol/control.proto.js';
 import { conditionsOf } from '../protocol/node-warnings.js';
 import type { Overview } from '../protocol/overview.js';
-import { ConditionEvents } from './condition-events.js';
-import type { Threshold } from './condition-events.js';
+import { ConditionEvents, type Threshold } from './condition-events.js';
 import type { FoundEvent } from './events.js';
 import { Outages } from './outages.js';
 

@@ -2,8 +2,7 @@ import { constants } from 'node:os';
 import { getSystemErrorMap } from 'node:util';
 import type { BlockingCalls, NativeCalls } from './native-calls.js';
 import { loadNative, optionalNative } from './native.js';
-import { portableCalls } from './portable-calls.js';
-import type { CallResult } from './portable-calls.js';
+import { portableCalls, type CallResult } from './portable-calls.js';
 
 /** These are no part of `NativeAddon`, whose type is public. */
 export const nativeCalls = (): NativeCalls => loadNative() as unknown as NativeCalls;

@@ -5,8 +5,7 @@ import type { DiskFile, DiskRequest, DiskResult, ServiceDisk } from '../base/ser
 import { blockingCall } from './blocking-calls.js';
 import { syncDirectory } from './durable-file.js';
 import { checkMounted, deviceOf } from './file-disk.js';
-import { makeDirectory, open, readdir, remove, rename, stat, using } from './file-system.js';
-import type { OpenFile } from './file-system.js';
+import { makeDirectory, open, readdir, remove, rename, stat, using, type OpenFile } from './file-system.js';
 import { freeSpace } from './free-space.js';
 import { startWriteThread, writeParts } from './write-thread.js';
 

@@ -4,8 +4,7 @@ import type { Disk } from '../base/disk.js';
 import { messageOf } from '../base/errors.js';
 import { SECTOR_BYTES } from '../base/service-disk.js';
 import { replaceFile, temporaryOfNode } from './durable-file.js';
-import { open, stat, using } from './file-system.js';
-import type { OpenFile } from './file-system.js';
+import { open, stat, using, type OpenFile } from './file-system.js';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
 /** Errors that mean there is not a regular file of that name: nothing, a symbolic link, or a pipe without a reader. */

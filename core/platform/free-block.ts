@@ -1,5 +1,4 @@
-import { MessageChannel } from 'node:worker_threads';
-import type { MessagePort } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
 /** Unmapping a gigabyte at once would block the event loop. */
 const BYTES_PER_TURN = 16 * 1024 * 1024;

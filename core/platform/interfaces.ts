@@ -1,7 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { attempt } from '../base/errors.js';
-import { loadNative } from './native.js';
-import type { NativeAddon } from './native.js';
+import { loadNative, type NativeAddon } from './native.js';
 
 /** Node.js omits the interfaces that have no carrier, so its list serves only where the addon does not load. */
 export function interfaceEntries(): ReturnType<NativeAddon['interfaceEntries']> {

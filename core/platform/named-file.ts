@@ -10,10 +10,9 @@ import {
   realpathSync,
   statSync,
   write,
+  type Stats,
 } from 'node:fs';
-import type { Stats } from 'node:fs';
-import { open, unlink } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, unlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';

@@ -5,13 +5,12 @@ import {
   createPublicKey,
   diffieHellman,
   randomBytes,
+  type KeyObject,
 } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
 import type * as Blake2 from '@noble/hashes/blake2.js';
 import { attempt } from '../base/errors.js';
 import { concat } from '../base/bytes.js';
-import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
-import type { Cipher } from '../base/cipher.js';
+import { KEY_BYTES, TAG_BYTES, type Cipher } from '../base/cipher.js';
 import { requireInPackage } from './package-folder.js';
 
 /** The DER prefixes of raw X25519 keys (RFC 8410). */

@@ -1,8 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer } from '../base/clock.js';
 import { IndexedSet } from '../base/indexed-set.js';
-import { optionalNative } from './native.js';
-import type { NativeAlarm } from './native.js';
+import { optionalNative, type NativeAlarm } from './native.js';
 import { TimeoutAlarm } from './timeout-alarm.js';
 
 /** An alarm that is this late indicates that the process was paused. */

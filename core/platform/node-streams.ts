@@ -1,5 +1,4 @@
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { Stream, StreamAddress, StreamListener, Streams, StreamServer } from '../base/streams.js';
 
 /** The time that a closed stream may take to flush its last bytes. */

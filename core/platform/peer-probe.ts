@@ -1,5 +1,4 @@
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { withScope } from '../base/ip-address.js';
 
 /** The two ends of one link to one node. */

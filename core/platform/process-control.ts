@@ -1,6 +1,5 @@
 import { SysrqCommand, triggerSysrq } from './sysrq.js';
-import { loadNative } from './native.js';
-import type { NativeAddon } from './native.js';
+import { loadNative, type NativeAddon } from './native.js';
 
 /** The part of the addon that a time-critical program needs for its own process. */
 export type ProcessControl = Pick<

@@ -1,6 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import { atOrdinaryPriority } from './ordinary-priority.js';
-import type { PriorityControl } from './ordinary-priority.js';
+import { atOrdinaryPriority, type PriorityControl } from './ordinary-priority.js';
 
 export const RESTART_SECONDS = 5;
 

@@ -1,6 +1,5 @@
 import { constants, readFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { attempt } from '../base/errors.js';
 import { loadNative } from './native.js';
 

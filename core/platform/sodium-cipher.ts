@@ -1,5 +1,4 @@
-import { KEY_BYTES, TAG_BYTES } from '../base/cipher.js';
-import type { Cipher, KeyPair } from '../base/cipher.js';
+import { KEY_BYTES, TAG_BYTES, type Cipher, type KeyPair } from '../base/cipher.js';
 import { sodium } from './sodium.js';
 
 const NONCE_BYTES = 24;

@@ -1,6 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { Worker, isMainThread } from 'node:worker_threads';
-import type { WorkerOptions } from 'node:worker_threads';
+import { Worker, isMainThread, type WorkerOptions } from 'node:worker_threads';
 
 /**
  * Starts a thread of a node. `import` reads modules through libuv's pool, which the program around an embedded node may occupy, so

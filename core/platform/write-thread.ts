@@ -1,8 +1,7 @@
 import { attempt, messageOf } from '../base/errors.js';
 import { systemError } from './blocking-calls.js';
 import type { OpenFile } from './file-system.js';
-import { optionalNative } from './native.js';
-import type { NativeFileWriter } from './native.js';
+import { optionalNative, type NativeFileWriter } from './native.js';
 
 /** A longer write takes so long that the handover to the node's pool of threads does not matter. */
 const BUFFER_BYTES = 64 * 1024;

@@ -1,7 +1,5 @@
-import { deferred } from '../base/deferred.js';
-import type { Deferred } from '../base/deferred.js';
-import { toBytes } from '../base/bytes.js';
-import type { Bytes } from '../base/bytes.js';
+import { deferred, type Deferred } from '../base/deferred.js';
+import { toBytes, type Bytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
 import { Slab } from '../base/slab.js';
 import type { MessageView } from '../base/message-view.js';

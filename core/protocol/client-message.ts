@@ -1,5 +1,4 @@
-import { toBytes } from '../base/bytes.js';
-import type { Bytes } from '../base/bytes.js';
+import { toBytes, type Bytes } from '../base/bytes.js';
 import { CsError, CsErrorCode } from '../base/errors.js';
 import { REQUEST_HEADER, RESPONSE_HEADER, request, response } from './packet.js';
 

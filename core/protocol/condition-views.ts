@@ -1,5 +1,4 @@
-import { isSeverity, printedConditions, withWarnings } from '../base/conditions.js';
-import type { Condition } from '../base/conditions.js';
+import { isSeverity, printedConditions, withWarnings, type Condition } from '../base/conditions.js';
 import type { PluginView, RingsView } from './control.proto.js';
 import { releasedCondition } from './released-texts.js';
 

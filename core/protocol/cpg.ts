@@ -1,5 +1,4 @@
-import { MalformedMessage } from '../base/message-view.js';
-import type { MessageView } from '../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../base/message-view.js';
 import { ENTRY_HEADER_BYTES } from './list.js';
 import { event, ringMessage } from './packet.js';
 

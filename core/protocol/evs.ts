@@ -1,8 +1,7 @@
 import { SERVICE_IDS } from '../base/service-table.js';
 import { toBytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
-import { MalformedMessage } from '../base/message-view.js';
-import type { MessageView } from '../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../base/message-view.js';
 import { RESPONSE_HEADER } from './packet.js';
 
 /*

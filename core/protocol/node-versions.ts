@@ -1,5 +1,4 @@
-import { FEATURES, FEATURE_NAMES, levelOf } from '../base/features.js';
-import type { Feature, FeatureRow } from '../base/features.js';
+import { FEATURES, FEATURE_NAMES, levelOf, type Feature, type FeatureRow } from '../base/features.js';
 import type { NodeView, Overview } from './overview.js';
 
 export interface WaitingFeatures {

@@ -1,12 +1,10 @@
-import { bySeverity } from '../base/conditions.js';
-import type { Condition } from '../base/conditions.js';
+import { bySeverity, type Condition } from '../base/conditions.js';
 import { KNOWN_GROUPS, hasGroup } from '../base/known-groups.js';
 import { duration } from '../base/duration.js';
 import { conditionsIn } from './condition-views.js';
 import { MEMBERSHIP, NETWORK, NODE } from './node-conditions.js';
 import { MAX_CONTINUOUS_GATHER } from './node-status.js';
-import { quorumPluginOf } from './overview.js';
-import type { Overview } from './overview.js';
+import { quorumPluginOf, type Overview } from './overview.js';
 
 /** A rotation longer than this share of the token timeout causes a warning. */
 const SLOW_ROTATION = 0.25;

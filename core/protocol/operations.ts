@@ -2,8 +2,7 @@ import { allocate, concat, u32At } from '../base/bytes.js';
 import { CAN_BATCH_AT } from './batches.js';
 import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
-import { MalformedMessage } from '../base/message-view.js';
-import type { MessageView } from '../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../base/message-view.js';
 
 /*
  * The messages between a client library and its engine, over libqb's framing:

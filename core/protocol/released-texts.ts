@@ -2,8 +2,7 @@
  * Releases up to 0.5.0 send and store some facts only as sentences. This file gives them today's codes, and is the only one that may
  * decide by the words of Chorale's messages. Those releases do not change, so a new condition or refusal needs nothing here.
  */
-import { SEVERITIES } from '../base/conditions.js';
-import type { Condition, ConditionSeverity } from '../base/conditions.js';
+import { SEVERITIES, type Condition, type ConditionSeverity } from '../base/conditions.js';
 import type { RefusalCode } from './refusals.js';
 
 type Patterns = Readonly<Record<string, RegExp>>;

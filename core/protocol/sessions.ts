@@ -1,5 +1,4 @@
-import { Nothing, local, notice } from './operations.js';
-import type { Codec } from './operations.js';
+import { Nothing, local, notice, type Codec } from './operations.js';
 import { AttachRequest, Attached, Count, Detached, NodeState } from './sessions.proto.js';
 
 export { ClusterError } from './cluster-error.js';

@@ -2,8 +2,7 @@ import { close, writeSync, writev } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { messageOf } from '../base/errors.js';
 import { createRecorderFile } from './create-file.js';
-import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC } from './format.js';
-import type { StopReason } from './format.js';
+import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, type StopReason } from './format.js';
 
 const BLOCK_BYTES = 64 * 1024;
 /** The recording stops when this many blocks (8 MiB) are waiting for the disk. */

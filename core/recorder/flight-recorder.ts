@@ -2,8 +2,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { FrameMemory } from '../net/frame-memory.js';
 import type { FrameBatch } from '../net/transport.js';
 import { BlockFile } from './block-file.js';
-import { OUTPUTS, Tag, toJson } from './format.js';
-import type { RecordingHeader, StopReason } from './format.js';
+import { OUTPUTS, Tag, toJson, type RecordingHeader, type StopReason } from './format.js';
 import { OutputDigest } from './output-digest.js';
 
 /** Maximum number of inputs, and of microseconds, between two output digests. */

@@ -1,13 +1,10 @@
-import { formatRingId, sameRing } from '../base/ring.js';
-import type { RingId } from '../base/ring.js';
+import { formatRingId, sameRing, type RingId } from '../base/ring.js';
 import { byteOrderOf, FrameType, frameTypeOf } from '../totem/wire/header.js';
 import { decodeCommitToken } from '../totem/wire/membership.js';
 import { OrfToken } from '../totem/wire/orf-token.js';
 import { Tag } from './format.js';
-import { BadRecord } from './record-cursor.js';
-import type { RecordCursor } from './record-cursor.js';
-import { isInput, skipFields } from './recording.js';
-import type { Recording } from './recording.js';
+import { BadRecord, type RecordCursor } from './record-cursor.js';
+import { isInput, skipFields, type Recording } from './recording.js';
 
 /** An input of a recorded node, described as a log line. */
 export interface RecordedInput {

@@ -1,6 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, STOP_REASONS } from './format.js';
-import type { StopReason } from './format.js';
+import { BLOCK_HEADER_BYTES, DATA_BLOCK, END_BLOCK, MAGIC, STOP_REASONS, type StopReason } from './format.js';
 
 /** Larger than any block that a recorder writes. */
 const MAX_BLOCK_BYTES = 1024 * 1024;

@@ -2,8 +2,7 @@ import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host
 import { withoutLdapPassword } from '../protocol/confdb.js';
 import type { FlightRecorder } from './flight-recorder.js';
 import { Tag } from './format.js';
-import { ToClient } from './output-digest.js';
-import type { OutputDigest } from './output-digest.js';
+import { ToClient, type OutputDigest } from './output-digest.js';
 
 /** Records connects, requests and disconnects of clients, and digests the node's output to them. */
 export class RecordingClients implements ClientGate {

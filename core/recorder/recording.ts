@@ -1,11 +1,18 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { LARGE_FRAME_BYTES } from '../net/frame-memory.js';
 import { attempt, messageOf } from '../base/errors.js';
-import { fromJson, KEPT, MAGIC, MAX_BATCH_FRAMES, OUTPUTS, Tag } from './format.js';
-import type { RecordingHeader, StopReason } from './format.js';
+import {
+  fromJson,
+  KEPT,
+  MAGIC,
+  MAX_BATCH_FRAMES,
+  OUTPUTS,
+  Tag,
+  type RecordingHeader,
+  type StopReason,
+} from './format.js';
 import { BadRecord, RecordCursor } from './record-cursor.js';
-import { RecordingBlocks } from './recording-blocks.js';
-import type { ReadChunk } from './recording-blocks.js';
+import { RecordingBlocks, type ReadChunk } from './recording-blocks.js';
 
 /** Limit for the frame memory that a recording's header may specify. */
 const MAX_FRAME_MEMORY_BYTES = 2 ** 31;

@@ -3,8 +3,7 @@ import type { Clock, Timer } from '../base/clock.js';
 import type { Store } from '../base/store.js';
 import { FrameMemory } from '../net/frame-memory.js';
 import type { FrameReceiver, Transport } from '../net/transport.js';
-import { KEPT, MAX_BATCH_FRAMES, freeCapOf, Tag } from './format.js';
-import type { RecordingHeader } from './format.js';
+import { KEPT, MAX_BATCH_FRAMES, freeCapOf, Tag, type RecordingHeader } from './format.js';
 import type { ReplayFeed } from './replay-feed.js';
 
 /** A clock whose readings and timer expiries come from the recording. */

@@ -1,8 +1,7 @@
 import { isDigested, openDigesting } from './recording-clients.js';
 import { CsError } from '../base/errors.js';
 import type { ClientChannel, ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
-import { ToClient } from './output-digest.js';
-import type { OutputDigest } from './output-digest.js';
+import { ToClient, type OutputDigest } from './output-digest.js';
 import type { ReplayFeed } from './replay-feed.js';
 
 interface Connection {

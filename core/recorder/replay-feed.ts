@@ -1,5 +1,4 @@
-import { Tag } from './format.js';
-import type { OutputKind } from './format.js';
+import { Tag, type OutputKind } from './format.js';
 import { OutputDigest } from './output-digest.js';
 import type { Recording } from './recording.js';
 import type { RecordCursor } from './record-cursor.js';

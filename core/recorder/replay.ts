@@ -1,6 +1,5 @@
 import type { Grant } from '../base/grant.js';
-import { silentLogger } from '../base/logger.js';
-import type { Logger, LoggerOf } from '../base/logger.js';
+import { silentLogger, type Logger, type LoggerOf } from '../base/logger.js';
 import type { Witness } from '../base/witness.js';
 import type { Peer } from '../net/transport.js';
 import type { Configuration } from '../base/ring.js';
@@ -9,14 +8,12 @@ import type { Capabilities } from '../host/capabilities.js';
 import type { ChoraleNode } from '../node/node.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { fromJson, OUTPUTS, Tag } from './format.js';
-import { isInput, RecordingError } from './recording.js';
-import type { Recording } from './recording.js';
+import { isInput, RecordingError, type Recording } from './recording.js';
 import { BadRecord } from './record-cursor.js';
 import { ReplayClock, ReplayTransport, replayedLeases, replayedStore } from './replay-bindings.js';
 import { LocalService } from '../host/local-service.js';
 import { ReplayClients } from './replay-clients.js';
-import { ReplayFeed } from './replay-feed.js';
-import type { Difference } from './replay-feed.js';
+import { ReplayFeed, type Difference } from './replay-feed.js';
 import { ReplayedNode } from './replayed-node.js';
 
 /** Inputs replayed per event loop iteration. */

@@ -1,5 +1,4 @@
-import { ChoraleNode } from '../node/node.js';
-import type { NodeBindings } from '../node/node.js';
+import { ChoraleNode, type NodeBindings } from '../node/node.js';
 
 /** A node whose second shutdown phase is triggered by the recording, not by its promise. */
 export class ReplayedNode extends ChoraleNode {

@@ -5,8 +5,10 @@ import {
   limitSettingsOf,
   minOf,
   sizeText,
+  type LimitName,
+  type LimitSetting,
+  type LimitedService,
 } from '../base/ais-limits.js';
-import type { LimitName, LimitSetting, LimitedService } from '../base/ais-limits.js';
 import type { Condition } from '../base/conditions.js';
 import { attempt } from '../base/errors.js';
 import { nodeList } from '../base/node-list.js';

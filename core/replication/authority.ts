@@ -1,5 +1,4 @@
-import { nodeOfOwner, runOfOwner } from './owner.js';
-import type { OwnerId } from './owner.js';
+import { nodeOfOwner, runOfOwner, type OwnerId } from './owner.js';
 import type { Branch } from './state-transfer.js';
 
 /** Whether a branch is authoritative for an owner: the owner's node is in this branch, or in none. */

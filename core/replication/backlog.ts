@@ -1,6 +1,5 @@
 import { Fifo } from '../base/fifo.js';
-import type { Steps, TurnTask, Turns } from '../base/turns.js';
-import { finishSteps } from '../base/turns.js';
+import { finishSteps, type Steps, type TurnTask, type Turns } from '../base/turns.js';
 import { StepSequence } from '../host/turns/step-sequence.js';
 
 /** The messages that a node holds before their senders have to wait for its progress. */

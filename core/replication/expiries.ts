@@ -1,11 +1,9 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Heap } from '../base/heap.js';
 import { invariant } from '../base/invariant.js';
-import type { Steps, TurnQueue, TurnTask, Turns } from '../base/turns.js';
-import { finishSteps } from '../base/turns.js';
+import { finishSteps, type Steps, type TurnQueue, type TurnTask, type Turns } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
-import { DeadlineTable } from './deadline-table.js';
-import type { DeadlineTally } from './deadline-table.js';
+import { DeadlineTable, type DeadlineTally } from './deadline-table.js';
 import { DeadlineRecord } from './messages.proto.js';
 import { encodeEach } from './records.js';
 

@@ -5,8 +5,7 @@ import type { Steps } from '../base/turns.js';
 import { bodyOf } from '../protocol/packet.js';
 import type { QuorateRing } from './branch-order.js';
 import { Fn } from './engine-wire.js';
-import { Gone, Hello } from './messages.proto.js';
-import type { History } from './messages.proto.js';
+import { Gone, Hello, type History } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { encoded } from './snapshot-blocks.js';
 

@@ -1,13 +1,18 @@
 import { concat } from '../base/bytes.js';
 import { CsError, messageOf } from '../base/errors.js';
 import type { Client } from '../host/service-engine.js';
-import { SaError, SaErrorCode } from '../protocol/ais/error.js';
-import type { SaErrorName } from '../protocol/ais/error.js';
-import { EventWriter, MAX_REPLY_BYTES, REPLY_PART, lengthOf, partsOf } from '../protocol/operations.js';
-import type { Codec, Notice } from '../protocol/operations.js';
+import { SaError, SaErrorCode, type SaErrorName } from '../protocol/ais/error.js';
+import {
+  EventWriter,
+  MAX_REPLY_BYTES,
+  REPLY_PART,
+  lengthOf,
+  partsOf,
+  type Codec,
+  type Notice,
+} from '../protocol/operations.js';
 import type { Refusal, ReplyTo } from './engine-types.js';
-import { ownerId } from './owner.js';
-import type { OwnerId } from './owner.js';
+import { ownerId, type OwnerId } from './owner.js';
 
 /** The call number of an operation that no client waits for. No client's call counter gets this high, and no reply is sent. */
 export const NO_CALL = 2 ** 32 - 1;

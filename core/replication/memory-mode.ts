@@ -1,16 +1,12 @@
 import { sameBytes, u32At } from '../base/bytes.js';
 import { attempt } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
-import { MalformedMessage } from '../base/message-view.js';
-import type { MessageView } from '../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../base/message-view.js';
 import { nodeList } from '../base/node-list.js';
-import { Guarantee, formatRingId } from '../base/ring.js';
-import type { MessageReceiver, RingId } from '../base/ring.js';
+import { Guarantee, formatRingId, type MessageReceiver, type RingId } from '../base/ring.js';
 import { isThirdPartyId } from '../base/service-table.js';
-import { oneStep, finishSteps } from '../base/turns.js';
-import type { Steps, Turns } from '../base/turns.js';
-import { stays } from '../host/departure.js';
-import type { Departure, DepartureAnswer } from '../host/departure.js';
+import { oneStep, finishSteps, type Steps, type Turns } from '../base/turns.js';
+import { stays, type Departure, type DepartureAnswer } from '../host/departure.js';
 import type { CopyStatus, InMemoryReplica } from '../host/in-memory-replica.js';
 import { Outbox } from '../host/outbox.js';
 import type { PluginContext } from '../host/plugin.js';
@@ -23,20 +19,16 @@ import { Fn, OPERATION_BYTES, OperationField, operationOf } from './engine-wire.
 import { Expiries } from './expiries.js';
 import { HandlerExceptions } from './handler-exceptions.js';
 import { Join } from './join.js';
-import { LaterHolders, copyOf } from './kept-state.js';
-import type { KeptState } from './kept-state.js';
+import { LaterHolders, copyOf, type KeptState } from './kept-state.js';
 import { Chunk, Expired, Gone, Hello } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
-import { nodeOfOwner } from './owner.js';
-import type { OwnerId } from './owner.js';
-import { lostOwners } from './quorum/rejoin.js';
-import type { Rejoined } from './quorum/rejoin.js';
+import { nodeOfOwner, type OwnerId } from './owner.js';
+import { lostOwners, type Rejoined } from './quorum/rejoin.js';
 import { ServiceQuorum } from './quorum/service-quorum.js';
 import { StaleClients } from './quorum/stale-clients.js';
 import { encoded } from './snapshot-blocks.js';
 import { encodeChunk } from './snapshot-chunks.js';
-import { StateTransfer } from './state-transfer.js';
-import type { JoinRoles, TransferResult } from './state-transfer.js';
+import { StateTransfer, type JoinRoles, type TransferResult } from './state-transfer.js';
 import { TransferLog } from './transfer-log.js';
 
 /** Members of every release ignore a chunk of this ring. */

@@ -4,34 +4,32 @@ import type { Condition } from '../base/conditions.js';
 import { messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import { REPLICA_CHECK } from '../host/departure.js';
-import { DURABILITY } from '../host/durability.js';
-import type { Durability } from '../host/durability.js';
+import { DURABILITY, type Durability } from '../host/durability.js';
 import { IN_MEMORY_REPLICA } from '../host/in-memory-replica.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
-import { RequestPostponed } from '../host/service-engine.js';
-import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../host/service-engine.js';
+import {
+  RequestPostponed,
+  type Client,
+  type RequestHandler,
+  type ServiceEngine,
+  type ServiceRing,
+} from '../host/service-engine.js';
 import type { SyncParticipant } from '../sync/participant.js';
-import { Guarantee } from '../base/ring.js';
-import type { MessageReceiver, RingId } from '../base/ring.js';
-import { oneStep } from '../base/turns.js';
-import type { Turns, Steps } from '../base/turns.js';
+import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
+import { oneStep, type Turns, type Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
-import { SaError } from '../protocol/ais/error.js';
-import type { SaErrorName } from '../protocol/ais/error.js';
-import { callOf, requestBody, viewed } from '../protocol/operations.js';
-import type { Notice, Operation } from '../protocol/operations.js';
+import { SaError, type SaErrorName } from '../protocol/ais/error.js';
+import { callOf, requestBody, viewed, type Notice, type Operation } from '../protocol/operations.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
-import { refusalOf } from './engine-types.js';
-import type { Activation, EngineIdentity, OrderedContext, ReplyTo } from './engine-types.js';
+import { refusalOf, type Activation, type EngineIdentity, type OrderedContext, type ReplyTo } from './engine-types.js';
 import { OPERATION_BYTES, OperationField, operationOf, timeOf } from './engine-wire.js';
 import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
-import { OwnerNames, nodeOfOwner, ownerId, runOfOwner } from './owner.js';
-import type { OwnerId } from './owner.js';
+import { OwnerNames, nodeOfOwner, ownerId, runOfOwner, type OwnerId } from './owner.js';
 import type { RejoinRules } from './quorum/rejoin.js';
 import type { ServiceQuorum } from './quorum/service-quorum.js';
 import type { SnapshotRecord } from './snapshot-blocks.js';

@@ -3,8 +3,7 @@ import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { RingId } from '../base/ring.js';
 import { Chunk } from './messages.proto.js';
-import { blocksOf, encoded } from './snapshot-blocks.js';
-import type { SnapshotRecord } from './snapshot-blocks.js';
+import { blocksOf, encoded, type SnapshotRecord } from './snapshot-blocks.js';
 
 /** Bytes of records in one message. */
 const CHUNK_BYTES = 32 * 1024;

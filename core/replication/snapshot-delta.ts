@@ -1,7 +1,6 @@
 import { concat } from '../base/bytes.js';
 import type { BlockList } from './messages.proto.js';
-import { DIGEST_BYTES } from './snapshot-blocks.js';
-import type { Block, SnapshotRecord } from './snapshot-blocks.js';
+import { DIGEST_BYTES, type Block, type SnapshotRecord } from './snapshot-blocks.js';
 
 /** Blocks that one message lists. */
 const MAX_LISTED = 1024;

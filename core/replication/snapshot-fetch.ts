@@ -1,8 +1,7 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Steps, TurnQueue, Turns } from '../base/turns.js';
 import type { JoinLink } from './join-link.js';
-import { Chunk } from './messages.proto.js';
-import type { Piece } from './messages.proto.js';
+import { Chunk, type Piece } from './messages.proto.js';
 import { loadFrom, wholeRecords } from './snapshot-chunks.js';
 import { TransferWindow } from './transfer-window.js';
 

@@ -4,8 +4,7 @@ import type { JoinLink } from './join-link.js';
 import type { BlockList, PieceRequest } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { encoded } from './snapshot-blocks.js';
-import { chunksOf, chunksWithout, encodeChunk } from './snapshot-chunks.js';
-import type { ChunkContent } from './snapshot-chunks.js';
+import { chunksOf, chunksWithout, encodeChunk, type ChunkContent } from './snapshot-chunks.js';
 import { keyOf, keysOf } from './snapshot-delta.js';
 
 /** The sizes of a piece that are tried, until the ring takes one as a frame. The first fits an Ethernet frame without encryption. */

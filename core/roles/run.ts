@@ -1,13 +1,10 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setEnvironmentData } from 'node:worker_threads';
-import { silentLogger } from '../base/logger.js';
-import type { Logger } from '../base/logger.js';
-import { ConfigError } from '../config/errors.js';
-import type { ProcessConfig } from '../config/errors.js';
+import { silentLogger, type Logger } from '../base/logger.js';
+import { ConfigError, type ProcessConfig } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
-import { loadConfig } from '../config/load.js';
-import type { LoadedConfig } from '../config/load.js';
+import { loadConfig, type LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { runningHost, startingHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
@@ -16,8 +13,7 @@ import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
 import { socketPath } from '../protocol/socket-path.js';
-import { createLogging, hostSinks } from '../log/logging.js';
-import type { Logging } from '../log/logging.js';
+import { createLogging, hostSinks, type Logging } from '../log/logging.js';
 import { RecentLines } from '../log/recent-lines.js';
 import { loadNative } from '../platform/native.js';
 import { nodeClock } from '../platform/node-clock.js';
@@ -45,8 +41,7 @@ import {
   stateDirectoryError,
   throwMissing,
 } from '../daemon/process/requirements.js';
-import { releaseStandardError, reportToStderr, startReport } from '../daemon/process/start-report.js';
-import type { StartReport } from '../daemon/process/start-report.js';
+import { releaseStandardError, reportToStderr, startReport, type StartReport } from '../daemon/process/start-report.js';
 import { AuxiliaryUnits } from '../daemon/process/auxiliary-units.js';
 import { Systemd, notifyEnvironment } from '../daemon/process/systemd.js';
 

@@ -1,5 +1,4 @@
-import type { Plugin } from '../host/plugin.js';
-import { definePlugin } from '../host/plugin.js';
+import { definePlugin, type Plugin } from '../host/plugin.js';
 
 /** The manifest of a service that is part of the daemon, and so has no name or version of its own. */
 export function corePlugin(

@@ -1,8 +1,7 @@
 import { CsErrorCode } from '../base/errors.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
 import type { Logger } from '../base/logger.js';
-import { MalformedMessage } from '../base/message-view.js';
-import type { MessageView } from '../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../base/message-view.js';
 import type { Client, RequestHandler } from '../host/service-engine.js';
 import type { MessageReceiver } from '../base/ring.js';
 import { response } from '../protocol/packet.js';

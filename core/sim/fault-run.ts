@@ -10,8 +10,7 @@ import { SimulatedDeployments } from './deployments.js';
 import type { FaultRunOptions, WorkloadTools } from './faults.js';
 import type { SimulatedProgram } from './program.js';
 import { Random } from './random.js';
-import { isFile } from './service-code.js';
-import type { ServiceCode, ServiceCodes } from './service-code.js';
+import { isFile, type ServiceCode, type ServiceCodes } from './service-code.js';
 import { hasOpenEffects, timerWarnings } from './service-timers.js';
 
 /** A series of faults begins with the workloads, with a deployment, and near the end of a long sleep. */

@@ -1,8 +1,7 @@
 import type { Cluster } from '../coordination/client/cluster.js';
 import type { Plugin } from '../host/plugin.js';
 import { FaultRun } from './fault-run.js';
-import { ServiceCodes, isFile } from './service-code.js';
-import type { ServiceCode } from './service-code.js';
+import { ServiceCodes, isFile, type ServiceCode } from './service-code.js';
 import type { ServiceEnvironmentOptions } from './service-environment.js';
 
 export interface WorkloadTools {

@@ -1,6 +1,5 @@
 import type { Conditions } from './conditions.js';
-import { PacketPool } from './packet.js';
-import type { Packet } from './packet.js';
+import { PacketPool, type Packet } from './packet.js';
 import type { Random } from './random.js';
 import type { Scheduler } from './scheduler.js';
 

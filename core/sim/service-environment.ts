@@ -1,8 +1,7 @@
 /* eslint-disable @typescript-eslint/no-explicit-any -- a test without type annotations must compile */
 import type { Clock } from '../base/clock.js';
 import { HeapPool } from '../coordination/budget/heap-pool.js';
-import { SERVICE_ENVIRONMENT } from '../coordination/defined/environment.js';
-import type { ServiceEnvironment } from '../coordination/defined/environment.js';
+import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../coordination/defined/environment.js';
 import { own } from '../coordination/protocol/defined.js';
 import type { Effect, EffectContext } from '../coordination/protocol/effect.js';
 import type { Capabilities } from '../host/capabilities.js';

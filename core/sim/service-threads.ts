@@ -1,8 +1,16 @@
 import type { Timer } from '../base/clock.js';
 import type { DefinedEngine } from '../coordination/defined/engine.js';
 import { Interpreter } from '../coordination/defined/interpreter.js';
-import { NO_TASK, SLOW_MS, limitsOf, timeoutCause } from '../coordination/defined/thread.js';
-import type { Definition, Thread, ThreadEvent, ThreadListener } from '../coordination/defined/thread.js';
+import {
+  NO_TASK,
+  SLOW_MS,
+  limitsOf,
+  timeoutCause,
+  type Definition,
+  type Thread,
+  type ThreadEvent,
+  type ThreadListener,
+} from '../coordination/defined/thread.js';
 import type { Input } from '../coordination/defined/transaction.js';
 import { decodeOptional } from '../coordination/protocol/defined.js';
 import type { Plugin } from '../host/plugin.js';

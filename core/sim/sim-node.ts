@@ -1,7 +1,5 @@
-import type { Logger, Severity } from '../base/logger.js';
-import { SEVERITIES } from '../base/logger.js';
-import { runTask } from '../base/workers.js';
-import type { Workers } from '../base/workers.js';
+import { SEVERITIES, type Logger, type Severity } from '../base/logger.js';
+import { runTask, type Workers } from '../base/workers.js';
 import { PLUGIN_BUG } from '../host/errors.js';
 import { ChoraleNode, type NodeBindings } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';

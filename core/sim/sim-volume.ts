@@ -1,7 +1,6 @@
 import { concat } from '../base/bytes.js';
 import type { Clock, Timer } from '../base/clock.js';
-import { SECTOR_BYTES } from '../base/service-disk.js';
-import type { DiskRequest, DiskResult, ServiceDisk } from '../base/service-disk.js';
+import { SECTOR_BYTES, type DiskRequest, type DiskResult, type ServiceDisk } from '../base/service-disk.js';
 import type { CapabilityUser } from '../host/capabilities.js';
 import type { Random } from './random.js';
 import type { DiskTrouble } from './sim-disk.js';

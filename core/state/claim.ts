@@ -6,8 +6,7 @@ import { syncParentOf } from '../platform/create-directory.js';
 import { syncDirectory } from '../platform/durable-file.js';
 import { StateLock, lockNameOf } from './lock.js';
 import { nodeIdOf, ownerNameOf, replacedSuffix, withNodeId, writeOwner } from './owner.js';
-import { ownershipOf } from './ownership.js';
-import type { Claimant, Ownership } from './ownership.js';
+import { ownershipOf, type Claimant, type Ownership } from './ownership.js';
 import { releaseFromVoters } from './stored-log.js';
 
 /** A node runs on such a disk. It takes the lock before its first write. */

@@ -3,8 +3,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/errors.js';
 import { checkMounted } from '../platform/file-disk.js';
-import { open, stat } from '../platform/file-system.js';
-import type { OpenFile } from '../platform/file-system.js';
+import { open, stat, type OpenFile } from '../platform/file-system.js';
 import { loadNative, optionalNative } from '../platform/native.js';
 import { SocketLock } from './socket-lock.js';
 

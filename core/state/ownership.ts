@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import { printable } from '../base/printable.js';
 import { diskDirectoryOf } from '../base/service-disk.js';
 import { isLocked } from './lock.js';
-import { isOfOtherCluster, nodeIdOf, ownerNameOf, readOwner } from './owner.js';
-import type { Owner } from './owner.js';
-import { inspectLog } from './stored-log.js';
-import type { StoredLog } from './stored-log.js';
+import { isOfOtherCluster, nodeIdOf, ownerNameOf, readOwner, type Owner } from './owner.js';
+import { inspectLog, type StoredLog } from './stored-log.js';
 
 /** A node that is about to start. */
 export interface Claimant {

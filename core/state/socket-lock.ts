@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { identityOf } from '../platform/directory-disk.js';
 import { removeDeadSocket } from '../platform/dead-socket.js';
 

@@ -1,7 +1,6 @@
 import type { Clock, Timer } from '../base/clock.js';
 import type { Processes } from '../base/processes.js';
-import { deadLinkOf, readLinks } from './links.js';
-import type { FloatingAddress, HostLink } from './links.js';
+import { deadLinkOf, readLinks, type FloatingAddress, type HostLink } from './links.js';
 
 const INTERVAL_MS = 2000;
 /** When a switch restarts, the nodes see its ports go and return at different times. That must move nothing. */

@@ -2,8 +2,7 @@ import type { Clock } from '../base/clock.js';
 import type { Logger } from '../base/logger.js';
 import type { ProcessCommand, ProcessEnd, ProcessEvent, Processes, RunningProcess } from '../base/processes.js';
 import { OutputLines } from './output-lines.js';
-import { doubtOf } from './program-doubt.js';
-import type { ProgramDoubt } from './program-doubt.js';
+import { doubtOf, type ProgramDoubt } from './program-doubt.js';
 
 /** A program and the commands that control it. A command is an executable with its arguments; an empty one is not run. */
 export interface SupervisedProgram {

@@ -3,8 +3,14 @@ import { invariant } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import type { MessageView } from '../base/message-view.js';
 import { isPowerOfTwo } from '../base/log-limits.js';
-import { Guarantee, formatRingId } from '../base/ring.js';
-import type { Configuration, OrderedMulticast, RingGroup, RingId } from '../base/ring.js';
+import {
+  Guarantee,
+  formatRingId,
+  type Configuration,
+  type OrderedMulticast,
+  type RingGroup,
+  type RingId,
+} from '../base/ring.js';
 import {
   BARRIER_BYTES,
   SERVICE_IDS,
@@ -14,8 +20,8 @@ import {
   encodeBarrier,
   encodeServiceBuild,
   isForRing,
+  type ServiceList,
 } from './messages.js';
-import type { ServiceList } from './messages.js';
 import type { SyncParticipant } from './participant.js';
 
 /** The time after which a phase is logged as slow, and the interval between such lines. */

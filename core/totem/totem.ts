@@ -1,6 +1,5 @@
 import type { Ring, RingExtensions } from '../base/ring.js';
-import { Packing } from './pg/packing.js';
-import type { PackingOptions } from './pg/packing.js';
+import { Packing, type PackingOptions } from './pg/packing.js';
 import type { SingleRing } from './srp/single-ring.js';
 
 /** The ring contract with all its extensions, implemented by packing over the single ring protocol. */

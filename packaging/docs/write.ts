@@ -1,8 +1,15 @@
 /** `npm run docs`: writes the API reference of every import path to api-reference/, from the build's declarations. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Application, Comment, Converter, PackageJsonReader, TSConfigReader } from 'typedoc';
-import type { DeclarationReflection, ProjectReflection } from 'typedoc';
+import {
+  Application,
+  Comment,
+  Converter,
+  PackageJsonReader,
+  TSConfigReader,
+  type DeclarationReflection,
+  type ProjectReflection,
+} from 'typedoc';
 import { CHECKOUT, IMPORT_PATHS } from './import-paths.js';
 import { introductionOf, readExamples } from './texts.js';
 

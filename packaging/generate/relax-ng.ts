@@ -1,5 +1,11 @@
-import { AGENT_RESOURCE, CLUSTER, RESOURCES, rulesFrom } from '../../core/config/cluster-conf/schema.js';
-import type { ElementRule, ValueRule } from '../../core/config/cluster-conf/schema.js';
+import {
+  AGENT_RESOURCE,
+  CLUSTER,
+  RESOURCES,
+  rulesFrom,
+  type ElementRule,
+  type ValueRule,
+} from '../../core/config/cluster-conf/schema.js';
 
 type Lines = readonly string[];
 

@@ -1,6 +1,5 @@
 import { defaultOf } from '../../core/config/directives/fields.js';
-import { DIRECTIVES } from '../../core/config/directives/index.js';
-import type { Directive } from '../../core/config/directives/index.js';
+import { DIRECTIVES, type Directive } from '../../core/config/directives/index.js';
 import { ManualPage } from './roff.js';
 
 /** choraled.conf(5), generated from the table that validates the directives. */

@@ -10,11 +10,15 @@ import {
   nameBytes,
   nameText,
   readTrackFlags,
+  type LibraryOptions,
+  type SaName,
+  type SaTime,
+  type Session,
+  type TrackBuffer,
+  type TrackMode,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, SaName, SaTime, Session, TrackBuffer, TrackMode } from 'chorale/sdk/library';
 import { parseText } from './configuration/parse-task.js';
 import type { Callback, HealthCheck, Member, ProtectionGroup } from './messages.proto.js';
-import type { AdminOperation } from './states.js';
 import type { AmfTree } from './model/tree.js';
 import {
   CallbackKind,
@@ -32,8 +36,10 @@ import {
   PmErrors,
   PmStopQualifier,
   RecommendedRecovery,
+  type AdminOperation,
+  type CsiFlags,
+  type Transition,
 } from './states.js';
-import type { CsiFlags, Transition } from './states.js';
 
 export { DispatchFlags, TrackFlags } from 'chorale/sdk/library';
 export type { AmfTree } from './model/tree.js';

@@ -1,14 +1,12 @@
 import type { Machine, OrderedContext, ReplyTo } from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import { SaError, type Nothing, type Operation } from 'chorale/sdk/library';
 import { notAsked } from './component-rights.js';
 import type { Component } from './model/entities.js';
 import type { AmfModel } from './model/index.js';
 import { registered, registrable } from './model/registration.js';
 import type { NodeDuty } from './node/duty.js';
 import { Operations } from './operations.js';
-import { protectionGroupOf } from './protection-groups.js';
-import type { ProtectionGroups } from './protection-groups.js';
+import { protectionGroupOf, type ProtectionGroups } from './protection-groups.js';
 import { RecommendedRecovery } from './states.js';
 
 const decoder = new TextDecoder();

@@ -1,5 +1,4 @@
-import { allows } from 'chorale/sdk/engine';
-import type { Grant } from 'chorale/sdk/engine';
+import { allows, type Grant } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Cluster, Component } from './model/entities.js';
 import type { NodeDuty } from './node/duty.js';

@@ -1,7 +1,13 @@
-import { B_01_01, flushAndExit } from 'chorale/sdk/library';
-import type { LibraryOptions } from 'chorale/sdk/library';
-import { AmfLibrary, CsiFlags, HaState } from './client.js';
-import type { Amf, AmfCallbacks, CsiDescriptor, Result } from './client.js';
+import { B_01_01, flushAndExit, type LibraryOptions } from 'chorale/sdk/library';
+import {
+  AmfLibrary,
+  CsiFlags,
+  HaState,
+  type Amf,
+  type AmfCallbacks,
+  type CsiDescriptor,
+  type Result,
+} from './client.js';
 
 /** A reader that is stuck must not keep a terminated component alive. */
 const FLUSH_MS = 500;

@@ -10,35 +10,31 @@ import {
   finishSteps,
   latestGeneration,
   rulesOf,
+  type Activation,
+  type Client,
+  type Branch,
+  type Condition,
+  type Departure,
+  type DepartureAnswer,
+  type Files,
+  type LocalWork,
+  type Machine,
+  type OrderedContext,
+  type OwnerId,
+  type PluginContext,
+  type ReplyTo,
+  type Severity,
+  type Workload,
+  type Steps,
+  type Turns,
 } from 'chorale/sdk/engine';
 import { oneStep } from 'chorale/sdk/internal';
-import { SaError } from 'chorale/sdk/library';
-import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
-import type {
-  Activation,
-  Client,
-  Branch,
-  Condition,
-  Departure,
-  DepartureAnswer,
-  Files,
-  LocalWork,
-  Machine,
-  OrderedContext,
-  OwnerId,
-  PluginContext,
-  ReplyTo,
-  Severity,
-  Workload,
-  Steps,
-  Turns,
-} from 'chorale/sdk/engine';
+import { SaError, type Nothing, type Operation, type SaErrorName } from 'chorale/sdk/library';
 import { serveComponents } from './component-operations.js';
 import { COMPONENT_REQUESTS, checkComponentCall, programUsersOf } from './component-rights.js';
 import { applicationsWithPasswords } from './configuration/masks.js';
 import { Configurator } from './configurator.js';
-import { healthOf, workloadOf } from './health.js';
-import type { ApplicationHealth } from './health.js';
+import { healthOf, workloadOf, type ApplicationHealth } from './health.js';
 import type { FailedLeftovers } from './leftovers.js';
 import { LostNodes, hasDiverged } from './lost-nodes.js';
 import { Callback, ConfigurationText } from './messages.proto.js';
@@ -53,8 +49,7 @@ import { Handover } from './node/handover.js';
 import { isRecording, nodelistOf } from './nodelist.js';
 import { Operations, SERVICE, callback, change, protectionGroup } from './operations.js';
 import { serveOperators } from './operator-operations.js';
-import { outageOf } from './outages.js';
-import type { Circumstances } from './outages.js';
+import { outageOf, type Circumstances } from './outages.js';
 import { OutsideProbes } from './outside-probes.js';
 import { ProtectionGroups } from './protection-groups.js';
 import { Readiness } from './readiness.js';

@@ -5,8 +5,7 @@ import type { AmfModel } from './model/index.js';
 import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { waitsForProxy } from './model/proxies.js';
 import type { CrashLoops } from './node/crash-loops.js';
-import { hostOf, isWanted, outageOf, runningUnitsOf } from './outages.js';
-import type { Circumstances } from './outages.js';
+import { hostOf, isWanted, outageOf, runningUnitsOf, type Circumstances } from './outages.js';
 import { AssignmentState } from './states.js';
 
 /** An application's figures for status and metrics. */

@@ -1,6 +1,14 @@
-import { AgentRunner, OcfCode, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
+import {
+  AgentRunner,
+  OcfCode,
+  hasSucceeded,
+  parseResourceAgent,
+  resourceStateOf,
+  type ActionResult,
+  type AgentMetadata,
+  type ResourceAgent,
+} from 'chorale/sdk/agents';
 import { readAgentMetadata } from 'chorale/sdk/internal';
-import type { ActionResult, AgentMetadata, ResourceAgent } from 'chorale/sdk/agents';
 import type { Clock, Files, PluginContext, Processes, ReplyTo, Timer } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { AgentFindings, Check, Inspect, Inspected, NodeFindings } from './messages.proto.js';

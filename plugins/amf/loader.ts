@@ -1,9 +1,24 @@
-import { finishSteps, isFromNode } from 'chorale/sdk/engine';
-import type { Logger, OrderedContext, OwnerId, ReplyTo, Steps, TurnQueue, Workers } from 'chorale/sdk/engine';
+import {
+  finishSteps,
+  isFromNode,
+  type Logger,
+  type OrderedContext,
+  type OwnerId,
+  type ReplyTo,
+  type Steps,
+  type TurnQueue,
+  type Workers,
+} from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from './configuration/agents.js';
-import parseTask, { PARAMETER_CALLED_NAME, parseText, unpack, upgradeProblem } from './configuration/parse-task.js';
-import type { Accepted, Parsed } from './configuration/parse-task.js';
+import parseTask, {
+  PARAMETER_CALLED_NAME,
+  parseText,
+  unpack,
+  upgradeProblem,
+  type Accepted,
+  type Parsed,
+} from './configuration/parse-task.js';
 import { isPlain } from './configuration/sections.js';
 import { formatOf, mayUseAllNodes } from './configuration/text.js';
 import type { ClusterConfiguration } from './configuration/types.js';

@@ -1,5 +1,10 @@
-import { moduleFile, withWarnings } from 'chorale/sdk/engine';
-import type { HttpOperation, PluginMetric, PluginMonitoring } from 'chorale/sdk/engine';
+import {
+  moduleFile,
+  withWarnings,
+  type HttpOperation,
+  type PluginMetric,
+  type PluginMonitoring,
+} from 'chorale/sdk/engine';
 import { B_01_01 } from 'chorale/sdk/library';
 import { AmfLibrary } from './client.js';
 import type { AmfEngine } from './engine.js';

@@ -1,5 +1,4 @@
-import { runOfOwner } from 'chorale/sdk/engine';
-import type { OrderedContext } from 'chorale/sdk/engine';
+import { runOfOwner, type OrderedContext } from 'chorale/sdk/engine';
 import type { LostNodes } from './lost-nodes.js';
 import type { Resumption, Serving } from './messages.proto.js';
 import type { Unit } from './model/entities.js';

@@ -1,7 +1,14 @@
-import { LATER, jsonInSteps } from 'chorale/sdk/engine';
-import type { OrderedContext, OwnerId, PluginContext, ReplyTo, Steps, Turns } from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
-import type { Operation } from 'chorale/sdk/library';
+import {
+  LATER,
+  jsonInSteps,
+  type OrderedContext,
+  type OwnerId,
+  type PluginContext,
+  type ReplyTo,
+  type Steps,
+  type Turns,
+} from 'chorale/sdk/engine';
+import { SaError, type Operation } from 'chorale/sdk/library';
 import type { ClusterConfiguration } from './configuration/types.js';
 import type { Inspection } from './inspection.js';
 import type { Loader } from './loader.js';

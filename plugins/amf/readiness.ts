@@ -1,5 +1,4 @@
-import { frozenObstacle } from 'chorale/sdk/internal';
-import { stays } from 'chorale/sdk/internal';
+import { frozenObstacle, stays } from 'chorale/sdk/internal';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import { displacerOf } from './model/apart.js';
 import type { AmfNode, Cluster, Component, Group, Instance, Unit } from './model/entities.js';

@@ -9,8 +9,7 @@ import { workersOf } from './model/work-state.js';
 import { isWanted, unavailabilityOf } from './outages.js';
 import type { Replica } from './replica.js';
 import type { Storage } from './storage/storage.js';
-import { isOpen } from './storage/trial-records.js';
-import type { Trial } from './storage/trial-records.js';
+import { isOpen, type Trial } from './storage/trial-records.js';
 
 const POLL_MS = 100;
 /** systemd reports a start before the program has read its configuration, and it may exit right after that. */

@@ -1,5 +1,4 @@
-import { invalid, isTime } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { invalid, isTime, type SaTime } from 'chorale/sdk/library';
 import { CreationFlags } from './operations.js';
 
 /** SaCkptCheckpointCreationAttributesT. Sizes are bytes; `retentionDuration` nanoseconds. */

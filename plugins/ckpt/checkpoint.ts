@@ -1,10 +1,7 @@
-import { nodeOfOwner } from 'chorale/sdk/engine';
+import { nodeOfOwner, type OwnerId, type Steps } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
-import { SA_TIME_END, SaError, SaErrorCode, invalid } from 'chorale/sdk/library';
-import type { OwnerId, Steps } from 'chorale/sdk/engine';
-import type { SaErrorName, SaTime } from 'chorale/sdk/library';
-import { MAX_ID_BYTES } from './attributes.js';
-import type { CreationAttributes } from './attributes.js';
+import { SA_TIME_END, SaError, SaErrorCode, invalid, type SaErrorName, type SaTime } from 'chorale/sdk/library';
+import { MAX_ID_BYTES, type CreationAttributes } from './attributes.js';
 import { CreationFlags, SectionsChosen } from './operations.js';
 import { History } from './history.js';
 import type { ReadElement, WriteElement, WriteReply } from './messages.proto.js';

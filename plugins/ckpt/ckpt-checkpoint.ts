@@ -1,14 +1,30 @@
-import { SA_TIME_END, SaError, SaErrorCode, badHandle, byteView, invalid, isTime, toBytes } from 'chorale/sdk/library';
-import type { Bytes, SaTime } from 'chorale/sdk/library';
-import { checkRetention } from './attributes.js';
-import type { CreationAttributes } from './attributes.js';
+import {
+  SA_TIME_END,
+  SaError,
+  SaErrorCode,
+  badHandle,
+  byteView,
+  invalid,
+  isTime,
+  toBytes,
+  type Bytes,
+  type SaTime,
+} from 'chorale/sdk/library';
+import { checkRetention, type CreationAttributes } from './attributes.js';
 import { CkptChanges } from './changes.js';
 import type { Ckpt } from './client.js';
 import { CreationFlags, OpenFlags, Operations, PART_BYTES, SectionsChosen } from './operations.js';
 import { fromWire } from './records.js';
 import { CkptSectionIteration } from './section-iteration.js';
-import { CkptVectorError, readElements, sectionIdBytes, writeElements } from './vectors.js';
-import type { ReadVectorElement, SectionId, WriteVectorInput } from './vectors.js';
+import {
+  CkptVectorError,
+  readElements,
+  sectionIdBytes,
+  writeElements,
+  type ReadVectorElement,
+  type SectionId,
+  type WriteVectorInput,
+} from './vectors.js';
 
 /** SaCkptCheckpointDescriptorT. */
 export interface CheckpointStatus {

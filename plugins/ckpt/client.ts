@@ -9,10 +9,15 @@ import {
   invalid,
   nameBytes,
   nextNumber,
+  type CallOptions,
+  type LibraryOptions,
+  type Operation,
+  type Outcome,
+  type SaName,
+  type SaTime,
+  type Session,
 } from 'chorale/sdk/library';
-import type { CallOptions, LibraryOptions, Operation, Outcome, SaName, SaTime, Session } from 'chorale/sdk/library';
-import { checkAttributes } from './attributes.js';
-import type { CreationAttributes } from './attributes.js';
+import { checkAttributes, type CreationAttributes } from './attributes.js';
 import { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { CkptSectionIteration } from './section-iteration.js';
 import type { OpenReply, OpenRequest } from './messages.proto.js';

@@ -9,33 +9,36 @@ import {
   runOfOwner,
   turnsOf,
   finishSteps,
+  type Activation,
+  type Branch,
+  type Configuration,
+  type OrderedContext,
+  type OwnerId,
+  type PluginContext,
+  type ReplyTo,
+  type SnapshotRecord,
+  type Steps,
+  type Turns,
 } from 'chorale/sdk/engine';
-import { AgreedLimits } from 'chorale/sdk/internal';
-import { SaError, SaErrorCode, attempt, invalid, isTime, keyBytes, printableName } from 'chorale/sdk/library';
-import type {
-  Activation,
-  Branch,
-  Configuration,
-  OrderedContext,
-  OwnerId,
-  PluginContext,
-  ReplyTo,
-  SnapshotRecord,
-  Steps,
-  Turns,
-} from 'chorale/sdk/engine';
-import type { RejoinRules } from 'chorale/sdk/internal';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import { AgreedLimits, type RejoinRules } from 'chorale/sdk/internal';
+import {
+  SaError,
+  SaErrorCode,
+  attempt,
+  invalid,
+  isTime,
+  keyBytes,
+  printableName,
+  type Nothing,
+  type Operation,
+} from 'chorale/sdk/library';
 import { checkRetention } from './attributes.js';
-import { failureOf, idKey } from './checkpoint.js';
-import type { Checkpoint } from './checkpoint.js';
+import { failureOf, idKey, type Checkpoint } from './checkpoint.js';
 import { concatInSteps } from './copy.js';
 import { Followers } from './followers.js';
 import { HeldReplies } from './held-replies.js';
-import { viewInSteps } from './long-vector.js';
-import type { Vector } from './long-vector.js';
-import { mergeSpaces } from './merge.js';
-import type { MergedSpace } from './merge.js';
+import { viewInSteps, type Vector } from './long-vector.js';
+import { mergeSpaces, type MergedSpace } from './merge.js';
 import type * as proto from './messages.proto.js';
 import { OpenFlags, Operations, SERVICE, changed, replaced } from './operations.js';
 import { Queries } from './queries.js';

@@ -1,9 +1,7 @@
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
-import { idKey } from './checkpoint.js';
-import type { Checkpoint, Open } from './checkpoint.js';
-import { Follower } from './follower.js';
-import type { Dirty } from './follower.js';
+import { idKey, type Checkpoint, type Open } from './checkpoint.js';
+import { Follower, type Dirty } from './follower.js';
 import type { WriteElement } from './messages.proto.js';
 import type { CheckpointSpace } from './space.js';
 

@@ -1,7 +1,6 @@
-import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
+import { OVERHEAD_BYTES, type ServiceCapacity } from 'chorale/sdk/internal';
 import { BELOW_WRAP, SaError, nextNumber } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
-import type { ServiceCapacity } from 'chorale/sdk/internal';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';
 import { PART_BYTES } from './operations.js';

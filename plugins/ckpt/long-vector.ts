@@ -1,6 +1,5 @@
 import type { Steps } from 'chorale/sdk/engine';
-import { attempt } from 'chorale/sdk/library';
-import type { Codec } from 'chorale/sdk/library';
+import { attempt, type Codec } from 'chorale/sdk/library';
 
 /** The Protobuf tags of a vector request's fields. */
 const [HANDLE, ELEMENT] = [0x08, 0x12];

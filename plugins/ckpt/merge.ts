@@ -1,5 +1,4 @@
-import { speaksFor } from 'chorale/sdk/engine';
-import type { Branch } from 'chorale/sdk/engine';
+import { speaksFor, type Branch } from 'chorale/sdk/engine';
 import { sameCheckpoint } from './attributes.js';
 import type { Checkpoint, Open } from './checkpoint.js';
 import type { Section } from './section.js';

@@ -1,5 +1,4 @@
-import type { PluginMonitoring } from 'chorale/sdk/engine';
-import { withWarnings } from 'chorale/sdk/engine';
+import { withWarnings, type PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { CkptEngine } from './engine.js';
 

@@ -1,9 +1,14 @@
-import { LATER } from 'chorale/sdk/engine';
-import type { OwnerId, ReplyTo, Steps, Turns } from 'chorale/sdk/engine';
-import { SaError, SaErrorCode, attempt, invalid } from 'chorale/sdk/library';
-import type { Nothing, Operation, SaErrorName } from 'chorale/sdk/library';
-import { failureOf } from './checkpoint.js';
-import type { Checkpoint } from './checkpoint.js';
+import { LATER, type OwnerId, type ReplyTo, type Steps, type Turns } from 'chorale/sdk/engine';
+import {
+  SaError,
+  SaErrorCode,
+  attempt,
+  invalid,
+  type Nothing,
+  type Operation,
+  type SaErrorName,
+} from 'chorale/sdk/library';
+import { failureOf, type Checkpoint } from './checkpoint.js';
 import type { Follower } from './follower.js';
 import { LocalReads } from './local-reads.js';
 import type * as proto from './messages.proto.js';

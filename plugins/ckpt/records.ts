@@ -1,9 +1,7 @@
-import { openKey, finishSteps } from 'chorale/sdk/engine';
-import type { SnapshotRecord, Steps } from 'chorale/sdk/engine';
+import { openKey, finishSteps, type SnapshotRecord, type Steps } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
 import { Checkpoint, idKey } from './checkpoint.js';
-import type { Attributes, SectionRecord } from './messages.proto.js';
-import { StateRecord } from './messages.proto.js';
+import { StateRecord, type Attributes, type SectionRecord } from './messages.proto.js';
 import type { CreationAttributes } from './attributes.js';
 import { PART_BYTES } from './operations.js';
 import { SavedSections } from './saved-sections.js';

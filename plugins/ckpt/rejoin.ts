@@ -1,5 +1,4 @@
-import { openKey } from 'chorale/sdk/engine';
-import type { Expiries } from 'chorale/sdk/engine';
+import { openKey, type Expiries } from 'chorale/sdk/engine';
 import type { RejoinRules } from 'chorale/sdk/internal';
 import { attempt, nameKey } from 'chorale/sdk/library';
 import type { Open } from './checkpoint.js';

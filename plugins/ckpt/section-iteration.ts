@@ -1,5 +1,4 @@
-import { badHandle } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { badHandle, type SaTime } from 'chorale/sdk/library';
 import type { Ckpt } from './client.js';
 import type { CkptCheckpoint } from './ckpt-checkpoint.js';
 import type { Descriptor } from './messages.proto.js';

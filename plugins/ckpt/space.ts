@@ -1,12 +1,8 @@
-import { finishSteps, openKey } from 'chorale/sdk/engine';
+import { finishSteps, openKey, type Expiries, type OwnerId, type Steps } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
-import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
-import type { Expiries, OwnerId, Steps } from 'chorale/sdk/engine';
-import type { SaTime } from 'chorale/sdk/library';
-import { checkAttributes, sameCheckpoint } from './attributes.js';
-import type { CreationAttributes } from './attributes.js';
-import { Checkpoint, DEFAULT_ID } from './checkpoint.js';
-import type { Open, Room } from './checkpoint.js';
+import { SA_TIME_END, SaError, invalid, nameKey, toMilliseconds, type SaTime } from 'chorale/sdk/library';
+import { checkAttributes, sameCheckpoint, type CreationAttributes } from './attributes.js';
+import { Checkpoint, DEFAULT_ID, type Open, type Room } from './checkpoint.js';
 import { OpenFlags } from './operations.js';
 import { Section } from './section.js';
 import { Transfers } from './transfers.js';

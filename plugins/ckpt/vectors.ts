@@ -1,5 +1,4 @@
-import { SaError, SaErrorCode, invalid, toBytes, toWritableBytes } from 'chorale/sdk/library';
-import type { Bytes } from 'chorale/sdk/library';
+import { SaError, SaErrorCode, invalid, toBytes, toWritableBytes, type Bytes } from 'chorale/sdk/library';
 import { MAX_ID_BYTES } from './attributes.js';
 import type { ReadElement, WriteElement } from './messages.proto.js';
 

@@ -8,12 +8,15 @@ import {
   fillBuffer,
   invalid,
   readTrackFlags,
+  type LibraryOptions,
+  type SaTime,
+  type Session,
+  type TrackBuffer,
+  type TrackMode,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, SaTime, Session, TrackBuffer, TrackMode } from 'chorale/sdk/library';
 import type { NodeAddress } from './address.js';
 import type { Member, Transition, View } from './messages.proto.js';
-import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from './operations.js';
-import type { AddressFamily } from './operations.js';
+import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition, type AddressFamily } from './operations.js';
 
 export { TrackFlags } from 'chorale/sdk/library';
 export type { NodeAddress } from './address.js';

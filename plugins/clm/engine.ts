@@ -1,9 +1,7 @@
-import { ReplicatedEngine } from 'chorale/sdk/engine';
+import { ReplicatedEngine, type Activation, type Branch, type OwnerId, type PluginContext } from 'chorale/sdk/engine';
 import { invalid } from 'chorale/sdk/library';
-import type { Activation, Branch, OwnerId, PluginContext } from 'chorale/sdk/engine';
 import { parseAddress } from './address.js';
-import { Announcement, View } from './messages.proto.js';
-import type { Member } from './messages.proto.js';
+import { Announcement, View, type Member } from './messages.proto.js';
 import { ClusterChange, LOCAL_NODE_ID, Operations, SERVICE, transition } from './operations.js';
 
 type Members = ReadonlyMap<number, Member>;

@@ -1,11 +1,26 @@
-import { connect, messageId, requestMessage, responseBody, toBytes } from 'chorale/sdk/library';
-import type { Bytes, ConnectOptions, ServiceConnection } from 'chorale/sdk/library';
+import {
+  connect,
+  messageId,
+  requestMessage,
+  responseBody,
+  toBytes,
+  type Bytes,
+  type ConnectOptions,
+  type ServiceConnection,
+} from 'chorale/sdk/library';
 import { Fields, numbers } from './libcman/fields.js';
-import { packet, PacketReader } from './libcman/packet.js';
-import type { Packet } from './libcman/packet.js';
+import { packet, PacketReader, type Packet } from './libcman/packet.js';
 import { Command, DEVICE_ID, Errno, Reason, REPLY, ShutdownFlag } from './libcman/protocol.js';
-import { NODE_BYTES, decodeCluster, decodeExtra, decodeNode, encodeVersion } from './libcman/records.js';
-import type { ClusterRecord, ExtraRecord, NodeRecord } from './libcman/records.js';
+import {
+  NODE_BYTES,
+  decodeCluster,
+  decodeExtra,
+  decodeNode,
+  encodeVersion,
+  type ClusterRecord,
+  type ExtraRecord,
+  type NodeRecord,
+} from './libcman/records.js';
 
 export type { ClusterRecord, ExtraRecord, NodeRecord } from './libcman/records.js';
 export { ExtraFlag, NodeState } from './libcman/protocol.js';

@@ -1,33 +1,32 @@
-import { ipBytes, isPrivileged } from 'chorale/sdk/engine';
-import type {
-  Ballot,
-  Client,
-  ClusterConf,
-  ClusterPorts,
-  Configuration,
-  ConfigurationView,
-  Departure,
-  DepartureAnswer,
-  Machine,
-  MessageReceiver,
-  NodeControl,
-  PluginContext,
-  QuorumRules,
-  QuorumSeat,
-  RequestHandler,
-  ServiceEngine,
-  Sockets,
-  SyncParticipant,
-  Timer,
+import {
+  ipBytes,
+  isPrivileged,
+  type Ballot,
+  type Client,
+  type ClusterConf,
+  type ClusterPorts,
+  type Configuration,
+  type ConfigurationView,
+  type Departure,
+  type DepartureAnswer,
+  type Machine,
+  type MessageReceiver,
+  type NodeControl,
+  type PluginContext,
+  type QuorumRules,
+  type QuorumSeat,
+  type RequestHandler,
+  type ServiceEngine,
+  type Sockets,
+  type SyncParticipant,
+  type Timer,
 } from 'chorale/sdk/engine';
-import { SERVICE_IDS, responseMessage } from 'chorale/sdk/library';
-import type { MessageView } from 'chorale/sdk/library';
+import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
 import { bitsOf, setBit } from './libcman/fields.js';
 import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
-import { commonPartOf, readConfiguration } from './model/configuration.js';
-import type { CmanConfiguration } from './model/configuration.js';
+import { commonPartOf, readConfiguration, type CmanConfiguration } from './model/configuration.js';
 import { checkVotes, needsDeviceVotes } from './model/departure.js';
 import { Membership } from './model/membership.js';
 import {
@@ -43,8 +42,7 @@ import {
   Parameter,
   textAt,
 } from './model/messages.js';
-import { ConfigurationUpdates } from './model/update.js';
-import type { Candidate } from './model/update.js';
+import { ConfigurationUpdates, type Candidate } from './model/update.js';
 import { RingLink } from './ring-link.js';
 import { Barriers } from './server/barriers.js';
 import { Commands } from './server/commands.js';

@@ -1,5 +1,11 @@
-import { capability, defineModule, tokens } from 'chorale/sdk/engine';
-import type { ClusterConf, ConfigurationView, PluginContext } from 'chorale/sdk/engine';
+import {
+  capability,
+  defineModule,
+  tokens,
+  type ClusterConf,
+  type ConfigurationView,
+  type PluginContext,
+} from 'chorale/sdk/engine';
 import { CmanEngine } from './engine.js';
 import { documentOf } from './model/document-of.js';
 

@@ -1,6 +1,5 @@
 import type { ServiceRing } from 'chorale/sdk/engine';
-import { encodeAddress } from './model/messages.js';
-import type { Address } from './model/messages.js';
+import { encodeAddress, type Address } from './model/messages.js';
 
 const AGREED = 0;
 const SAFE = 1;

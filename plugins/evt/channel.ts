@@ -1,6 +1,5 @@
-import { openKey } from 'chorale/sdk/engine';
+import { openKey, type Steps } from 'chorale/sdk/engine';
 import { keyBytes, nameKey } from 'chorale/sdk/library';
-import type { Steps } from 'chorale/sdk/engine';
 import type { ChannelRecord, PublishRequest, PublishedEvent } from './messages.proto.js';
 
 /** For work that takes a few lookups for each event. */

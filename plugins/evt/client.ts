@@ -12,13 +12,20 @@ import {
   nameBytes,
   nextNumber,
   toMilliseconds,
+  type LibraryOptions,
+  type SaName,
+  type SaTime,
+  type Session,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
-import { EvtChannel } from './event-channel.js';
-import type { EvtSubscription } from './event-channel.js';
+import { EvtChannel, type EvtSubscription } from './event-channel.js';
 import { EvtEvent } from './event.js';
-import { PublishedEvent } from './messages.proto.js';
-import type { Filter, OpenRequest, PublishReply, PublishRequest } from './messages.proto.js';
+import {
+  PublishedEvent,
+  type Filter,
+  type OpenRequest,
+  type PublishReply,
+  type PublishRequest,
+} from './messages.proto.js';
 import {
   delivery,
   LimitId,

@@ -7,14 +7,17 @@ import {
   rulesOf,
   turnsOf,
   finishSteps,
+  type Activation,
+  type Branch,
+  type OwnerId,
+  type PluginContext,
+  type Steps,
+  type Turns,
+  type OrderedContext,
 } from 'chorale/sdk/engine';
-import { AgreedLimits } from 'chorale/sdk/internal';
-import { SaError, fromMilliseconds, invalid, printableName } from 'chorale/sdk/library';
-import type { Activation, Branch, OwnerId, PluginContext, Steps, Turns, OrderedContext } from 'chorale/sdk/engine';
-import type { RejoinRules } from 'chorale/sdk/internal';
-import type { Nothing } from 'chorale/sdk/library';
-import { EventSpace } from './event-space.js';
-import type { RetentionListener } from './event-space.js';
+import { AgreedLimits, type RejoinRules } from 'chorale/sdk/internal';
+import { SaError, fromMilliseconds, invalid, printableName, type Nothing } from 'chorale/sdk/library';
+import { EventSpace, type RetentionListener } from './event-space.js';
 import { mergeSpaces } from './merge.js';
 import { ChannelOpenFlags, FilterType, Limits, Operations, SERVICE, delivery, lost } from './operations.js';
 import type { PublishReply, PublishRequest, SubscribeRequest } from './messages.proto.js';

@@ -1,11 +1,9 @@
-import { finishSteps, openKey, runOfOwner } from 'chorale/sdk/engine';
+import { finishSteps, openKey, runOfOwner, type OwnerId, type Steps } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SaError, invalid, nameKey, toMilliseconds } from 'chorale/sdk/library';
-import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { Channel, bytesOf, eachInSteps } from './channel.js';
 import { EventIds } from './event-ids.js';
-import { PublishedEvent, StateRecord } from './messages.proto.js';
-import type { OpenRequest, PublishRequest } from './messages.proto.js';
+import { PublishedEvent, StateRecord, type OpenRequest, type PublishRequest } from './messages.proto.js';
 import { ChannelOpenFlags, LAST_RESERVED_EVENT_ID, Limits } from './operations.js';
 
 /** Lets the engine run the retention timers. */

@@ -8,8 +8,10 @@ import {
   toBytes,
   toWritableBytes,
   withCallerStack,
+  type Bytes,
+  type SaName,
+  type SaTime,
 } from 'chorale/sdk/library';
-import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Evt } from './client.js';
 import type { EvtChannel } from './event-channel.js';
 import type { PublishedEvent } from './messages.proto.js';

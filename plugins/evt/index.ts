@@ -4,8 +4,7 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, withWarnings } from 'chorale/sdk/engine';
-import type { PluginMonitoring } from 'chorale/sdk/engine';
+import { definePlugin, withWarnings, type PluginMonitoring } from 'chorale/sdk/engine';
 import { EvtEngine } from './engine.js';
 import { SERVICE } from './operations.js';
 

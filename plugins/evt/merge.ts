@@ -1,5 +1,4 @@
-import { speaksFor } from 'chorale/sdk/engine';
-import type { Branch, Steps } from 'chorale/sdk/engine';
+import { speaksFor, type Branch, type Steps } from 'chorale/sdk/engine';
 import { Channel, eachInSteps, sameRetained } from './channel.js';
 import { EventSpace } from './event-space.js';
 

@@ -1,14 +1,10 @@
-import { openKey } from 'chorale/sdk/engine';
+import { openKey, type Clock, type OwnerId, type Steps } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
-import type { Clock, OwnerId, Steps } from 'chorale/sdk/engine';
-import { EVENTS_PER_STEP, eachInSteps, sameRetained } from './channel.js';
-import type { Channel, Retained } from './channel.js';
+import { EVENTS_PER_STEP, eachInSteps, sameRetained, type Channel, type Retained } from './channel.js';
 import type { EventIds } from './event-ids.js';
 import { matches } from './filter.js';
-import { PublishedEvent } from './messages.proto.js';
-import type { SubscribeRequest, Taken } from './messages.proto.js';
-import { Subscriber } from './subscriber.js';
-import type { Outlet, Subscription, WaitingLimits } from './subscriber.js';
+import { PublishedEvent, type SubscribeRequest, type Taken } from './messages.proto.js';
+import { Subscriber, type Outlet, type Subscription, type WaitingLimits } from './subscriber.js';
 
 /** Most take less time than a pause, and the longest filters a fraction of a millisecond. */
 const MATCHES_PER_STEP = 8;

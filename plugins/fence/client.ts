@@ -1,5 +1,12 @@
-import { AisHandle, AisLibrary, B_01_01, SaError, daemonBindings } from 'chorale/sdk/library';
-import type { LibraryOptions, Session } from 'chorale/sdk/library';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  SaError,
+  daemonBindings,
+  type LibraryOptions,
+  type Session,
+} from 'chorale/sdk/library';
 import type { Port } from './agents/plugs.js';
 import type { PortStatus } from './agents/queries.js';
 import { Operations, SERVICE, event } from './operations.js';

@@ -1,5 +1,4 @@
-import { LATER } from 'chorale/sdk/engine';
-import type { PluginContext } from 'chorale/sdk/engine';
+import { LATER, type PluginContext } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import { unfenceNode, unfenceOtherNode } from './agents/actions.js';
 import { checkNode, listPorts } from './agents/queries.js';

@@ -1,7 +1,5 @@
-import { LATER, assertFromNode, runOfOwner } from 'chorale/sdk/engine';
-import type { PluginContext } from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import { LATER, assertFromNode, runOfOwner, type PluginContext } from 'chorale/sdk/engine';
+import { SaError, type Nothing, type Operation } from 'chorale/sdk/library';
 import { basisOf } from './quorum-guard.js';
 import type { LocalNode } from './local-node.js';
 import { NodeOperations, Operations } from './operations.js';

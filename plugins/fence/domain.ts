@@ -1,8 +1,6 @@
-import { formatRingId } from 'chorale/sdk/engine';
-import type { ReplyTo, RingId } from 'chorale/sdk/engine';
+import { formatRingId, type ReplyTo, type RingId } from 'chorale/sdk/engine';
 import type { Membership, Result } from './messages.proto.js';
-import { Reports, outdates } from './reports.js';
-import type { ListEntry, Report } from './reports.js';
+import { Reports, outdates, type ListEntry, type Report } from './reports.js';
 import type { FenceRules } from './rules.js';
 import type { Attempt, Case, DomainNode, DomainState, FenceEvent, FencedBy, NodeRecord } from './state.js';
 

@@ -5,20 +5,18 @@ import {
   latestGeneration,
   ringExtension,
   rulesOf,
-} from 'chorale/sdk/engine';
-import type {
-  Activation,
-  Branch,
-  Client,
-  Configuration,
-  Departure,
-  DepartureAnswer,
-  FenceState,
-  Fencing,
-  Machine,
-  OwnerId,
-  PluginContext,
-  ReplyTo,
+  type Activation,
+  type Branch,
+  type Client,
+  type Configuration,
+  type Departure,
+  type DepartureAnswer,
+  type FenceState,
+  type Fencing,
+  type Machine,
+  type OwnerId,
+  type PluginContext,
+  type ReplyTo,
 } from 'chorale/sdk/engine';
 import type { FabricPort } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
@@ -27,8 +25,7 @@ import type { ConfigurationSource } from './configuration/types.js';
 import { checkFencing, obstacleToUnload } from './departure.js';
 import { serveDevices } from './device-operations.js';
 import { serveNodes, serveRequests } from './domain-operations.js';
-import { Domain } from './domain.js';
-import type { Cause, DomainListener } from './domain.js';
+import { Domain, type Cause, type DomainListener } from './domain.js';
 import { mergeStartup } from './earlier-releases.js';
 import { logLineOf } from './event-text.js';
 import { FencedTools } from './fenced/tools.js';
@@ -37,8 +34,7 @@ import { Announcement } from './messages.proto.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
 import { SINCE } from './rules.js';
 import type { OperationServer } from './server.js';
-import { DomainState } from './state.js';
-import type { DomainNode, FenceEvent } from './state.js';
+import { DomainState, type DomainNode, type FenceEvent } from './state.js';
 import type { FenceStatus } from './status.js';
 import { isUnprotected } from './warnings.js';
 

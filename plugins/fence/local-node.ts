@@ -1,5 +1,11 @@
-import { ringExtension } from 'chorale/sdk/engine';
-import type { Files, PluginContext, Power, Processes, Timer } from 'chorale/sdk/engine';
+import {
+  ringExtension,
+  type Files,
+  type PluginContext,
+  type Power,
+  type Processes,
+  type Timer,
+} from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import { Admission } from './admission.js';
 import { Agents } from './agents/agents.js';
@@ -20,10 +26,8 @@ import { obstacleWithout } from './quorum-guard.js';
 import { hasRivalPair, liveQuorumWarnings } from './quorum-warnings.js';
 import type { OperationServer } from './server.js';
 import type { DomainState } from './state.js';
-import { statusOf } from './status.js';
-import type { FenceStatus } from './status.js';
-import { Unfencing } from './unfencing.js';
-import type { Situation } from './unfencing.js';
+import { statusOf, type FenceStatus } from './status.js';
+import { Unfencing, type Situation } from './unfencing.js';
 import { WatchdogPeers } from './watchdog-peers.js';
 import { WatchdogQuorum } from './watchdog-quorum.js';
 import { WatchdogWait } from './watchdog-wait.js';

@@ -1,5 +1,4 @@
-import { moduleFile, withWarnings } from 'chorale/sdk/engine';
-import type { PluginMetric, PluginMonitoring } from 'chorale/sdk/engine';
+import { moduleFile, withWarnings, type PluginMetric, type PluginMonitoring } from 'chorale/sdk/engine';
 import type { FenceEngine } from './engine.js';
 import { notificationsOf } from './notifications.js';
 import { stateText } from './state-text.js';

@@ -1,14 +1,12 @@
 import type { Timer } from 'chorale/sdk/engine';
-import { fenceNode } from './agents/actions.js';
-import type { Outcome } from './agents/actions.js';
+import { fenceNode, type Outcome } from './agents/actions.js';
 import { AttemptProgress } from './agents/power-cycle.js';
 import type { ConfiguredNode } from './configuration/types.js';
 import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
 import type { MethodGate } from './evidence/checks.js';
 import { NodeOperations } from './operations.js';
-import { OrphanedCycles } from './orphaned-cycles.js';
-import type { OrphanDependencies } from './orphaned-cycles.js';
+import { OrphanedCycles, type OrphanDependencies } from './orphaned-cycles.js';
 import { PowerRestorer } from './power-restorer.js';
 
 export interface AttemptDependencies extends Dependencies, OrphanDependencies {

@@ -1,6 +1,11 @@
 import type { Timer } from 'chorale/sdk/engine';
-import { hasSeveralSupplies, leavesPowerOff, powerCycleOf, restorePower } from './agents/power-cycle.js';
-import type { PowerCycle } from './agents/power-cycle.js';
+import {
+  hasSeveralSupplies,
+  leavesPowerOff,
+  powerCycleOf,
+  restorePower,
+  type PowerCycle,
+} from './agents/power-cycle.js';
 import type { AgentWork } from './agents/agents.js';
 import type { ConfiguredNode } from './configuration/types.js';
 import type { Dependencies } from './dependencies.js';

@@ -1,6 +1,12 @@
-import { overlapOf, runtimeOverlapOf, voterCountOf } from 'chorale/sdk/internal';
+import {
+  overlapOf,
+  runtimeOverlapOf,
+  voterCountOf,
+  type LiveVoting,
+  type Overlap,
+  type Voting,
+} from 'chorale/sdk/internal';
 import type { Condition, PluginContext } from 'chorale/sdk/engine';
-import type { LiveVoting, Overlap, Voting } from 'chorale/sdk/internal';
 import { fencingUsesOf } from './agents/arguments.js';
 import { isFabric } from './agents/fabric.js';
 import type { Inventory } from './agents/inventory.js';

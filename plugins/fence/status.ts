@@ -3,8 +3,7 @@ import type { Inventory } from './agents/inventory.js';
 import type { FenceConfiguration } from './configuration/types.js';
 import type { StartWait } from './delays.js';
 import type { Domain } from './domain.js';
-import { evidenceProblems, methodStatusOf } from './evidence/verdict.js';
-import type { MethodStatus } from './evidence/verdict.js';
+import { evidenceProblems, methodStatusOf, type MethodStatus } from './evidence/verdict.js';
 import type { Case, DomainState, NodeRecord } from './state.js';
 import type { WatchdogStatus } from './watchdog.js';
 

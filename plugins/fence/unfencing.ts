@@ -1,17 +1,14 @@
 import type { FenceState, Timer } from 'chorale/sdk/engine';
 import type { FabricPort } from 'chorale/sdk/internal';
-import { unfenceNode } from './agents/actions.js';
-import type { Outcome } from './agents/actions.js';
+import { unfenceNode, type Outcome } from './agents/actions.js';
 import type { AgentWork } from './agents/agents.js';
-import { metadataTimeoutOf, ownPortStatus, unfenceUsesOf } from './agents/fabric.js';
-import type { OwnPortStatus } from './agents/fabric.js';
+import { metadataTimeoutOf, ownPortStatus, unfenceUsesOf, type OwnPortStatus } from './agents/fabric.js';
 import { addressOf, plugsOf } from './agents/plugs.js';
 import type { ConfiguredNode, DeviceUse } from './configuration/types.js';
 import type { Continuity } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
 import type { OwnWork } from './own-work.js';
-import { after, fabricPortOf, hasPorts, isClosed } from './port-state.js';
-import type { PortState } from './port-state.js';
+import { after, fabricPortOf, hasPorts, isClosed, type PortState } from './port-state.js';
 import type { FencedBy } from './state.js';
 
 /** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */

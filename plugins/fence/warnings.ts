@@ -1,5 +1,4 @@
-import { withWarnings } from 'chorale/sdk/engine';
-import type { Condition } from 'chorale/sdk/engine';
+import { withWarnings, type Condition } from 'chorale/sdk/engine';
 import { FENCE } from './conditions.js';
 import { bootWait, peerWait, stateText } from './state-text.js';
 import type { FenceNodeStatus, FenceStatus } from './status.js';

@@ -1,6 +1,12 @@
-import { basisOf, hasNodeMajority, overlapOf } from 'chorale/sdk/internal';
+import {
+  basisOf,
+  hasNodeMajority,
+  overlapOf,
+  type LiveVoting,
+  type QuorumBasis,
+  type VotingDevice,
+} from 'chorale/sdk/internal';
 import type { PluginContext } from 'chorale/sdk/engine';
-import type { LiveVoting, QuorumBasis, VotingDevice } from 'chorale/sdk/internal';
 import type { Domain } from './domain.js';
 import { overlapText } from './quorum-warnings.js';
 

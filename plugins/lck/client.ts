@@ -12,8 +12,11 @@ import {
   nameBytes,
   nextNumber,
   toMilliseconds,
+  type LibraryOptions,
+  type SaName,
+  type SaTime,
+  type Session,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, SaName, SaTime, Session } from 'chorale/sdk/library';
 import { HolderLease } from './holder-lease.js';
 import { LckResource } from './lock-resource.js';
 import type { OpenRequest } from './messages.proto.js';

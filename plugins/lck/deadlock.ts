@@ -1,5 +1,4 @@
-import { conflict } from './resource.js';
-import type { Lock, Place, Resource } from './resource.js';
+import { conflict, type Lock, type Place, type Resource } from './resource.js';
 
 /**
  * Whether the request would wait, through any chain of resources, for a process that waits for the requester. `waitsOf` returns the

@@ -9,33 +9,27 @@ import {
   runOfOwner,
   turnsOf,
   finishSteps,
+  type Activation,
+  type Branch,
+  type Client,
+  type Configuration,
+  type OwnerId,
+  type PluginContext,
+  type RingId,
+  type Steps,
+  type Turns,
 } from 'chorale/sdk/engine';
-import { AgreedLimits } from 'chorale/sdk/internal';
+import { AgreedLimits, type RejoinRules } from 'chorale/sdk/internal';
 import { CsError, printableName } from 'chorale/sdk/library';
-import type {
-  Activation,
-  Branch,
-  Client,
-  Configuration,
-  OwnerId,
-  PluginContext,
-  RingId,
-  Steps,
-  Turns,
-} from 'chorale/sdk/engine';
-import type { RejoinRules } from 'chorale/sdk/internal';
 import { LeaseTimes } from './lease-times.js';
 import { LocalLeases } from './local-leases.js';
-import { LockSpace } from './lock-space.js';
-import type { LockListener } from './lock-space.js';
-import { mergeSpaces } from './merge.js';
-import type { MergedSpace } from './merge.js';
+import { LockSpace, type LockListener } from './lock-space.js';
+import { mergeSpaces, type MergedSpace } from './merge.js';
 import { OpenerField } from './messages.proto.js';
 import { LockStatus, Operations, SERVICE, lease, stripped, waiter } from './operations.js';
 import { recordListsOf } from './records.js';
 import { rejoinRules } from './rejoin.js';
-import { Resource } from './resource.js';
-import type { Lock } from './resource.js';
+import { Resource, type Lock } from './resource.js';
 import { SINCE } from './rules.js';
 import { WaiterNotices } from './waiter-notices.js';
 

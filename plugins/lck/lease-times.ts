@@ -1,6 +1,5 @@
-import { ringExtension } from 'chorale/sdk/engine';
+import { ringExtension, type Participant, type PluginContext, type RingContact } from 'chorale/sdk/engine';
 import { MARGIN, NOTICE_MS, holderLeaseMs } from 'chorale/sdk/internal';
-import type { Participant, PluginContext, RingContact } from 'chorale/sdk/engine';
 
 /** A satellite keeps a link that is silent for up to four heartbeats, however quickly the ring detects failures. */
 const MIN_SATELLITE_LEASE_MS = 5000;

@@ -1,6 +1,5 @@
 import type { Clock, OwnerId, Timer } from 'chorale/sdk/engine';
-import { graceOf } from './lease-times.js';
-import type { LeaseTimes } from './lease-times.js';
+import { graceOf, type LeaseTimes } from './lease-times.js';
 import type { Lease } from './messages.proto.js';
 
 const RENEWALS_PER_LEASE = 16;

@@ -1,5 +1,4 @@
-import { badHandle } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { badHandle, type SaTime } from 'chorale/sdk/library';
 import type { Lck, LockCall } from './client.js';
 import type { LockMode } from './operations.js';
 

@@ -1,13 +1,11 @@
-import { openKey } from 'chorale/sdk/engine';
+import { openKey, type OwnerId, type ReplyTo, type Steps } from 'chorale/sdk/engine';
 import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
 import { SaError, invalid, nameKey } from 'chorale/sdk/library';
-import type { OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import { inCycles } from './cycles.js';
 import { closesCycle } from './deadlock.js';
 import type { LockRequest, OpenRequest } from './messages.proto.js';
 import { LockFlags, LockMode, LockStatus } from './operations.js';
-import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
-import type { Lock, Open, Place } from './resource.js';
+import { Resource, conflict, lockKey, mayBeOrphan, type Lock, type Open, type Place } from './resource.js';
 
 const MAX_PROCESS_LENGTH = 64;
 

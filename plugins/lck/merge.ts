@@ -1,8 +1,6 @@
-import { mayLive, openKey, speaksFor } from 'chorale/sdk/engine';
-import type { Branch } from 'chorale/sdk/engine';
+import { mayLive, openKey, speaksFor, type Branch } from 'chorale/sdk/engine';
 import { LockSpace } from './lock-space.js';
-import { Resource, conflict, lockKey, mayBeOrphan } from './resource.js';
-import type { Lock } from './resource.js';
+import { Resource, conflict, lockKey, mayBeOrphan, type Lock } from './resource.js';
 
 /** The merged lock space, and the locks that the merge stripped. */
 export interface MergedSpace {

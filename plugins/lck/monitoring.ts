@@ -1,5 +1,4 @@
-import { nodeOfOwner, openKey, withWarnings } from 'chorale/sdk/engine';
-import type { ListedProcess, PluginMonitoring } from 'chorale/sdk/engine';
+import { nodeOfOwner, openKey, withWarnings, type ListedProcess, type PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { LckEngine } from './engine.js';
 import { LockMode } from './operations.js';

@@ -1,8 +1,7 @@
 import { keyBytes } from 'chorale/sdk/library';
 import type { LockSpace } from './lock-space.js';
 import { ResourceRecord } from './messages.proto.js';
-import { mayBeOrphan } from './resource.js';
-import type { Lock, Resource } from './resource.js';
+import { mayBeOrphan, type Lock, type Resource } from './resource.js';
 
 /** A list ends when it has this many handles, locks and requests. */
 const ENTRIES_PER_LIST = 256;

@@ -1,7 +1,6 @@
 import { openKey } from 'chorale/sdk/engine';
 import { nameKey } from 'chorale/sdk/library';
-import { ResourceRecord } from './messages.proto.js';
-import type { LockRecord, OpenRecord } from './messages.proto.js';
+import { ResourceRecord, type LockRecord, type OpenRecord } from './messages.proto.js';
 import { LockFlags, LockMode } from './operations.js';
 
 /** A granted lock, an orphan or a pending request. The client assigns its number. */

@@ -1,6 +1,5 @@
 import type { Steps, TurnQueue, Turns } from 'chorale/sdk/engine';
-import { conflict } from './resource.js';
-import type { Lock } from './resource.js';
+import { conflict, type Lock } from './resource.js';
 
 export interface WaiterNoticesOptions {
   readonly turns: Turns;

@@ -1,7 +1,6 @@
 import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import type { Steps } from 'chorale/sdk/engine';
-import { Block, MAX_PACKED_DATA, hashOf } from './block.js';
-import type { Message } from './block.js';
+import { Block, MAX_PACKED_DATA, hashOf, type Message } from './block.js';
 
 export type { Message };
 

@@ -1,5 +1,4 @@
-import { MessageRecord } from './messages.proto.js';
-import type { Content } from './messages.proto.js';
+import { MessageRecord, type Content } from './messages.proto.js';
 
 /** A queued message. Immutable. */
 export type Message = MessageRecord & { readonly content: Content };

@@ -14,12 +14,30 @@ import {
   nameKey,
   nextNumber,
   readTrackFlags,
+  type LibraryOptions,
+  type Operation,
+  type SaName,
+  type SaTime,
+  type Session,
+  type TrackMode,
 } from 'chorale/sdk/library';
-import type { LibraryOptions, Operation, SaName, SaTime, Session, TrackMode } from 'chorale/sdk/library';
-import { changesOf, notificationsOf } from './group-tracking.js';
-import type { QueueGroupNotification, QueueGroupNotificationBuffer } from './group-tracking.js';
-import { attributesOf, capacityOf, contentOf, messageOf, nameOf, tooSmall } from './message.js';
-import type { MessageBuffer, MsgMessageInput, QueueCreationAttributes } from './message.js';
+import {
+  changesOf,
+  notificationsOf,
+  type QueueGroupNotification,
+  type QueueGroupNotificationBuffer,
+} from './group-tracking.js';
+import {
+  attributesOf,
+  capacityOf,
+  contentOf,
+  messageOf,
+  nameOf,
+  tooSmall,
+  type MessageBuffer,
+  type MsgMessageInput,
+  type QueueCreationAttributes,
+} from './message.js';
 import type { GroupView, OpenRequest } from './messages.proto.js';
 import { MsgQueue } from './msg-queue.js';
 import {

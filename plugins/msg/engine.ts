@@ -7,40 +7,55 @@ import {
   nodeOfOwner,
   rulesOf,
   turnsOf,
+  type Activation,
+  type Branch,
+  type Client,
+  type Configuration,
+  type OrderedContext,
+  type OwnerId,
+  type PluginContext,
+  type Steps,
+  type Turns,
 } from 'chorale/sdk/engine';
-import { AgreedLimits, oneStep } from 'chorale/sdk/internal';
-import { CsError, SaError, invalid, keyBytes, nameKey, printableName } from 'chorale/sdk/library';
-import type {
-  Activation,
-  Branch,
-  Client,
-  Configuration,
-  OrderedContext,
-  OwnerId,
-  PluginContext,
-  Steps,
-  Turns,
-} from 'chorale/sdk/engine';
-import type { RejoinRules } from 'chorale/sdk/internal';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import { AgreedLimits, oneStep, type RejoinRules } from 'chorale/sdk/internal';
+import {
+  CsError,
+  SaError,
+  invalid,
+  keyBytes,
+  nameKey,
+  printableName,
+  type Nothing,
+  type Operation,
+} from 'chorale/sdk/library';
 import { GroupTrackers } from './trackers.js';
 import { Eras } from './eras.js';
 import { Group } from './group.js';
 import { Handover } from './handover.js';
-import { mergeSpaces } from './merge.js';
-import type { LostHandle } from './merge.js';
-import { EraField, Record as StateRecord } from './messages.proto.js';
-import type { GroupRecord, MessageId, OpenRequest } from './messages.proto.js';
-import { OpenFlags, Operations, SERVICE, groupChanged, lost, received, revoked } from './operations.js';
-import type { GroupPolicy } from './operations.js';
+import { mergeSpaces, type LostHandle } from './merge.js';
+import {
+  EraField,
+  Record as StateRecord,
+  type GroupRecord,
+  type MessageId,
+  type OpenRequest,
+} from './messages.proto.js';
+import {
+  OpenFlags,
+  Operations,
+  SERVICE,
+  groupChanged,
+  lost,
+  received,
+  revoked,
+  type GroupPolicy,
+} from './operations.js';
 import { Queue } from './queue.js';
-import { Readers } from './readers.js';
-import type { Waiter } from './readers.js';
+import { Readers, type Waiter } from './readers.js';
 import { recordListsOf } from './records.js';
 import { rejoinRules } from './rejoin.js';
 import { SINCE } from './rules.js';
-import { MsgSpace, checkedMessage } from './space.js';
-import type { MsgListener } from './space.js';
+import { MsgSpace, checkedMessage, type MsgListener } from './space.js';
 
 /** A reader's confirmations are piggybacked on its next `deliver`, or sent separately after one to two times this delay. */
 const CONFIRMATION_DELAY_MS = 10;

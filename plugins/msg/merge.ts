@@ -1,7 +1,5 @@
-import { nodeOfOwner, speaksFor } from 'chorale/sdk/engine';
-import type { Branch, OwnerId, Steps } from 'chorale/sdk/engine';
-import { Area, MESSAGES_PER_STEP, bySequence, compareAreas, idOf, interleave } from './area.js';
-import type { Message } from './area.js';
+import { nodeOfOwner, speaksFor, type Branch, type OwnerId, type Steps } from 'chorale/sdk/engine';
+import { Area, MESSAGES_PER_STEP, bySequence, compareAreas, idOf, interleave, type Message } from './area.js';
 import { Group } from './group.js';
 import { IdMap } from './id-map.js';
 import { PRIORITIES } from './operations.js';

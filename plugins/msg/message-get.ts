@@ -1,7 +1,5 @@
-import { BELOW_WRAP, SaError, badHandle, nextNumber, timeoutMs } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
-import { capacityOf, messageOf, tooSmall } from './message.js';
-import type { MessageBuffer, ReceivedMessage, Taken } from './message.js';
+import { BELOW_WRAP, SaError, badHandle, nextNumber, timeoutMs, type SaTime } from 'chorale/sdk/library';
+import { capacityOf, messageOf, tooSmall, type MessageBuffer, type ReceivedMessage, type Taken } from './message.js';
 import type { TakeReply } from './messages.proto.js';
 
 /** The result of saMsgMessageGet. */

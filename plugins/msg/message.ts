@@ -8,8 +8,10 @@ import {
   nameBytes,
   toBytes,
   toWritableBytes,
+  type Bytes,
+  type SaName,
+  type SaTime,
 } from 'chorale/sdk/library';
-import type { Bytes, SaName, SaTime } from 'chorale/sdk/library';
 import type { Attributes, Content, MessageRecord } from './messages.proto.js';
 import { CreationFlags, MAX_MESSAGE_BYTES, MessagePriority, PRIORITIES } from './operations.js';
 

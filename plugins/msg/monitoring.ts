@@ -1,5 +1,4 @@
-import { nodeOfOwner, withWarnings } from 'chorale/sdk/engine';
-import type { ListCell, PluginMonitoring } from 'chorale/sdk/engine';
+import { nodeOfOwner, withWarnings, type ListCell, type PluginMonitoring } from 'chorale/sdk/engine';
 import { printableName } from 'chorale/sdk/library';
 import type { MsgEngine } from './engine.js';
 import type { Queue } from './queue.js';

@@ -1,10 +1,7 @@
-import { SaError, badHandle } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { SaError, badHandle, type SaTime } from 'chorale/sdk/library';
 import type { Msg } from './client.js';
-import { MessageGets } from './message-get.js';
-import type { MessageGetResult, ReadPort } from './message-get.js';
-import { checkRetention } from './message.js';
-import type { MessageBuffer, Taken } from './message.js';
+import { MessageGets, type MessageGetResult, type ReadPort } from './message-get.js';
+import { checkRetention, type MessageBuffer, type Taken } from './message.js';
 
 /** A queue that this process has open (SaMsgQueueHandleT). */
 export class MsgQueue {

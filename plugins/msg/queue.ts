@@ -1,10 +1,8 @@
 import { OVERHEAD_BYTES } from 'chorale/sdk/internal';
 import { SA_TIME_ONE_MILLISECOND, keyBytes, nameKey } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
-import { Area, MESSAGES_PER_STEP } from './area.js';
-import type { Message } from './area.js';
-import { isAfter, withoutEra } from './eras.js';
-import type { Place } from './eras.js';
+import { Area, MESSAGES_PER_STEP, type Message } from './area.js';
+import { isAfter, withoutEra, type Place } from './eras.js';
 import type { Attributes, Content, Doubt, MessageId, QueueRecord } from './messages.proto.js';
 import { CreationFlags, PRIORITIES } from './operations.js';
 

@@ -1,7 +1,6 @@
 import type { OwnerId, ReplyTo } from 'chorale/sdk/engine';
 import type { MessageId } from './messages.proto.js';
-import { MAX_TAKEN } from './queue.js';
-import type { Queue } from './queue.js';
+import { MAX_TAKEN, type Queue } from './queue.js';
 
 /** Maximum outstanding receive callbacks per reader. More follow as it takes messages. */
 const MAX_NOTICES = 64;

@@ -1,6 +1,5 @@
 import { OVERHEAD_BYTES, defaultCapacity } from 'chorale/sdk/internal';
-import { SaError, invalid, nameKey } from 'chorale/sdk/library';
-import type { SaErrorName, SaTime } from 'chorale/sdk/library';
+import { SaError, invalid, nameKey, type SaErrorName, type SaTime } from 'chorale/sdk/library';
 import type { OrderedContext, OwnerId, ReplyTo, Steps } from 'chorale/sdk/engine';
 import type { Message } from './area.js';
 import { withoutEra } from './eras.js';
@@ -21,10 +20,8 @@ import type {
 } from './messages.proto.js';
 import { CreationFlags, GroupPolicy, MAX_MESSAGE_BYTES, OpenFlags, PRIORITIES } from './operations.js';
 import { OverheadTotal } from './overhead.js';
-import { Queue } from './queue.js';
-import type { TakenMessage } from './queue.js';
-import { ALL_RULES } from './rules.js';
-import type { MsgRules } from './rules.js';
+import { Queue, type TakenMessage } from './queue.js';
+import { ALL_RULES, type MsgRules } from './rules.js';
 
 /** Twice the messages that the highest `msg.max_queue_overhead` allows. */
 const MAX_WITH_RETURNED = 2 ** 25;

@@ -1,8 +1,22 @@
-import { AisHandle, AisLibrary, B_01_01, SaError, daemonBindings } from 'chorale/sdk/library';
-import type { LibraryOptions, Session } from 'chorale/sdk/library';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  SaError,
+  daemonBindings,
+  type LibraryOptions,
+  type Session,
+} from 'chorale/sdk/library';
 import { Operations, SERVICE, event } from './operations.js';
-import { fullNameOf } from './types.js';
-import type { Explanation, ManagerEvent, ManagerRequest, ManagerStatus, Preview, RequestResult } from './types.js';
+import {
+  fullNameOf,
+  type Explanation,
+  type ManagerEvent,
+  type ManagerRequest,
+  type ManagerStatus,
+  type Preview,
+  type RequestResult,
+} from './types.js';
 
 export type {
   Explanation,

@@ -1,5 +1,4 @@
-import { FailureAges, History, StopFailureFencing } from 'chorale/sdk/internal';
-import type { CarrierReport } from 'chorale/sdk/internal';
+import { FailureAges, History, StopFailureFencing, type CarrierReport } from 'chorale/sdk/internal';
 import {
   LATER,
   LeasedQuorum,
@@ -11,23 +10,20 @@ import {
   turnsOf,
   latestGeneration,
   rulesOf,
+  type Activation,
+  type Branch,
+  type Client,
+  type Configuration,
+  type Departure,
+  type DepartureAnswer,
+  type LocalWork,
+  type Machine,
+  type OwnerId,
+  type PluginContext,
+  type Power,
+  type Steps,
 } from 'chorale/sdk/engine';
-import type {
-  Activation,
-  Branch,
-  Client,
-  Configuration,
-  Departure,
-  DepartureAnswer,
-  LocalWork,
-  Machine,
-  OwnerId,
-  PluginContext,
-  Power,
-  Steps,
-} from 'chorale/sdk/engine';
-import { SaError } from 'chorale/sdk/library';
-import type { Nothing, Operation } from 'chorale/sdk/library';
+import { SaError, type Nothing, type Operation } from 'chorale/sdk/library';
 import { Absence } from './local/absence.js';
 import { ServiceCarriers } from './local/carrier.js';
 import { Configurations } from './local/configurations.js';
@@ -35,20 +31,16 @@ import { absentFailures } from './local/derived-flags.js';
 import { Drain, handoverStepOf } from './local/drain.js';
 import { Executor } from './local/executor.js';
 import { FlagStore } from './local/flag-store.js';
-import { Loader } from './local/loader.js';
-import type { Load } from './local/loader.js';
+import { Loader, type Load } from './local/loader.js';
 import { Member } from './local/member.js';
 import { Retries } from './local/retries.js';
 import { applyCarrier } from './model/carrier.js';
-import { Cluster } from './model/cluster.js';
-import type { ModelListener } from './model/cluster.js';
-import { install, introduce, mergeStates, release } from './model/membership.js';
-import type { Introduction } from './model/membership.js';
+import { Cluster, type ModelListener } from './model/cluster.js';
+import { install, introduce, mergeStates, release, type Introduction } from './model/membership.js';
 import { Readiness } from './model/readiness.js';
 import { applyRequest } from './model/requests.js';
 import { schedule } from './model/scheduler.js';
-import { ManagerState, nodesIn } from './model/state.js';
-import type { Report, ServiceRecord } from './model/state.js';
+import { ManagerState, nodesIn, type Report, type ServiceRecord } from './model/state.js';
 import { applyReport } from './model/transitions.js';
 import { chooseConfiguration } from './model/updates.js';
 import { longestActionMsOf, stopTimeMsOf } from './node/calls.js';
@@ -56,10 +48,17 @@ import type { LocalRunner } from './node/runner.js';
 import type { RunnerEvents } from './node/types.js';
 import { NodeOperations, Operations, SERVICE, event } from './operations.js';
 import { OriginalTools } from './socket/tools.js';
-import { eventTextOf, explanationOf, previewOf, serviceStatusOf, statusOf } from './status.js';
-import type { LocalView } from './status.js';
-import { SERVICE_ACTIONS, fullNameOf } from './types.js';
-import type { Explanation, Manager, ManagerEvent, ManagerRequest, ManagerStatus, RequestResult } from './types.js';
+import { eventTextOf, explanationOf, previewOf, serviceStatusOf, statusOf, type LocalView } from './status.js';
+import {
+  SERVICE_ACTIONS,
+  fullNameOf,
+  type Explanation,
+  type Manager,
+  type ManagerEvent,
+  type ManagerRequest,
+  type ManagerStatus,
+  type RequestResult,
+} from './types.js';
 import { SINCE } from './rules.js';
 import { degradationsOf } from './warnings.js';
 

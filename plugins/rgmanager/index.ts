@@ -4,14 +4,12 @@
  *
  * @packageDocumentation
  */
-import { definePlugin, moduleFile } from 'chorale/sdk/engine';
-import type { Files, PluginContext, Processes } from 'chorale/sdk/engine';
+import { definePlugin, moduleFile, type Files, type PluginContext, type Processes } from 'chorale/sdk/engine';
 import { FollowedAgents } from './agents/followed-agents.js';
 import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
 import { documentOf } from './configuration/source.js';
-import { ManagerEngine } from './engine.js';
-import type { Environment } from './engine.js';
+import { ManagerEngine, type Environment } from './engine.js';
 import { monitoring } from './monitoring.js';
 import { LocalRunner } from './node/runner.js';
 import { SERVICE } from './operations.js';

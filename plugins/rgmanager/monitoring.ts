@@ -1,8 +1,19 @@
-import { moduleFile } from 'chorale/sdk/engine';
-import type { PluginEvent, PluginMetric, PluginMonitoring, ServiceEngine } from 'chorale/sdk/engine';
+import {
+  moduleFile,
+  type PluginEvent,
+  type PluginMetric,
+  type PluginMonitoring,
+  type ServiceEngine,
+} from 'chorale/sdk/engine';
 import { nodeNameOf, placeText, stateText } from './service-text.js';
-import { STATE_NUMBERS } from './types.js';
-import type { Manager, ManagerEvent, ManagerStatus, ServiceState, ServiceStatus } from './types.js';
+import {
+  STATE_NUMBERS,
+  type Manager,
+  type ManagerEvent,
+  type ManagerStatus,
+  type ServiceState,
+  type ServiceStatus,
+} from './types.js';
 
 /** With more services, `chorale status` counts them and names only those that do not run. */
 const MAX_FIELDS = 12;

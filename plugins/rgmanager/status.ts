@@ -1,15 +1,12 @@
 import type { FailureAges } from 'chorale/sdk/internal';
-import type { Condition, WorkloadOutage } from 'chorale/sdk/engine';
-import { withWarnings } from 'chorale/sdk/engine';
+import { withWarnings, type Condition, type WorkloadOutage } from 'chorale/sdk/engine';
 import { changesOf } from './configuration/diff.js';
-import { EMPTY_CONFIGURATION, problemText } from './configuration/types.js';
-import type { RmConfiguration } from './configuration/types.js';
+import { EMPTY_CONFIGURATION, problemText, type RmConfiguration } from './configuration/types.js';
 import type { Cluster } from './model/cluster.js';
 import { lostNodes } from './model/membership.js';
 import { Placement } from './model/placement.js';
 import { lastErrorOf } from './model/reasons.js';
-import { nodesIn } from './model/state.js';
-import type { ServiceRecord } from './model/state.js';
+import { nodesIn, type ServiceRecord } from './model/state.js';
 import type {
   Explanation,
   ManagerEvent,

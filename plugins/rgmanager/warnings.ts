@@ -1,5 +1,4 @@
-import { faultOn, supervisionWarnings } from 'chorale/sdk/internal';
-import type { FailureAges, Supervised } from 'chorale/sdk/internal';
+import { faultOn, supervisionWarnings, type FailureAges, type Supervised } from 'chorale/sdk/internal';
 import type { Condition } from 'chorale/sdk/engine';
 import { RGMANAGER } from './conditions.js';
 import type { Cluster } from './model/cluster.js';

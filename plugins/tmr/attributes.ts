@@ -1,5 +1,4 @@
-import { SA_TIME_END, invalid, isTime } from 'chorale/sdk/library';
-import type { SaTime } from 'chorale/sdk/library';
+import { SA_TIME_END, invalid, isTime, type SaTime } from 'chorale/sdk/library';
 import { TimeType } from './operations.js';
 
 /** SaTmrTimerAttributesT. */

@@ -7,13 +7,14 @@ import {
   SaError,
   daemonBindings,
   fromDate,
+  type DispatchFlags,
+  type LibraryOptions,
+  type SaTime,
+  type Session,
 } from 'chorale/sdk/library';
-import type { DispatchFlags, LibraryOptions, SaTime, Session } from 'chorale/sdk/library';
-import { checkedAttributes } from './attributes.js';
-import type { TimerAttributes } from './attributes.js';
+import { checkedAttributes, type TimerAttributes } from './attributes.js';
 import { SERVICE } from './operations.js';
-import { Timers } from './timers.js';
-import type { RunningTimer } from './timers.js';
+import { Timers, type RunningTimer } from './timers.js';
 
 export { TimeType } from './operations.js';
 export type { TimerAttributes } from './attributes.js';

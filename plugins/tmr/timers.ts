@@ -1,9 +1,7 @@
-import { SaError, fromMilliseconds, invalid } from 'chorale/sdk/library';
+import { SaError, fromMilliseconds, invalid, type SaTime } from 'chorale/sdk/library';
 import type { Clock, Timer } from 'chorale/sdk/engine';
-import type { SaTime } from 'chorale/sdk/library';
 import type { TimerAttributes } from './attributes.js';
-import { Deadlines } from './deadlines.js';
-import type { Deadline } from './deadlines.js';
+import { Deadlines, type Deadline } from './deadlines.js';
 import { TimeType } from './operations.js';
 
 /** The interval at which the wall clock is checked for steps while an ABSOLUTE timer runs. */

@@ -1,5 +1,4 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { Channel } from '../../core/client/session/channel.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
 import { MapOperations } from '../../core/coordination/protocol/map.js';
@@ -12,8 +11,7 @@ import type { SessionEngine } from '../../core/replication/sessions/session-engi
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { outcome, programOf, rule } from './granted.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const CONFINED = 'access: an application affects and sees only the names of its grant';
 const SERVED = 'access: a granted change takes effect once';

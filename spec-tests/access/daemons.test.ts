@@ -7,8 +7,7 @@ import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import type { Application } from './application.js';
 import { CALL_COUNT, callsOn, having } from './calls.js';
-import { CHORALE, Host, PROJECT, ROOT } from './host.js';
-import type { Remote } from './host.js';
+import { CHORALE, Host, PROJECT, ROOT, type Remote } from './host.js';
 import { CALL_RIGHTS, REQUEST_RIGHTS } from './rights.js';
 
 const SHOP = { uid: 61001 };

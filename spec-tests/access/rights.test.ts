@@ -1,7 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { NO_USER } from '../../core/base/grant.js';
-import type { AccessRule } from '../../core/base/grant.js';
+import { NO_USER, type AccessRule } from '../../core/base/grant.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import { openCpg } from '../../core/client/cpg/index.js';
 import { SessionClient } from '../../core/client/session/session-client.js';
@@ -21,8 +20,7 @@ import { RequestId as Cmap } from '../../core/protocol/cmap.js';
 import { ControlRequest } from '../../core/protocol/control.js';
 import { RequestId as Cpg } from '../../core/protocol/cpg.js';
 import type { SessionOperation } from '../../core/protocol/sessions.js';
-import { SESSIONS } from '../../core/replication/sessions/session-engine.js';
-import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
+import { SESSIONS, type SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { RingsRequest } from '../../core/rings/protocol/rings.js';
 import { GRANTED_REQUESTS } from '../../core/satellites/engine/requests.js';
 import { SatelliteRequest } from '../../core/satellites/protocol/satellites.js';
@@ -33,8 +31,7 @@ import { evsPlugin } from '../../core/services/evs/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { counter } from '../defined/counter.js';
 import { outcome, programOf, rule } from './granted.js';
-import { CALL_RIGHTS, REQUEST_RIGHTS, rowsOf } from './rights.js';
-import type { Right } from './rights.js';
+import { CALL_RIGHTS, REQUEST_RIGHTS, rowsOf, type Right } from './rights.js';
 
 type Operations = Readonly<Record<string, SessionOperation<unknown, unknown>>>;
 

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { Capabilities, Plugin, SaError } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { InitCluster, initSettings } from './init-cluster.js';
-import type { InitSettings } from './init-cluster.js';
+import { InitCluster, initSettings, type InitSettings } from './init-cluster.js';
 
 let settings: InitSettings | undefined;
 

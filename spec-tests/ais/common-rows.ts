@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { DispatchFlags } from 'chorale/sdk';
-import type { SaVersion, SaVersionError } from 'chorale/sdk';
+import { DispatchFlags, type SaVersion, type SaVersionError } from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
 import { AisCluster, outcomeName } from './cluster.js';
 import type { AnyHandle, AnyLibrary, CommonService } from './common-services.js';

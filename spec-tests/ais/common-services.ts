@@ -1,19 +1,23 @@
-import { A_01_01, B_01_01, SA_TIME_END, TrackFlags } from 'chorale/sdk';
-import type { AisHandle, AisLibrary, Capabilities, LibraryBindings, Plugin, SaError, SaVersion } from 'chorale/sdk';
-import amfPlugin from '../../plugins/amf/index.js';
-import type { Amf } from '../../plugins/amf/index.js';
-import ckptPlugin, { CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
-import type { Ckpt, CkptCheckpoint } from '../../plugins/ckpt/index.js';
-import clmPlugin, { SA_CLM_LOCAL_NODE_ID } from '../../plugins/clm/index.js';
-import type { Clm } from '../../plugins/clm/index.js';
-import evtPlugin, { ChannelOpenFlags } from '../../plugins/evt/index.js';
-import type { Evt, EvtChannel } from '../../plugins/evt/index.js';
-import lckPlugin, { LockMode, ResourceOpenFlags } from '../../plugins/lck/index.js';
-import type { Lck, LckResource } from '../../plugins/lck/index.js';
-import msgPlugin, { OpenFlags as QueueOpenFlags } from '../../plugins/msg/index.js';
-import type { Msg, MsgQueue } from '../../plugins/msg/index.js';
-import tmrPlugin, { TimeType } from '../../plugins/tmr/index.js';
-import type { Tmr } from '../../plugins/tmr/index.js';
+import {
+  A_01_01,
+  B_01_01,
+  SA_TIME_END,
+  TrackFlags,
+  type AisHandle,
+  type AisLibrary,
+  type Capabilities,
+  type LibraryBindings,
+  type Plugin,
+  type SaError,
+  type SaVersion,
+} from 'chorale/sdk';
+import amfPlugin, { type Amf } from '../../plugins/amf/index.js';
+import ckptPlugin, { CreationFlags, OpenFlags, type Ckpt, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
+import clmPlugin, { SA_CLM_LOCAL_NODE_ID, type Clm } from '../../plugins/clm/index.js';
+import evtPlugin, { ChannelOpenFlags, type Evt, type EvtChannel } from '../../plugins/evt/index.js';
+import lckPlugin, { LockMode, ResourceOpenFlags, type Lck, type LckResource } from '../../plugins/lck/index.js';
+import msgPlugin, { OpenFlags as QueueOpenFlags, type Msg, type MsgQueue } from '../../plugins/msg/index.js';
+import tmrPlugin, { TimeType, type Tmr } from '../../plugins/tmr/index.js';
 import { work } from './amf/cluster.js';
 import { AmfMachine } from './amf/machine.js';
 import type { AisCluster } from './cluster.js';

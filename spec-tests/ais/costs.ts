@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { LibraryBindings, ServiceConnection } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, type LibraryBindings, type ServiceConnection } from 'chorale/sdk';
 import ckptPlugin, {
   CreationFlags,
   OpenFlags as CheckpointFlags,

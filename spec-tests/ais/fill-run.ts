@@ -5,8 +5,7 @@ import evt from '../../plugins/evt/index.js';
 import lck from '../../plugins/lck/index.js';
 import msg from '../../plugins/msg/index.js';
 import { FILLERS, fill } from './fillers.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const BOUNDED = 'limits: the smallest items fill a service';
 const AGREED = 'limits: all members count the same';

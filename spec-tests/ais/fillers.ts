@@ -1,5 +1,4 @@
-import { B_01_01, SA_TIME_END as END, SaError } from '../../core/sdk/index.js';
-import type { LibraryOptions } from '../../core/sdk/index.js';
+import { B_01_01, SA_TIME_END as END, SaError, type LibraryOptions } from '../../core/sdk/index.js';
 import { CkptLibrary } from '../../plugins/ckpt/index.js';
 import { EvtLibrary } from '../../plugins/evt/index.js';
 import { LckLibrary, LockMode, LockStatus } from '../../plugins/lck/index.js';

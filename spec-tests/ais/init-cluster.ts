@@ -1,8 +1,7 @@
 import { ConfigText } from '../../core/config/config-text.js';
 import { ringParametersOf } from '../../core/daemon/node-options.js';
 import { initialConfig } from '../../core/management/cli/initial-config.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
-import type { SimulatedClusterOptions } from '../../core/sim/cluster.js';
+import { SimulatedCluster, type SimulatedClusterOptions } from '../../core/sim/cluster.js';
 import { simulatedAddress } from '../../core/sim/core-services.js';
 import { FILE, load } from '../config/host.js';
 import { withRequireQuorum } from './quorum-plugins.js';

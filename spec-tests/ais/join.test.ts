@@ -1,10 +1,16 @@
 // @simulation
 import { createHash } from 'node:crypto';
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND, finishSteps } from 'chorale/sdk';
-import type { Plugin, ReplicatedEngine, SnapshotRecord } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedProgram } from 'chorale/testing';
+import {
+  B_01_01,
+  SA_TIME_END,
+  SA_TIME_ONE_SECOND,
+  finishSteps,
+  type Plugin,
+  type ReplicatedEngine,
+  type SnapshotRecord,
+} from 'chorale/sdk';
+import { SimulatedCluster, type SimulatedProgram } from 'chorale/testing';
 import { encoded } from '../../core/replication/snapshot-blocks.js';
 import ckptPlugin, { CkptLibrary } from '../../plugins/ckpt/index.js';
 import evtPlugin, { EvtLibrary } from '../../plugins/evt/index.js';

@@ -1,5 +1,4 @@
-import { A_01_01, B_01_01 } from 'chorale/sdk';
-import type { LibraryBindings, SaTime, SaVersion } from 'chorale/sdk';
+import { A_01_01, B_01_01, type LibraryBindings, type SaTime, type SaVersion } from 'chorale/sdk';
 import { AmfLibrary } from '../../plugins/amf/index.js';
 import { CkptLibrary } from '../../plugins/ckpt/index.js';
 import { ClmLibrary } from '../../plugins/clm/index.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { SA_TIME_END } from 'chorale/sdk';
-import type { Capabilities, ConfigurationView, Plugin, PluginContext } from 'chorale/sdk';
+import { SA_TIME_END, type Capabilities, type ConfigurationView, type Plugin, type PluginContext } from 'chorale/sdk';
 import ckpt from '../../plugins/ckpt/index.js';
 import evt, { LimitId as EvtLimit } from '../../plugins/evt/index.js';
 import lck, { LimitId as LckLimit, LockMode, LockStatus, ResourceOpenFlags } from '../../plugins/lck/index.js';

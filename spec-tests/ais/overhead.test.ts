@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { PluginContext } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, type PluginContext } from 'chorale/sdk';
 import ckpt from '../../plugins/ckpt/index.js';
 import evt, { EvtLibrary } from '../../plugins/evt/index.js';
 import { runFills, withHeap } from './fill-run.js';

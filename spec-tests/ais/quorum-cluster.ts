@@ -1,14 +1,11 @@
-import { B_01_01, DispatchFlags, SA_TIME_END as END } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END as END, type SaError } from 'chorale/sdk';
 import { Random } from '../../core/sim/random.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import ckptPlugin, { CkptLibrary, CreationFlags } from '../../plugins/ckpt/index.js';
-import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST } from '../../plugins/evt/index.js';
-import type { EvtCallbacks } from '../../plugins/evt/index.js';
+import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST, type EvtCallbacks } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary, LockMode, LockStatus } from '../../plugins/lck/index.js';
 import msgPlugin, { MsgLibrary, OpenFlags, CreationFlags as QueueFlags } from '../../plugins/msg/index.js';
-import { RuleCluster } from '../authority/rule-cluster.js';
-import type { RuleClusterOptions } from '../authority/rule-cluster.js';
+import { RuleCluster, type RuleClusterOptions } from '../authority/rule-cluster.js';
 
 export const AisProperty = {
   ONE_HOLDER: 'AIS quorum: an exclusive lock has one holder',

@@ -10,15 +10,14 @@ import {
   definePlugin,
   jsonCodec,
   ordered,
+  type Plugin,
+  type PluginContext,
 } from 'chorale/sdk';
-import type { Plugin, PluginContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { START_WAIT_MS } from '../../core/replication/quorum/service-quorum.js';
-import ckptPlugin, { CkptLibrary } from '../../plugins/ckpt/index.js';
-import type { CkptCallbacks, CkptCheckpoint } from '../../plugins/ckpt/index.js';
+import ckptPlugin, { CkptLibrary, type CkptCallbacks, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
 import type { CkptEngine } from '../../plugins/ckpt/engine.js';
-import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST } from '../../plugins/evt/index.js';
-import type { EvtCallbacks } from '../../plugins/evt/index.js';
+import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST, type EvtCallbacks } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary, LockMode } from '../../plugins/lck/index.js';
 import type { LeaseTimes } from '../../plugins/lck/lease-times.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';

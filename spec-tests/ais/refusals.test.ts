@@ -1,8 +1,12 @@
-import { B_01_01, SA_TIME_END, SaError } from 'chorale/sdk';
-import type { LibraryBindings, ServiceConnection } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, SaError, type LibraryBindings, type ServiceConnection } from 'chorale/sdk';
 import { expect } from 'chai';
-import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
-import type { Ckpt, CkptCheckpoint } from '../../plugins/ckpt/index.js';
+import ckptPlugin, {
+  CkptLibrary,
+  CreationFlags,
+  OpenFlags,
+  type Ckpt,
+  type CkptCheckpoint,
+} from '../../plugins/ckpt/index.js';
 import clmPlugin, { ClmLibrary } from '../../plugins/clm/index.js';
 import evtPlugin, { ChannelOpenFlags, EvtLibrary } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary, LockMode, ResourceOpenFlags } from '../../plugins/lck/index.js';

@@ -2,17 +2,17 @@ import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND } from '../../core/sdk/index.j
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import { Random } from '../../core/sim/random.js';
-import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
-import type { CkptCheckpoint } from '../../plugins/ckpt/index.js';
-import evtPlugin, { ChannelOpenFlags, EvtLibrary, FilterType } from '../../plugins/evt/index.js';
-import type { EvtChannel } from '../../plugins/evt/index.js';
-import lckPlugin, { LckLibrary, LockFlags, LockMode, LockStatus } from '../../plugins/lck/index.js';
-import type { LckResource } from '../../plugins/lck/index.js';
-import msgPlugin, { CreationFlags as MsgFlags, MsgLibrary, OpenFlags as MsgOpen } from '../../plugins/msg/index.js';
-import type { Msg } from '../../plugins/msg/index.js';
+import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
+import evtPlugin, { ChannelOpenFlags, EvtLibrary, FilterType, type EvtChannel } from '../../plugins/evt/index.js';
+import lckPlugin, { LckLibrary, LockFlags, LockMode, LockStatus, type LckResource } from '../../plugins/lck/index.js';
+import msgPlugin, {
+  CreationFlags as MsgFlags,
+  MsgLibrary,
+  OpenFlags as MsgOpen,
+  type Msg,
+} from '../../plugins/msg/index.js';
 import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const SECOND = SA_TIME_ONE_SECOND;
 const AUTOMATIC = { dispatch: 'automatic' } as const;

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { NOT_APPLICABLE } from './not-applicable.js';
-import { TABLES, rowIds } from './row-ids.js';
-import type { TableName } from './row-ids.js';
+import { TABLES, rowIds, type TableName } from './row-ids.js';
 
 /**
  * The rows of one conformance table as tests. Make it inside a `describe`, write every row with `row`, end with `complete`: a

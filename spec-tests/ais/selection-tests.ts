@@ -1,10 +1,8 @@
 import { expect } from 'chai';
-import { B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
-import type { SelectionObject } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END, type SelectionObject } from 'chorale/sdk';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import type { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { onInitCluster } from './cluster.js';
-import type { AisCluster } from './cluster.js';
+import { onInitCluster, type AisCluster } from './cluster.js';
 import { CREATE, EX, LckCluster, PR, ms } from './lck/cluster.js';
 import { libraries } from './libraries.js';
 import { MsgCluster, text } from './msg/cluster.js';

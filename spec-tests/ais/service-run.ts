@@ -1,12 +1,9 @@
-import { definePlugin } from '../../core/sdk/index.js';
-import type { Plugin } from '../../core/sdk/index.js';
+import { definePlugin, type Plugin } from '../../core/sdk/index.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
-import { CpgClient } from '../../core/client/cpg/client.js';
-import type { CpgMembershipEvent } from '../../core/client/cpg/client.js';
+import { CpgClient, type CpgMembershipEvent } from '../../core/client/cpg/client.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const GROUP = 'group';
 const STEPS = 14;

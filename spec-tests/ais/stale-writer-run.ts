@@ -1,19 +1,15 @@
-import { B_01_01, DispatchFlags, SA_TIME_END as END } from 'chorale/sdk';
-import type { LibraryBindings } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END as END, type LibraryBindings } from 'chorale/sdk';
 import { Random } from '../../core/sim/random.js';
 import ckptPlugin from '../../plugins/ckpt/index.js';
-import evtPlugin from '../../plugins/evt/index.js';
-import type { EvtCallbacks } from '../../plugins/evt/index.js';
+import evtPlugin, { type EvtCallbacks } from '../../plugins/evt/index.js';
 import lckPlugin, { LockMode, LockStatus } from '../../plugins/lck/index.js';
 import msgPlugin, { CreationFlags, OpenFlags } from '../../plugins/msg/index.js';
 import { A1, RWC, text } from './ckpt/cluster.js';
 import { outcomeName } from './cluster.js';
-import { InitCluster, initSettings } from './init-cluster.js';
-import type { InitSettings } from './init-cluster.js';
+import { InitCluster, initSettings, type InitSettings } from './init-cluster.js';
 import { libraries } from './libraries.js';
 import { SatelliteProgram } from '../coordination/satellite-program.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const NO_WRITE = 'AIS handles: a former holder, or a node that was left out, writes nothing';
 const KEPT = 'AIS handles: the other handles stay valid';

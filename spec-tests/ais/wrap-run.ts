@@ -7,8 +7,7 @@ import evt, { EvtLibrary } from '../../plugins/evt/index.js';
 import lck, { LckLibrary, LockFlags, LockMode } from '../../plugins/lck/index.js';
 import msg, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
 import { range } from '../support/effort.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const LIVES = 'counters: a wrap spares what lives';
 const QUEUE = { creationFlags: CreationFlags.PERSISTENT, size: [99, 99, 99, 99], retentionTime: 0n };

@@ -1,6 +1,5 @@
 import type { Random } from '../../core/sim/random.js';
-import { AuthorityProperty } from './rule-cluster.js';
-import type { RuleCluster, RuleClusterOptions } from './rule-cluster.js';
+import { AuthorityProperty, type RuleCluster, type RuleClusterOptions } from './rule-cluster.js';
 
 /** Longer than a ring needs to form and to get a device's vote. */
 const QUORUM_MS = 4000;

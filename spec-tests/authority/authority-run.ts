@@ -1,10 +1,8 @@
 import { Random } from '../../core/sim/random.js';
 import type { QuorumDevice } from './quorum-device.js';
-import { AuthorityProperty, RuleCluster } from './rule-cluster.js';
-import type { RuleClusterOptions } from './rule-cluster.js';
+import { AuthorityProperty, RuleCluster, type RuleClusterOptions } from './rule-cluster.js';
 import { LivenessEpisodes } from './authority-liveness.js';
-import { QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const EPISODES = 3;
 const STEPS = 5;

@@ -10,8 +10,7 @@ import {
 import { elect } from '../../core/replication/durable/election.js';
 import * as proto from '../../core/replication/durable/messages.proto.js';
 import { equalVoters, votersOf } from '../../core/replication/durable/voters.js';
-import { ELECTION_VERSION } from '../../core/replication/durable/wire.js';
-import type { Report } from '../../core/replication/durable/wire.js';
+import { ELECTION_VERSION, type Report } from '../../core/replication/durable/wire.js';
 
 function report(node: number, fields: Partial<Report>): Report {
   return {

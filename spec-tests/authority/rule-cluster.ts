@@ -1,5 +1,4 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, Hold } from '../../core/coordination/client/index.js';
+import { connect, type Cluster, type Hold } from '../../core/coordination/client/index.js';
 import type { Capabilities } from '../../core/host/capabilities.js';
 import type { Durability } from '../../core/host/durability.js';
 import type { Plugin } from '../../core/host/plugin.js';
@@ -13,8 +12,7 @@ import amfPlugin, { HaState } from '../../plugins/amf/index.js';
 import cmanPlugin from '../../plugins/cman/index.js';
 import { AmfMachine } from '../ais/amf/machine.js';
 import { CmanMachine } from '../cman/cluster.js';
-import { votequorumPlugins } from '../durable/journal-cluster.js';
-import type { QuorumKeys } from '../durable/journal-cluster.js';
+import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from './quorum-device.js';
 import { QuorumDisk } from './quorum-disk.js';

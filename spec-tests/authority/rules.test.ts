@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import amfPlugin from '../../plugins/amf/index.js';
 import { ManagerCluster, service } from '../rgmanager/cluster.js';
 import type { QuorumDevice } from './quorum-device.js';
-import { RuleCluster } from './rule-cluster.js';
-import type { RuleClusterOptions } from './rule-cluster.js';
+import { RuleCluster, type RuleClusterOptions } from './rule-cluster.js';
 
 const TIE_BREAKER = { auto_tie_breaker: 1 };
 const LAST_MAN = { last_man_standing: 1, last_man_standing_window: 1000 };

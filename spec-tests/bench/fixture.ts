@@ -1,7 +1,5 @@
-import { nameOf, planOf } from '../../bench/compare/plan.js';
-import type { Job, Peer, Section, Work } from '../../bench/compare/plan.js';
-import type { Report, Settings } from '../../bench/compare/report.js';
-import { reportOf } from '../../bench/compare/report.js';
+import { nameOf, planOf, type Job, type Peer, type Section, type Work } from '../../bench/compare/plan.js';
+import { reportOf, type Report, type Settings } from '../../bench/compare/report.js';
 import type { Values } from '../../bench/compare/figures.js';
 import type { Measurement } from '../../bench/compare/results.js';
 

@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { nameOf } from '../../bench/compare/plan.js';
-import { rowsOf } from '../../bench/compare/results.js';
-import type { Measurement, Row } from '../../bench/compare/results.js';
+import { rowsOf, type Measurement, type Row } from '../../bench/compare/results.js';
 import { markdownOf, textOf } from '../../bench/compare/table.js';
 import { Member, MemberGroup } from '../../bench/cpg/member-group.js';
 import { stackOf } from '../../bench/jgroups/stack.js';

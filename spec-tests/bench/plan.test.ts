@@ -10,8 +10,8 @@ import {
   sizeText,
   stepsOf,
   DEFAULTS,
+  type Section,
 } from '../../bench/compare/plan.js';
-import type { Section } from '../../bench/compare/plan.js';
 import { durationText, Progress } from '../../bench/compare/progress.js';
 import { jobOf, jobsOf } from './fixture.js';
 

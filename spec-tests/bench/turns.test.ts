@@ -15,8 +15,7 @@ import { RequestId as Evs } from '../../core/protocol/evs.js';
 import { Requests } from '../../core/protocol/sessions.js';
 import { RingsRequest } from '../../core/rings/protocol/rings.js';
 import { SatelliteRequest } from '../../core/satellites/protocol/satellites.js';
-import { cfgPlugin } from '../../core/services/cfg/index.js';
-import type { CfgActions, CfgNetwork } from '../../core/services/cfg/index.js';
+import { cfgPlugin, type CfgActions, type CfgNetwork } from '../../core/services/cfg/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 
 const PLUGINS = new URL('../../plugins/', import.meta.url);

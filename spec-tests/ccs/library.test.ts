@@ -1,10 +1,8 @@
 // @slow
-import { spawn } from 'node:child_process';
-import type { ChildProcess, ExecFileSyncOptions } from 'node:child_process';
+import { spawn, type ChildProcess, type ExecFileSyncOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { valuesOf } from '../../plugins/cman/ccs/query.js';
-import type { Language, Mode } from '../../plugins/cman/ccs/query.js';
+import { valuesOf, type Language, type Mode } from '../../plugins/cman/ccs/query.js';
 import { cluster, element } from './cluster.js';
 
 const NODE = '/cluster/clusternodes/clusternode';

@@ -1,8 +1,7 @@
 // @slow
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { TestCluster } from './processes.js';
 
 const QUORUM = ['provider: corosync_votequorum'];

@@ -7,8 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { checkConfiguration } from '../../core/roles/check.js';
-import type { CheckResult } from '../../core/roles/check.js';
+import { checkConfiguration, type CheckResult } from '../../core/roles/check.js';
 import { endOf } from '../support/end-process.js';
 import { TestCluster } from './processes.js';
 

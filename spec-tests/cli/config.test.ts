@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { CommandError } from '../../core/command/context.js';
-import { testProgram } from './program.js';
-import type { TestProgram } from './program.js';
+import { testProgram, type TestProgram } from './program.js';
 
 const NODES = ['127.0.0.1', '127.0.0.2', '127.0.0.3'].map(
   (address, index) => `node {\nring0_addr: ${address}\nnodeid: ${index + 1}\nname: n${index + 1}\n}\n`,

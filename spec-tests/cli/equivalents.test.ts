@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { commandTree } from '../../core/cli/completion/tree.js';
-import type { CommandNode } from '../../core/cli/completion/tree.js';
+import { commandTree, type CommandNode } from '../../core/cli/completion/tree.js';
 import { testProgram } from './program.js';
 
 /** Every option of Corosync's tools but those for help and version: their manual pages, Corosync 3.1.7. */

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { OrderCheck } from '../../core/cli/demo/order-check.js';
-import type { Delivery } from '../../core/cli/demo/order-check.js';
+import { OrderCheck, type Delivery } from '../../core/cli/demo/order-check.js';
 import { RUN_SEED } from '../support/effort.js';
 
 const message = (sender: number, number: number, text = `${sender}:${number}`): Delivery => ({

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ControlGroup } from '../../core/daemon/process/control-group.js';
-import { raisePriority } from '../../core/daemon/process/priority.js';
-import type { PriorityCalls } from '../../core/daemon/process/priority.js';
+import { raisePriority, type PriorityCalls } from '../../core/daemon/process/priority.js';
 import type { SystemConfig } from '../../core/config/model.js';
 import type { Logger } from '../../core/base/logger.js';
 

@@ -8,8 +8,7 @@ import qdiskFamily from '../../plugins/cman/qdisk/cli/index.js';
 import { SectorDevice } from '../../core/platform/sector-device.js';
 import { openDisk } from '../../plugins/cman/qdisk/device.js';
 import { DiskState, idleBlock, writeNodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import { testProgram } from './program.js';
-import type { TestProgram } from './program.js';
+import { testProgram, type TestProgram } from './program.js';
 
 const DISK_BYTES = 73_728;
 

@@ -9,8 +9,7 @@ import { CommandError } from '../../core/command/context.js';
 import { openCpg } from '../../core/client/cpg/index.js';
 import { eventually } from '../support/wait.js';
 import { Lines } from './lines.js';
-import { CHORALE, TestCluster, start } from './processes.js';
-import type { TestDaemon } from './processes.js';
+import { CHORALE, TestCluster, start, type TestDaemon } from './processes.js';
 import { testProgram } from './program.js';
 
 interface Ended {

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { ratesBetween } from '../../core/cli/commands/top/rates.js';
-import { topLine, topView } from '../../core/cli/commands/top/top-view.js';
-import type { TopModel } from '../../core/cli/commands/top/top-view.js';
+import { topLine, topView, type TopModel } from '../../core/cli/commands/top/top-view.js';
 import { ansiStyle, plainStyle } from '../../core/command/style.js';
 import type { Overview } from '../../core/protocol/overview.js';
 import { client, overview, without } from './overviews.js';

@@ -4,8 +4,7 @@ import { ansiStyle, plainStyle } from '../../core/command/style.js';
 import { EventLog } from '../../core/cli/demo/event-log.js';
 import { readLogLine, isClusterEvent } from '../../core/cli/demo/log-line.js';
 import { Screen, clip } from '../../core/command/screen.js';
-import { view } from '../../core/cli/demo/view.js';
-import type { DemoModel, NodeView } from '../../core/cli/demo/view.js';
+import { view, type DemoModel, type NodeView } from '../../core/cli/demo/view.js';
 
 const DIGEST = '3fa9c1d20011aabb';
 

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import evt, { ChannelOpenFlags, EvtLibrary } from 'chorale/evt';
 import { B_01_01, CsError, SA_TIME_END } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { LibqbWire } from '../../core/client/libqb/wire.js';
-import type { Offered } from '../../core/client/libqb/wire.js';
+import { LibqbWire, type Offered } from '../../core/client/libqb/wire.js';
 import { ClientConnection } from '../../core/protocol/client-connection.js';
 
 /** Accepts messages only while it is open. */

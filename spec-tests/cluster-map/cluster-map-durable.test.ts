@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { ClusterMapEngine } from '../../core/cluster-map/engine/engine.js';
-import { connect } from '../../core/coordination/client/index.js';
-import type { DurableMap } from '../../core/coordination/client/index.js';
+import { connect, type DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
 import { Bench, NODES, WRITTEN_MS } from './cluster-map-bench.js';

@@ -1,13 +1,11 @@
 import { setMaxListeners } from 'node:events';
-import { CsErrorCode } from '../../core/base/errors.js';
-import type { CsError } from '../../core/base/errors.js';
+import { CsErrorCode, type CsError } from '../../core/base/errors.js';
 import { abortable } from '../../core/client/service-client.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
 import { clusterMapPlugins, cmapOf } from './cluster-map-plugins.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 6;
 const WRITERS = 4;

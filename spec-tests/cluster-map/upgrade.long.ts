@@ -1,11 +1,8 @@
 import { expect } from 'chai';
-import { connect } from '../../core/coordination/client/index.js';
-import type { DurableMap } from '../../core/coordination/client/index.js';
-import { openCmap } from '../../core/client/cmap/index.js';
-import type { CmapClient } from '../../core/client/cmap/index.js';
+import { connect, type DurableMap } from '../../core/coordination/client/index.js';
+import { openCmap, type CmapClient } from '../../core/client/cmap/index.js';
 import type { CsError } from '../../core/base/errors.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';

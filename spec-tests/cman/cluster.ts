@@ -1,12 +1,20 @@
-import { definePlugin } from 'chorale/sdk';
-import type { ConfigurationView, NodeControl, Plugin, ReloadOrder, ServiceEngine } from 'chorale/sdk';
-import { SimulatedCluster, SimulatedSockets } from 'chorale/testing';
-import type { SimulatedClusterOptions, SimulatedConnection } from 'chorale/testing';
-import { quorumPlugin } from '../../core/services/quorum/index.js';
-import type { QuorumEngine } from '../../core/services/quorum/index.js';
+import {
+  definePlugin,
+  type ConfigurationView,
+  type NodeControl,
+  type Plugin,
+  type ReloadOrder,
+  type ServiceEngine,
+} from 'chorale/sdk';
+import {
+  SimulatedCluster,
+  SimulatedSockets,
+  type SimulatedClusterOptions,
+  type SimulatedConnection,
+} from 'chorale/testing';
+import { quorumPlugin, type QuorumEngine } from '../../core/services/quorum/index.js';
 import cman, { CmanClient, CmanError } from '../../plugins/cman/index.js';
-import { packet, PacketReader } from '../../plugins/cman/libcman/packet.js';
-import type { Packet } from '../../plugins/cman/libcman/packet.js';
+import { packet, PacketReader, type Packet } from '../../plugins/cman/libcman/packet.js';
 
 type Keys = Record<string, string | number>;
 type Plugins = readonly Plugin[] | ((nodeId: number) => readonly Plugin[]);

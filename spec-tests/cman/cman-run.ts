@@ -1,8 +1,7 @@
 import { Random } from '../../core/sim/random.js';
 import { NodeState } from '../../plugins/cman/index.js';
 import { CmanCluster } from './cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 8;
 /** After this time every unreachable node has been declared failed. */

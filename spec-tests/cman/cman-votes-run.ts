@@ -1,7 +1,6 @@
 import { Random } from '../../core/sim/random.js';
 import { CmanCluster } from './cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 6;
 const SETTLES_MS = 10_000;

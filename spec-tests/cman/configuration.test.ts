@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { childrenOf, definePlugin } from 'chorale/sdk';
-import type { ClusterConf, PluginContext, ServiceEngine } from 'chorale/sdk';
+import { childrenOf, definePlugin, type ClusterConf, type PluginContext, type ServiceEngine } from 'chorale/sdk';
 import { CmanCluster } from './cluster.js';
 import { NodeState } from '../../plugins/cman/index.js';
 import { Fields } from '../../plugins/cman/libcman/fields.js';

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { PacketReader } from '../../plugins/cman/libcman/packet.js';
 import { Command } from '../../plugins/cman/libcman/protocol.js';
 import { Fields } from '../../plugins/cman/libcman/fields.js';
-import { CmanCluster } from './cluster.js';
-import type { OldProgram } from './cluster.js';
+import { CmanCluster, type OldProgram } from './cluster.js';
 
 const bytes = (hex: string): Uint8Array =>
   Uint8Array.from(hex.replaceAll(' ', '').match(/../g)!, (two) => parseInt(two, 16));

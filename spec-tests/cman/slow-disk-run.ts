@@ -1,7 +1,6 @@
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 import { CmanCluster } from './cluster.js';
 
 /** These suit `interval="3" tko="10"`: the disk initializes, is seen for `tko_up` cycles, and waits for its election. */

@@ -1,11 +1,9 @@
 import { expect } from 'chai';
-import { PLACEHOLDER, defineConditions, withWarnings } from '../../core/base/conditions.js';
-import type { Condition } from '../../core/base/conditions.js';
+import { PLACEHOLDER, defineConditions, withWarnings, type Condition } from '../../core/base/conditions.js';
 import { statusData } from '../../core/cli/commands/status/status-text.js';
 import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
-import { ConditionEvents } from '../../core/notify/condition-events.js';
-import type { Threshold } from '../../core/notify/condition-events.js';
+import { ConditionEvents, type Threshold } from '../../core/notify/condition-events.js';
 import { PluginView } from '../../core/protocol/control.proto.js';
 import { MEMBERSHIP } from '../../core/protocol/node-conditions.js';
 import { conditionsOf } from '../../core/protocol/node-warnings.js';

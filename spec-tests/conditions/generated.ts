@@ -1,5 +1,4 @@
-import { PLACEHOLDER, SEVERITIES, bySeverity } from '../../core/base/conditions.js';
-import type { ConditionSeverity } from '../../core/base/conditions.js';
+import { PLACEHOLDER, SEVERITIES, bySeverity, type ConditionSeverity } from '../../core/base/conditions.js';
 import { SECTIONS, rowsIn } from './tables.js';
 
 const ORIGIN = 'Generated from the tables of conditions by "npx tsx spec-tests/conditions/write.ts".';

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { openCmap } from '../../core/client/cmap/index.js';
-import { openConfdb } from '../../core/client/confdb/index.js';
-import type { ConfdbObject } from '../../core/client/confdb/index.js';
+import { openConfdb, type ConfdbObject } from '../../core/client/confdb/index.js';
 import { cfgPlugin } from '../../core/services/cfg/index.js';
 import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
@@ -9,8 +8,7 @@ import { Random } from '../../core/sim/random.js';
 import { outcome, programOf } from '../access/granted.js';
 import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ATOMIC = 'confdb: each increment gets a number of its own';
 const AGREES = 'confdb: the tree has the keys and values of cmap';

@@ -3,15 +3,19 @@ import type { ClusterElement } from '../../core/base/cluster-document.js';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { MessageView } from '../../core/base/message-view.js';
 import { openCmap } from '../../core/client/cmap/index.js';
-import { openConfdb } from '../../core/client/confdb/index.js';
-import type { ConfdbEvent, EventStream } from '../../core/client/confdb/index.js';
+import { openConfdb, type ConfdbEvent, type EventStream } from '../../core/client/confdb/index.js';
 import { stringValue } from '../../core/protocol/cmap.js';
-import { Cursor, HandleRequest, PAGE_NAMES, ROOT_HANDLE, readFields, writeFields } from '../../core/protocol/confdb.js';
-import type { Fields } from '../../core/protocol/confdb.js';
-import { cfgPlugin } from '../../core/services/cfg/index.js';
-import type { CfgActions } from '../../core/services/cfg/index.js';
-import { ValueType } from '../../core/services/cmap/index.js';
-import type { CmapEngine } from '../../core/services/cmap/index.js';
+import {
+  Cursor,
+  HandleRequest,
+  PAGE_NAMES,
+  ROOT_HANDLE,
+  readFields,
+  writeFields,
+  type Fields,
+} from '../../core/protocol/confdb.js';
+import { cfgPlugin, type CfgActions } from '../../core/services/cfg/index.js';
+import { ValueType, type CmapEngine } from '../../core/services/cmap/index.js';
 import { confdbPlugin } from '../../core/services/confdb/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { outcome, programOf, rule } from '../access/granted.js';

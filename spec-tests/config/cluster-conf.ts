@@ -5,8 +5,7 @@ import { collect } from '../../core/config/collect.js';
 import type { Section } from '../../core/config/directive-tree.js';
 import { ConfigError, Report } from '../../core/config/errors.js';
 import type { LoadedConfig } from '../../core/config/load.js';
-import { fakeHost } from './host.js';
-import type { FakeHost } from './host.js';
+import { fakeHost, type FakeHost } from './host.js';
 
 export const CLUSTER_CONF = '/etc/cluster/cluster.conf';
 

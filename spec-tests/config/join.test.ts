@@ -6,8 +6,7 @@ import type { ClusterConfig } from '../../core/config/model.js';
 import { reloadConfig } from '../../core/config/reload.js';
 import { JoinSource } from '../../core/config/sources/join.js';
 import { sectionsOf } from '../../core/config/sources/sections.js';
-import { fakeHost } from './host.js';
-import type { FakeHost } from './host.js';
+import { fakeHost, type FakeHost } from './host.js';
 
 /** What a node of the cluster `alpha` starts with. */
 async function join(host: FakeHost): Promise<{ config: ClusterConfig; warnings: readonly string[] }> {

@@ -3,8 +3,7 @@ import { heartbeatOf } from '../../core/config/links.js';
 import type { CmapEntry } from '../../core/config/model.js';
 import { reloadConfig } from '../../core/config/reload.js';
 import { isTunable, retune } from '../../core/config/retune.js';
-import { failure, load } from './host.js';
-import type { FakeHost } from './host.js';
+import { failure, load, type FakeHost } from './host.js';
 
 const HOST: FakeHost = {
   hostname: 'a',

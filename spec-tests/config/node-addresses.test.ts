@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { runningHost } from '../../core/config/running-host.js';
-import { conf, failure, fakeHost, load, nodelist } from './host.js';
-import type { FakeHost } from './host.js';
+import { conf, failure, fakeHost, load, nodelist, type FakeHost } from './host.js';
 
 const totem = (lines = ''): string => `totem {\nversion: 2\ntransport: udpu\n${lines}\n}\n`;
 const HOST: FakeHost = { hostname: 'db1', local: ['127.0.0.1/255.0.0.0', '10.0.0.1/255.255.255.0', '::1', 'fd00::1'] };

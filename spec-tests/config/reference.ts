@@ -1,7 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { DIRECTIVES } from '../../core/config/directives/index.js';
+import { DIRECTIVES, type Directive } from '../../core/config/directives/index.js';
 import { defaultOf } from '../../core/config/directives/fields.js';
-import type { Directive } from '../../core/config/directives/index.js';
 
 const FILE = new URL('../../docs/reference/configuration.md', import.meta.url);
 const START = '<!-- Written from the table of directives by spec-tests/config/write-reference.ts; do not edit. -->\n';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { ConfigError } from '../../core/config/errors.js';
-import { reloadConfig } from '../../core/config/reload.js';
+import { reloadConfig, type ReloadResult } from '../../core/config/reload.js';
 import { load } from './host.js';
-import type { ReloadResult } from '../../core/config/reload.js';
 
 interface Parts {
   totem?: string;

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { canonicalAddress, ipv4Number, isMulticast, multicastAddressFor } from '../../core/config/addresses.js';
-import { conf, failure, load, nodelist } from './host.js';
-import type { FakeHost } from './host.js';
+import { conf, failure, load, nodelist, type FakeHost } from './host.js';
 
 const totem = (lines = ''): string => `totem {\nversion: 2\ntransport: udpu\n${lines}\n}\n`;
 const udp = (lines = ''): string => `totem {\nversion: 2\ntransport: udp\n${lines}\n}\n`;

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { Source, isWarning } from '../../core/config/validation/faults.js';
-import type { Fault } from '../../core/config/validation/faults.js';
+import { Source, isWarning, type Fault } from '../../core/config/validation/faults.js';
 import { quorumFaults, votingIn, withoutRepeatedOverlap } from '../../core/config/validation/quorum-faults.js';
 import { decodeFaults } from '../../core/config/validation/validator-process.js';
 import { judgeEdit, judgePush } from '../../core/management/daemon/verdict.js';

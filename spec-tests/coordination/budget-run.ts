@@ -1,7 +1,5 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Capabilities } from 'chorale/sdk';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Capabilities } from 'chorale/sdk';
 import type { SessionClient } from '../../core/client/session/session-client.js';
 import { usedBytes } from '../../core/coordination/budget/budget.js';
 import type { Budgeted } from '../../core/coordination/budget/monitoring.js';
@@ -11,10 +9,8 @@ import { Action } from '../../core/coordination/protocol/map.proto.js';
 import { encodeValue } from '../../core/coordination/protocol/values.js';
 import type { ClusterError } from '../../core/protocol/cluster-error.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
-import type { Caller } from '../http/keyed-calls.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { clientOf, idempotencyOf, type Caller } from '../http/keyed-calls.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const BOUNDED = 'budget: a state grows to the lowest setting, and no further';
 const AGREED = 'budget: all members count the same, and warn from 80 %';

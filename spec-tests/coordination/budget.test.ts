@@ -2,15 +2,20 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { connect } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { PluginContext } from 'chorale/sdk';
+import { defineService, type PluginContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { BUDGET_BYTES } from '../../core/base/budget-settings.js';
 import { AgreedBudget } from '../../core/coordination/budget/agreed-budget.js';
 import { mayDifferFromFixed } from '../../core/coordination/budget/downgrade.js';
 import { BudgetAnnouncement } from '../../core/coordination/budget/announcement.proto.js';
-import { FIXED_LIMITS, refusalOf, sessionKeyBytes, timerBytes } from '../../core/coordination/budget/budget.js';
-import type { Budget, Usage } from '../../core/coordination/budget/budget.js';
+import {
+  FIXED_LIMITS,
+  refusalOf,
+  sessionKeyBytes,
+  timerBytes,
+  type Budget,
+  type Usage,
+} from '../../core/coordination/budget/budget.js';
 import { storedSize } from '../../core/coordination/engine/map/entry.js';
 import { invocationOf } from '../../core/coordination/protocol/defined.js';
 import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';

@@ -4,8 +4,7 @@ import type { DurableEngine } from '../../core/replication/durable/durable-engin
 import { DURABLE } from '../../core/replication/durable/mode.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const EARLY = 'service time: no deadline is early';
 const EXTENDED = 'service time: no restart extends a deadline';

@@ -1,14 +1,12 @@
 import { connect } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import { defineService, type Plugin } from 'chorale/sdk';
 import type { Budgeted } from '../../core/coordination/budget/monitoring.js';
 import { invocationOf } from '../../core/coordination/protocol/defined.js';
 import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import type { ClusterError } from '../../core/protocol/cluster-error.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const BOUNDED = 'heap: the timers of all services grow to a third of the smallest heap, and no further';
 const USABLE = 'heap: full services warn and can be emptied, and a small one works beside them';

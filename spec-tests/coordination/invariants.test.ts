@@ -4,8 +4,7 @@ import { Entry } from '../../core/coordination/engine/map/entry.js';
 import { MapPart } from '../../core/coordination/engine/map/part.js';
 import { JobState } from '../../core/coordination/engine/queues/job-table.js';
 import { QueuePart } from '../../core/coordination/engine/queues/queue-part.js';
-import { failure, runScenario } from './scenario.js';
-import type { Scenario } from './scenario.js';
+import { failure, runScenario, type Scenario } from './scenario.js';
 
 /** Each damages the state of node 3, and reaches the assertion in another kind of handler. */
 const DAMAGE: Record<string, (run: Scenario) => Promise<void>> = {

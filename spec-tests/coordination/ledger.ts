@@ -1,5 +1,4 @@
-import { SessionClient } from '../../core/client/session/session-client.js';
-import type { SessionOptions } from '../../core/client/session/session-client.js';
+import { SessionClient, type SessionOptions } from '../../core/client/session/session-client.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import { ClusterError, Nothing, Raw, change, query, read } from '../../core/protocol/sessions.js';
 import { Count } from '../../core/protocol/sessions.proto.js';

@@ -6,8 +6,16 @@ import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { Lines } from '../cli/lines.js';
-import { CHORALE, TestCluster, processesWith, run, start } from '../cli/processes.js';
-import type { Finished, Running, TestDaemon } from '../cli/processes.js';
+import {
+  CHORALE,
+  TestCluster,
+  processesWith,
+  run,
+  start,
+  type Finished,
+  type Running,
+  type TestDaemon,
+} from '../cli/processes.js';
 
 describe('chorale lock and chorale queue', () => {
   let cluster: TestCluster;

@@ -1,12 +1,16 @@
 import { setMaxListeners } from 'node:events';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, Hold, Job, SessionBindings } from '../../core/coordination/client/index.js';
+import {
+  connect,
+  type Cluster,
+  type Hold,
+  type Job,
+  type SessionBindings,
+} from '../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import { Random } from '../../core/sim/random.js';
 import { SatelliteProgram } from './satellite-program.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONE_HOLDER = 'locks: one live holder';
 const TOKENS = 'locks: tokens only grow';

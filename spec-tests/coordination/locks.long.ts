@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, Hold, Lock } from '../../core/coordination/client/index.js';
+import { connect, type Cluster, type Hold, type Lock } from '../../core/coordination/client/index.js';
 import { aborted } from '../coordination/scenario.js';
-import { needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { needsLab, type Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
 import { SLICE } from '../support/effort.js';
 import { eventually } from '../support/wait.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Hold, Leader } from '../../core/coordination/client/index.js';
+import { connect, type Hold, type Leader } from '../../core/coordination/client/index.js';
 import type { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { LockTable } from '../../core/coordination/engine/locks/lock-table.js';
 import { LockPart } from '../../core/coordination/engine/locks/lock-part.js';
@@ -8,8 +7,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { runLocks, runStreamLocks } from './lock-run.js';
 import { seeds } from '../support/effort.js';
 import { SatelliteProgram } from './satellite-program.js';
-import { aborted, failure, scenario } from './scenario.js';
-import type { Scenario } from './scenario.js';
+import { aborted, failure, scenario, type Scenario } from './scenario.js';
 
 const TIMEOUTS = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 0, detectsExits: true };
 const LEASES = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 400 };

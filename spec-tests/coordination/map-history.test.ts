@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { checkMapHistory } from './map-history.js';
-import type { MapCall, MapWrite, Observed } from './map-history.js';
+import { checkMapHistory, type MapCall, type MapWrite, type Observed } from './map-history.js';
 
 const A1 = { key: 'a', value: 'one', revision: 1 };
 const A2 = { key: 'a', value: 'two', revision: 2 };

@@ -1,13 +1,10 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster } from '../../core/coordination/client/index.js';
+import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../core/sim/sim-disk.js';
-import { checkMapHistory } from './map-history.js';
-import type { Observed } from './map-history.js';
+import { checkMapHistory, type Observed } from './map-history.js';
 import { MapWorkload, PREFIX } from './map-workload.js';
-import { ClusterRun, QUICK_RING, unequalDistances } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, unequalDistances, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 6;
 const CALLS = 5;

@@ -7,8 +7,7 @@ import counter from '../defined/counter.js';
 import { defineService } from 'chorale/sdk';
 import { LONG } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
-import { NODE_KINDS } from './node-kinds.js';
-import type { Deployment } from './node-kinds.js';
+import { NODE_KINDS, type Deployment } from './node-kinds.js';
 
 const KIB = 1024;
 const MIB = KIB * KIB;

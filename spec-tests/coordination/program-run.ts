@@ -5,8 +5,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { BusyProgram } from './busy-program.js';
 import { SatelliteProgram } from './satellite-program.js';
 import { aborted } from './scenario.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const BUSY_KEEPS = 'busy holder: it keeps its lock';
 const BUSY_LOSES = 'busy holder: it learns of a loss within two turns';

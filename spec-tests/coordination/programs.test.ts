@@ -1,8 +1,7 @@
 // @simulation
 // @minutes 4
 import { expect } from 'chai';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, Job } from '../../core/coordination/client/index.js';
+import { connect, type Cluster, type Job } from '../../core/coordination/client/index.js';
 import { JobRecord } from '../../core/coordination/protocol/queues.proto.js';
 import { Expiries } from '../../core/replication/expiries.js';
 import { JobTable } from '../../core/coordination/engine/queues/job-table.js';

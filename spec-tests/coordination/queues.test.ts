@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Job, Queue } from '../../core/coordination/client/index.js';
+import { connect, type Job, type Queue } from '../../core/coordination/client/index.js';
 import { MAX_JOBS, MAX_JOBS_PER_CHANGE, MAX_QUEUED_BYTES } from '../../core/coordination/protocol/queues.js';
 import { encodeValue } from '../../core/coordination/protocol/values.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';

@@ -2,8 +2,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
-import { CHORALE, CHORALED, TestDaemon, run, start } from '../cli/processes.js';
-import type { TestCluster } from '../cli/processes.js';
+import { CHORALE, CHORALED, TestDaemon, run, start, type TestCluster } from '../cli/processes.js';
 
 export const SATELLITE = 1001;
 

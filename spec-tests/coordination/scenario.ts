@@ -1,5 +1,4 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, ClusterError, SessionOptions } from '../../core/coordination/client/index.js';
+import { connect, type Cluster, type ClusterError, type SessionOptions } from '../../core/coordination/client/index.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';

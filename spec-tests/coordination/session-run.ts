@@ -3,8 +3,7 @@ import type { ClusterError } from '../../core/protocol/cluster-error.js';
 import { FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { Random } from '../../core/sim/random.js';
 import { Ledger, LedgerCluster, textOf } from './ledger.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 5;
 /** A fault begins at most this long after the first change of a step, so that changes are in flight. */

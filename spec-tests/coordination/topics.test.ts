@@ -1,5 +1,4 @@
-import { connect } from 'chorale';
-import type { Cluster, ClusterError, Message, Subscription } from 'chorale';
+import { connect, type Cluster, type ClusterError, type Message, type Subscription } from 'chorale';
 import { SimulatedCluster } from 'chorale/testing';
 import { expect } from 'chai';
 import { WINDOW_CALLS } from '../../core/protocol/sessions.js';

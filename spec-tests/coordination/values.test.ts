@@ -1,6 +1,5 @@
 import { runInNewContext } from 'node:vm';
-import { connect } from 'chorale';
-import type { ClusterError } from 'chorale';
+import { connect, type ClusterError } from 'chorale';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { decodeValue, encodeValue } from '../../core/coordination/protocol/values.js';

@@ -5,8 +5,11 @@ import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../core/daemon/process-helper/helper.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
-import { ProgramSupervisor } from '../../core/supervision/program-supervisor.js';
-import type { ActionDone, SupervisedProgram } from '../../core/supervision/program-supervisor.js';
+import {
+  ProgramSupervisor,
+  type ActionDone,
+  type SupervisedProgram,
+} from '../../core/supervision/program-supervisor.js';
 import { EngineUser } from './engine-user.js';
 
 const TIMEOUT_MS = 60_000;

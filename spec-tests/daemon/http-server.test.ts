@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { Agent, request } from 'node:http';
-import type { IncomingHttpHeaders, IncomingMessage, RequestOptions } from 'node:http';
+import { Agent, request, type IncomingHttpHeaders, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -13,9 +12,8 @@ import type { AnswerMessage, QueryMessage } from '../../core/monitoring/http/que
 import { DaemonPort } from '../../core/monitoring/http/thread/daemon-port.js';
 import type { HttpServer, HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
 import type { Lines } from '../cli/lines.js';
-import type { FakeDaemon } from './http-server.js';
 import { spawnSync } from '../support/commands.js';
-import { prepare, serve } from './http-server.js';
+import { prepare, serve, type FakeDaemon } from './http-server.js';
 
 const TOKEN = 'correct-horse-battery-staple';
 

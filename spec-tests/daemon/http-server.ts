@@ -1,8 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { HttpConfig } from '../../core/config/model.js';
 import type { Daemon } from '../../core/monitoring/http/thread/daemon-port.js';
-import { HttpServer } from '../../core/monitoring/http/thread/http-server.js';
-import type { HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
+import { HttpServer, type HttpTimes } from '../../core/monitoring/http/thread/http-server.js';
 import type { ThreadLogLine } from '../../core/monitoring/http/http-service.js';
 import type { ClusterSnapshot, PluginRoutes, QueryName } from '../../core/monitoring/http/queries.js';
 import { freePort } from '../../core/platform/free-port.js';

@@ -1,9 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
-import { silentLogger } from '../../core/base/logger.js';
-import type { Logger } from '../../core/base/logger.js';
-import { HttpService } from '../../core/monitoring/http/http-service.js';
-import type { HttpAnswers } from '../../core/monitoring/http/http-service.js';
+import { silentLogger, type Logger } from '../../core/base/logger.js';
+import { HttpService, type HttpAnswers } from '../../core/monitoring/http/http-service.js';
 import { freePort } from '../../core/platform/free-port.js';
 import { Lines } from '../cli/lines.js';
 

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { DOUBT_MS, patienceFor } from '../../core/daemon/process/missing-network.js';
 import { writeOwner } from '../../core/state/owner.js';
-import { failure, fakeHost, load } from '../config/host.js';
-import type { FakeHost } from '../config/host.js';
+import { failure, fakeHost, load, type FakeHost } from '../config/host.js';
 
 describe('a host that lacks its address at the start', () => {
   let directory: string;

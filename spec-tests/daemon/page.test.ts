@@ -8,8 +8,7 @@ import type { Browser, Page } from 'playwright-core';
 import type { HttpConfig } from '../../core/config/model.js';
 import { chromiumPath, startBrowser } from '../support/browser.js';
 import { LISTS, amfTree, clusterPicture } from './cluster-snapshots.js';
-import { serve } from './http-server.js';
-import type { Served } from './http-server.js';
+import { serve, type Served } from './http-server.js';
 
 const TOKEN = 'correct-horse-battery-staple';
 const EVIL = '<img src=x onerror="window.harmed=1"><script>window.harmed=1</script>';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { ClusterConfig } from '../../core/config/model.js';
 import type { DaemonActions } from '../../core/daemon/parts/dependencies.js';
-import { Composition, definePart } from '../../core/daemon/parts/part.js';
-import type { Part } from '../../core/daemon/parts/part.js';
+import { Composition, definePart, type Part } from '../../core/daemon/parts/part.js';
 import { NO_RECORDER, recorderPart } from '../../core/daemon/parts/recorder.js';
 import { reloadParts } from '../../core/daemon/parts/reload.js';
 import { actionsPart } from '../../core/daemon/parts/services.js';

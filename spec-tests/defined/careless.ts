@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
-import { defineService } from 'chorale/sdk';
-import type { ServiceContext } from 'chorale/sdk';
+import { defineService, type ServiceContext } from 'chorale/sdk';
 
 function busy(ms: number): void {
   const began = performance.now();

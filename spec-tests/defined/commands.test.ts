@@ -3,8 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
-import { CHORALE, TestCluster, run } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { CHORALE, TestCluster, run, type TestDaemon } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { eventually } from '../support/wait.js';
 

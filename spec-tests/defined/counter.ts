@@ -1,5 +1,4 @@
-import { defineService } from 'chorale/sdk';
-import type { ServiceReadContext } from 'chorale/sdk';
+import { defineService, type ServiceReadContext } from 'chorale/sdk';
 
 /** A counter in two versions, neither of which can read the other's state. */
 export function counter(version: 1 | 2) {

@@ -1,5 +1,4 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import type { Capabilities, Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { DefinedEngine } from '../../core/coordination/defined/engine.js';
@@ -7,8 +6,7 @@ import { DEFINITION, FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { Random } from '../../core/sim/random.js';
 import type { HandlerFaults } from '../../core/sim/service-threads.js';
 import { counter } from './counter.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const COUNTER = counter(1);
 

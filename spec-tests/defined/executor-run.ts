@@ -1,16 +1,12 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Plugin } from 'chorale/sdk';
 import { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Latencies } from '../../core/sim/network.js';
 import type { Random } from '../../core/sim/random.js';
-import { withHandlerFaults } from '../../core/sim/service-threads.js';
-import type { HandlerFaults } from '../../core/sim/service-threads.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { withHandlerFaults, type HandlerFaults } from '../../core/sim/service-threads.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONCE = 'executor: long work runs once, unless its node fails';
 const NEAR = 'executor: a call waits only for the nearest majority';

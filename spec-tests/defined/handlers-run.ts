@@ -1,12 +1,9 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Capabilities, ServiceContext } from 'chorale/sdk';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Capabilities, type ServiceContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { Random } from '../../core/sim/random.js';
 import type { HandlerFaults } from '../../core/sim/service-threads.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const LIMITS = { timeoutMs: 3000, timerAttempts: 3, timerBackoffMs: 500 };
 const FAULTS = { loop: Infinity, exit: 'exit', slow: 2500, throw: 0 } as const;

@@ -1,13 +1,11 @@
 // @simulation
 import { expect } from 'chai';
 import { connect } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import { defineService, type Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
-import { withHandlerFaults } from '../../core/sim/service-threads.js';
-import type { HandlerFaults } from '../../core/sim/service-threads.js';
+import { withHandlerFaults, type HandlerFaults } from '../../core/sim/service-threads.js';
 import { counter } from './counter.js';
 
 const NODES = [1, 2, 3];

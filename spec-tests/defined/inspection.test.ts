@@ -1,9 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedClusterOptions } from 'chorale/testing';
+import { connect, type Cluster } from 'chorale';
+import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
 import { NO_USER } from '../../core/base/grant.js';
 import { contentsOf } from '../../core/coordination/client/service-contents.js';
 import type { ContentsRange } from '../../core/coordination/protocol/defined.proto.js';

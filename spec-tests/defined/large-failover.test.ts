@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { connect } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import { defineService, type Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { GroupKind, Job } from '../../core/coordination/defined/jobs.proto.js';

@@ -1,6 +1,5 @@
 import type { Capabilities } from 'chorale/sdk';
-import { SERVICE_ENVIRONMENT } from '../../core/coordination/defined/environment.js';
-import type { ServiceEnvironment } from '../../core/coordination/defined/environment.js';
+import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../core/coordination/defined/environment.js';
 
 /** Has a simulated node keep its services' threads current from this size of their state. */
 export function largeFrom(largeStateBytes: number): Capabilities {

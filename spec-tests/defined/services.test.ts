@@ -1,10 +1,14 @@
 import { rejects } from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster, ServiceClient } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Plugin, ServiceContext, ServiceDefinition, ServiceStore } from 'chorale/sdk';
+import { connect, type Cluster, type ServiceClient } from 'chorale';
+import {
+  defineService,
+  type Plugin,
+  type ServiceContext,
+  type ServiceDefinition,
+  type ServiceStore,
+} from 'chorale/sdk';
 import { SimulatedCluster, runWithFaults } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { Entry } from '../../core/coordination/engine/map/entry.js';

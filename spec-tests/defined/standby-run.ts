@@ -1,18 +1,20 @@
-import { defineService } from 'chorale/sdk';
-import type { Capabilities } from 'chorale/sdk';
+import { defineService, type Capabilities } from 'chorale/sdk';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { Interpreter } from '../../core/coordination/defined/interpreter.js';
 import { GroupKind, Job } from '../../core/coordination/defined/jobs.proto.js';
-import { NO_TASK, SERVICE_THREADS } from '../../core/coordination/defined/thread.js';
-import type { OpenThread, Thread, ThreadListener } from '../../core/coordination/defined/thread.js';
-import { DEPLOYMENT_ACTIONS } from '../../core/coordination/deployment/contract.js';
-import type { DeploymentActions } from '../../core/coordination/deployment/contract.js';
+import {
+  NO_TASK,
+  SERVICE_THREADS,
+  type OpenThread,
+  type Thread,
+  type ThreadListener,
+} from '../../core/coordination/defined/thread.js';
+import { DEPLOYMENT_ACTIONS, type DeploymentActions } from '../../core/coordination/deployment/contract.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { largeFrom } from './large-state.js';
 import { Deployer } from '../deployment/simulated.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const PROMPT = 'standby: no call waits for a copy of a large state';
 const CURRENT = 'standby: a thread has the latest values';

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { connect } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { ServiceContext } from 'chorale/sdk';
+import { defineService, type ServiceContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 
 const CALLS = 40;

@@ -1,7 +1,6 @@
 // Nothing runs this file: the build fails if the compiler misses one of its mistakes, or refuses the rest.
 import type { Cluster, ServiceClient } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Service, ServiceContext, ServiceDefinition } from 'chorale/sdk';
+import { defineService, type Service, type ServiceContext, type ServiceDefinition } from 'chorale/sdk';
 
 /** As Zod, Valibot and ArkType declare their validators. */
 interface Schema<Output, Input = Output> {

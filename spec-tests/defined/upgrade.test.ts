@@ -2,8 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { TestCluster } from '../cli/processes.js';
 import { socketIn } from '../coordination/satellite-daemon.js';
 import { range } from '../support/effort.js';

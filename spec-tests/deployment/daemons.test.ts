@@ -2,8 +2,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { CHORALE, run } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { CHORALE, run, type TestDaemon } from '../cli/processes.js';
 import { range } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';

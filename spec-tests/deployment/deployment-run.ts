@@ -2,10 +2,8 @@ import type { Cluster } from 'chorale';
 import type { SimulatedCluster } from 'chorale/testing';
 import type { ChangeResult } from '../../core/protocol/deployment.js';
 import { Random } from '../../core/sim/random.js';
-import { DeployingCluster } from './simulated.js';
-import type { Added, Source } from './simulated.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { DeployingCluster, type Added, type Source } from './simulated.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONCE = 'deployment: a call takes effect once';
 const SERVES = 'deployment: the deployed code serves';

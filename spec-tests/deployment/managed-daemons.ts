@@ -1,8 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import type { DeploymentView } from '../../core/protocol/deployment.js';
 import { TestCluster } from '../cli/processes.js';
 import { socketIn } from '../coordination/satellite-daemon.js';

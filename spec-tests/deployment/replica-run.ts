@@ -6,8 +6,7 @@ import { RuleCluster } from '../authority/rule-cluster.js';
 import { Deployer } from './simulated.js';
 import { Garbage } from '../support/collected.js';
 import { configurationOf } from '../authority/authority-run.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const AS_THE_MAP = 'replica: wherever the map takes a write, every deployed service does';
 const COLLECTED = 'replica: an unloaded engine is garbage collected';

@@ -1,16 +1,16 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Service } from 'chorale/sdk';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Service } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
-import { DEPLOYMENT_ACTIONS } from '../../core/coordination/deployment/contract.js';
-import type { DeploymentActions, DeploymentNode } from '../../core/coordination/deployment/contract.js';
+import {
+  DEPLOYMENT_ACTIONS,
+  type DeploymentActions,
+  type DeploymentNode,
+} from '../../core/coordination/deployment/contract.js';
 import { DeploymentEngine } from '../../core/coordination/deployment/engine.js';
 import { deploymentPlugin } from '../../core/coordination/deployment/plugin.js';
 import type { Capabilities, CapabilityUser } from '../../core/host/capabilities.js';
 import type { Plugin } from '../../core/host/plugin.js';
-import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
-import type { Change, ChangeResult } from '../../core/protocol/deployment.js';
+import { DEPLOYMENTS, type Change, type ChangeResult } from '../../core/protocol/deployment.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 

@@ -1,7 +1,6 @@
 /** Does what its input says through chorale/direct, and prints what happens: direct-program.c is the same in C. */
 import { createInterface } from 'node:readline';
-import { openDirect } from '../../core/client/direct/index.js';
-import type { CsError } from '../../core/client/direct/index.js';
+import { openDirect, type CsError } from '../../core/client/direct/index.js';
 import { flushAndExit } from '../../core/platform/process-end.js';
 
 const REFUSALS = new Map([

@@ -1,7 +1,6 @@
 // @slow
 // @minutes-alone 0.3
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +8,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { endOf } from '../../core/platform/child-end.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { canBuildCard, Card } from '../lab/verbs/card.js';
 import { execFileSync } from '../support/commands.js';
 import { times } from '../support/effort.js';

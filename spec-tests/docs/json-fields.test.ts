@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { allCommands, commandTree } from '../../core/cli/completion/tree.js';
 import { testProgram } from '../cli/program.js';
 import { quotedIn, rowsOf, sectionOf } from './pages.js';
-import { printedDocuments } from './printed-json.js';
-import type { Fields } from './printed-json.js';
+import { printedDocuments, type Fields } from './printed-json.js';
 
 const ROWS = new Map(rowsOf(sectionOf('reference/commands.md', 'JSON output')).map(([name, cell]) => [name!, cell!]));
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Departure, DepartureAnswer } from '../../core/host/departure.js';
-import { JournalCluster } from './journal-cluster.js';
-import type { JournalClusterOptions } from './journal-cluster.js';
+import { JournalCluster, type JournalClusterOptions } from './journal-cluster.js';
 
 describe('whether a durable service can go on without some nodes', () => {
   let cluster: JournalCluster;

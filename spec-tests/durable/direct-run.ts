@@ -2,10 +2,8 @@ import type { DirectPath } from '../../core/replication/durable/direct/direct-pa
 import { Kind as Step } from '../../core/replication/durable/direct/messages.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { DurableProperty } from './journal-history.js';
-import { unequalDistances } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
-import { DurableRun } from './durable-run.js';
-import type { Kind } from './durable-run.js';
+import { unequalDistances, type ServiceRunResult } from '../sim/cluster-run.js';
+import { DurableRun, type Kind } from './durable-run.js';
 
 const KINDS: readonly Kind[] = [
   { sizes: [3, 4, 5], votes: 'changing' },

@@ -1,10 +1,8 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster } from '../../core/coordination/client/index.js';
+import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { defineService } from '../../core/sdk/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const PROPERTY = 'hops: a durable call waits only for the nearest majority';
 const HOP_MS = 2;

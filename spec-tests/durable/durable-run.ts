@@ -1,12 +1,10 @@
 import type { Clock } from '../../core/base/clock.js';
 import { Random } from '../../core/sim/random.js';
 import { DISK_TROUBLES } from '../../core/sim/sim-disk.js';
-import { JournalCluster, TINY_LOG } from './journal-cluster.js';
-import type { JournalClient, JournalClusterOptions } from './journal-cluster.js';
+import { JournalCluster, TINY_LOG, type JournalClient, type JournalClusterOptions } from './journal-cluster.js';
 import { DurableProperty, JournalHistory } from './journal-history.js';
 import { keepRingOrder } from './ring-order.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 import { DISK_EPISODES } from './disk-episodes.js';
 import { SETTLES_MS, episodesOf, transferIsInterrupted } from './durable-episodes.js';
 

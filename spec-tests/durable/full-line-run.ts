@@ -1,9 +1,7 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster } from '../../core/coordination/client/index.js';
+import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import { Bottleneck } from '../sim/harness/bottleneck.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const PROPERTY = 'full line: a value crosses it about once, and no write waits long';
 const LOAD_MS = 3000;

@@ -1,17 +1,22 @@
 import { CsError, CsErrorCode } from '../../core/base/errors.js';
 import type { Durability } from '../../core/host/durability.js';
 import { RequestWriter, decodeEvent } from '../../core/protocol/operations.js';
-import { SaError, definePlugin } from '../../core/sdk/index.js';
-import type { Operation, Plugin, ServiceConnection } from '../../core/sdk/index.js';
-import { Icmap, StatisticsMap, cmapPlugin } from '../../core/services/cmap/index.js';
-import type { ConfigurationEntry } from '../../core/services/cmap/index.js';
+import { SaError, definePlugin, type Operation, type Plugin, type ServiceConnection } from '../../core/sdk/index.js';
+import { Icmap, StatisticsMap, cmapPlugin, type ConfigurationEntry } from '../../core/services/cmap/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { simulatedAddress, stoppedClock } from '../../core/sim/core-services.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
-import { JOURNAL, Operations, journalPlugin } from './journal.js';
-import type { JournalEngine, JournalOptions, Line, Tip } from './journal.js';
+import {
+  JOURNAL,
+  Operations,
+  journalPlugin,
+  type JournalEngine,
+  type JournalOptions,
+  type Line,
+  type Tip,
+} from './journal.js';
 
 /** Compacts after a few lines, so that short runs have snapshots. */
 export const TINY_LOG = { segmentBytes: 2048, snapshotAfterBytes: 3000, retainedBytes: 1000, backlogBytes: 20_000 };

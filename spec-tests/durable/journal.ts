@@ -1,5 +1,16 @@
-import { DurableEngine, SaError, definePlugin, local, ordered } from '../../core/sdk/index.js';
-import type { Availability, Codec, EngineIdentity, OwnerId, Plugin, PluginContext } from '../../core/sdk/index.js';
+import {
+  DurableEngine,
+  SaError,
+  definePlugin,
+  local,
+  ordered,
+  type Availability,
+  type Codec,
+  type EngineIdentity,
+  type OwnerId,
+  type Plugin,
+  type PluginContext,
+} from '../../core/sdk/index.js';
 
 export const JOURNAL = { id: 50, name: 'journal' };
 

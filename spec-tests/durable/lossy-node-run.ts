@@ -2,8 +2,7 @@ import { connect } from '../../core/coordination/client/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const PROPERTY = 'lossy node: the others form at most three rings, and it returns after the fault';
 const LOSS = 0.3;

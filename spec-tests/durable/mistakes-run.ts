@@ -1,8 +1,7 @@
 import { Random } from '../../core/sim/random.js';
 import { TINY_LOG } from './journal-cluster.js';
 import { COMPARED_MS, POISON, Quota, QuotaCluster } from './quota.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const Property = {
   AGREED: 'mistakes: an operation that a voter lacks is refused',

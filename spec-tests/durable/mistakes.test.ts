@@ -10,8 +10,7 @@ import { SessionClient, SessionEngine, change } from '../../core/sdk/sessions.js
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { aborted, failure, scenario } from '../coordination/scenario.js';
 import type { QuorumKeys } from './journal-cluster.js';
-import { COMPARED_MS, POISON, Quota, QuotaCluster, tolerateMistakes } from './quota.js';
-import type { Release } from './quota.js';
+import { COMPARED_MS, POISON, Quota, QuotaCluster, tolerateMistakes, type Release } from './quota.js';
 
 describe('a durable plugin with a mistake', () => {
   let cluster: QuotaCluster;

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { CmanCluster } from '../cman/cluster.js';
 import { JournalClient, JournalCluster } from './journal-cluster.js';
-import { JOURNAL, journalPlugin } from './journal.js';
-import type { JournalEngine } from './journal.js';
+import { JOURNAL, journalPlugin, type JournalEngine } from './journal.js';
 
 const nodes = [1, 2, 3];
 

@@ -1,6 +1,5 @@
 // @simulation
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { expect } from 'chai';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';

@@ -1,11 +1,19 @@
 import { repairState, skipEntry } from '../../core/daemon/durable-repair.js';
 import type { RepairOptions } from '../../core/host/durability.js';
 import type { HostedService } from '../../core/host/hosted-service.js';
-import { DurableEngine, definePlugin, jsonCodec, local, ordered } from '../../core/sdk/index.js';
-import type { EngineIdentity, Operation, Plugin, PluginContext } from '../../core/sdk/index.js';
+import {
+  DurableEngine,
+  definePlugin,
+  jsonCodec,
+  local,
+  ordered,
+  type EngineIdentity,
+  type Operation,
+  type Plugin,
+  type PluginContext,
+} from '../../core/sdk/index.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
-import { JournalCluster } from './journal-cluster.js';
-import type { JournalClusterOptions } from './journal-cluster.js';
+import { JournalCluster, type JournalClusterOptions } from './journal-cluster.js';
 import { JOURNAL } from './journal.js';
 
 const amount = jsonCodec<number>();

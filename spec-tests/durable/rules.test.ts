@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { SaError } from '../../core/sdk/index.js';
-import { JournalCluster, TINY_LOG } from './journal-cluster.js';
-import type { JournalClusterOptions } from './journal-cluster.js';
+import { JournalCluster, TINY_LOG, type JournalClusterOptions } from './journal-cluster.js';
 import { JOURNAL, Operations } from './journal.js';
 
 describe('a durable service', () => {

@@ -1,8 +1,7 @@
 import { connect } from '../../core/coordination/client/index.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const PROPERTY = "sole writer: a commit shares the next write's datagram, or follows within 2 ms";
 const WRITES = 40;

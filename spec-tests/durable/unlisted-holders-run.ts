@@ -1,6 +1,5 @@
 import { JournalCluster } from './journal-cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const WAITS = 'resize: a node that has missed all changes serves no empty state';
 const RECOVERS = 'resize: the service recovers when the holders are listed again';

@@ -2,11 +2,9 @@
 // @parts 2
 // @needs corosync-qdevice corosync-qnetd
 import { needsLab } from '../interop/lab.js';
-import { upgradeSources } from '../released/releases.js';
-import type { Release } from '../released/releases.js';
+import { upgradeSources, type Release } from '../released/releases.js';
 import { upgradeUnderLoad } from '../released/rolling-upgrade.js';
-import { LoadedCluster } from './daemons/loaded-cluster.js';
-import type { LoadedSettings } from './daemons/loaded-cluster.js';
+import { LoadedCluster, type LoadedSettings } from './daemons/loaded-cluster.js';
 import { needsReleases } from '../released/builds.js';
 
 const RULES: Record<string, LoadedSettings> = {

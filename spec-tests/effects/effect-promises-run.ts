@@ -1,12 +1,10 @@
 import { PermanentError } from 'chorale/sdk';
-import { formatTimer, selectTimers } from '../../core/coordination/cli/timer-selection.js';
-import type { Selection } from '../../core/coordination/cli/timer-selection.js';
+import { formatTimer, selectTimers, type Selection } from '../../core/coordination/cli/timer-selection.js';
 import { repairTimers } from '../../core/coordination/client/service-contents.js';
 import { TIMER_METRICS } from '../../core/coordination/defined/timer-metrics.js';
 import { maintenanceOf } from '../../core/services/maintenance/contract.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
-import { EffectWorld, SETTINGS } from './effect-world.js';
-import type { Attempt } from './effect-world.js';
+import { EffectWorld, SETTINGS, type Attempt } from './effect-world.js';
 
 const keysOf = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => prefix + at);
 const distinct = <T>(values: T[]): T[] => [...new Set(values)].sort();

@@ -1,11 +1,8 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Effect, EffectContext, Plugin, ServiceDescription } from 'chorale/sdk';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Effect, type EffectContext, type Plugin, type ServiceDescription } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
-import { SERVICE_ENVIRONMENT } from '../../core/coordination/defined/environment.js';
-import type { ServiceEnvironment } from '../../core/coordination/defined/environment.js';
+import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../core/coordination/defined/environment.js';
 import { NO_TASK } from '../../core/coordination/defined/thread.js';
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { Random } from '../../core/sim/random.js';

@@ -1,12 +1,9 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { defineEffect, defineService } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedEffect } from 'chorale/testing';
+import { SimulatedCluster, type SimulatedEffect } from 'chorale/testing';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { Random } from '../../core/sim/random.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const LIMITS = { concurrency: 3, timeoutMs: 2500, attempts: 1000, backoffMs: 20 };
 const SECRET = 'sk_"7f3a/91';

@@ -1,10 +1,7 @@
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
-import type { Effect, EffectContext, Plugin, ServiceContext } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedClusterOptions } from 'chorale/testing';
+import { connect, type Cluster } from 'chorale';
+import { defineService, type Effect, type EffectContext, type Plugin, type ServiceContext } from 'chorale/sdk';
+import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
 import { failure } from '../coordination/scenario.js';
 
 const changes = {

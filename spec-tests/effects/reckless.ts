@@ -1,7 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineService } from 'chorale/sdk';
-import type { Effect } from 'chorale/sdk';
+import { defineService, type Effect } from 'chorale/sdk';
 
 const once: Omit<Effect, 'run'> = {
   attempts: 1,

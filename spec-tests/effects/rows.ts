@@ -1,5 +1,4 @@
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { defineEffect, defineService } from 'chorale/sdk';
 
 /** Enough of PostgreSQL's protocol for a password and statements without results. */

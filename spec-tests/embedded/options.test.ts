@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { startNode } from 'chorale';
-import type { StartNodeOptions } from 'chorale';
+import { startNode, type StartNodeOptions } from 'chorale';
 import { settingsOf } from '../../core/client/embedded/options.js';
 import { embeddedConfig } from '../../core/daemon/embedded/config.js';
 

@@ -5,10 +5,8 @@ import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { withCoreServices } from '../../core/sim/core-services.js';
 import { Random } from '../../core/sim/random.js';
 import { JournalClient } from '../durable/journal-cluster.js';
-import { JOURNAL, journalPlugin } from '../durable/journal.js';
-import type { Tip } from '../durable/journal.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { JOURNAL, journalPlugin, type Tip } from '../durable/journal.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONE_CLUSTER = 'resize: empty nodes found no second cluster';
 const SERVES = 'resize: a majority of the listed nodes serves';

@@ -1,5 +1,4 @@
-import { timeText } from './history.js';
-import type { Bounds, Copy, History } from './history.js';
+import { timeText, type Bounds, type Copy, type History } from './history.js';
 import { overlap, pairs, runningMs, withoutPauses } from './spans.js';
 
 /**

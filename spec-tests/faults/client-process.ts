@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { servicesOf } from './history.js';
-import type { Entry, ProgramLog } from './history.js';
-import { now } from './writing.js';
-import type { ProgramArguments } from './writing.js';
+import { servicesOf, type Entry, type ProgramLog } from './history.js';
+import { now, type ProgramArguments } from './writing.js';
 
 /** Built, as the daemons are: while a cluster is under faults nobody should wait for a compiler. */
 const PROGRAMS = fileURLToPath(new URL('../../dist/spec-tests/', import.meta.url));

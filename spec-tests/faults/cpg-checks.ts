@@ -1,5 +1,4 @@
-import { isOnSatellite } from './history.js';
-import type { CpgChanged, CpgSeen, History } from './history.js';
+import { isOnSatellite, type CpgChanged, type CpgSeen, type History } from './history.js';
 
 /** A client's time in the group, and what it saw. */
 interface Stay {

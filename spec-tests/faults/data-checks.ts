@@ -1,5 +1,12 @@
-import { entriesOf, groupBy, isOnSatellite, timeText } from './history.js';
-import type { History, ProgramLog, RegisterEntry } from './history.js';
+import {
+  entriesOf,
+  groupBy,
+  isOnSatellite,
+  timeText,
+  type History,
+  type ProgramLog,
+  type RegisterEntry,
+} from './history.js';
 import { forgetfulRounds, runningMs } from './spans.js';
 
 type ServicesOf = (program: ProgramLog) => readonly string[];

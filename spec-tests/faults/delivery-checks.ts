@@ -1,5 +1,4 @@
-import { entriesOf, groupBy } from './history.js';
-import type { CpgChanged, CpgSeen, History } from './history.js';
+import { entriesOf, groupBy, type CpgChanged, type CpgSeen, type History } from './history.js';
 
 /** A sender's time in the group, as one receiver saw it. */
 interface Presence {

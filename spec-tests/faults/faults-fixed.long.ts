@@ -3,17 +3,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { AdminOperation, AmfLibrary } from 'chorale/amf';
 import { openCfg } from 'chorale/cfg';
-import { CkptLibrary, CreationFlags, OpenFlags } from 'chorale/ckpt';
-import type { CkptCheckpoint } from 'chorale/ckpt';
+import { CkptLibrary, CreationFlags, OpenFlags, type CkptCheckpoint } from 'chorale/ckpt';
 import { CpgClient } from 'chorale/cpg';
 import * as msg from 'chorale/msg';
-import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND, daemonBindings } from 'chorale/sdk';
-import type { LibraryBindings, SaError } from 'chorale/sdk';
+import {
+  B_01_01,
+  SA_TIME_END,
+  SA_TIME_ONE_SECOND,
+  daemonBindings,
+  type LibraryBindings,
+  type SaError,
+} from 'chorale/sdk';
 import { connect } from '../../core/client/connect.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { configurationText } from '../interop/lab-configuration.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
 import { SLICE } from '../support/effort.js';
 import { eventually } from '../support/wait.js';

@@ -9,11 +9,9 @@ import { RUN_SEED, SLICE } from '../support/effort.js';
 import { PROPERTIES } from './checks.js';
 import { FaultyCluster } from './cluster.js';
 import type { History } from './history.js';
-import { modesFor } from './modes.js';
-import type { Mode } from './modes.js';
+import { modesFor, type Mode } from './modes.js';
 import { Run } from './run.js';
-import { Schedule } from './schedule.js';
-import type { Fault } from './schedule.js';
+import { Schedule, type Fault } from './schedule.js';
 
 const SEED = Number(process.env['FAULTS_SEED'] ?? RUN_SEED);
 const ROUNDS = Number(process.env['FAULTS_ROUNDS'] ?? (SLICE ? 1 : 5));

@@ -4,13 +4,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster } from '../../core/coordination/client/index.js';
+import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import { warningsOf } from '../../core/protocol/node-warnings.js';
 import { report } from '../interop/failure-scenarios.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';

@@ -1,5 +1,4 @@
-import { entriesOf, timeText } from './history.js';
-import type { History } from './history.js';
+import { entriesOf, timeText, type History } from './history.js';
 
 /** All nodes end with one map: it has the acknowledged changes, and no refused one. Followers see the changes in one order. */
 export function clusterMap(history: History): string[] {

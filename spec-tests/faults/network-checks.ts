@@ -1,5 +1,4 @@
-import { entriesOf, timeText } from './history.js';
-import type { Bounds, History } from './history.js';
+import { entriesOf, timeText, type Bounds, type History } from './history.js';
 import { runningMs } from './spans.js';
 
 /** After the faults every key rotation is complete: all nodes encrypt with the key of the file, and accept no other. */

@@ -15,8 +15,7 @@ import { useMap } from './use-map.js';
 import { useQueueToRead, useQueueToSend } from './use-queue.js';
 import { useRegisters } from './use-registers.js';
 import { Quorum } from './quorum.js';
-import { now, write } from './writing.js';
-import type { ProgramArguments, User } from './writing.js';
+import { now, write, type ProgramArguments, type User } from './writing.js';
 
 /** Between two tries to reach a daemon that is not there. */
 const RETRY_MS = 200;

@@ -1,7 +1,14 @@
-import { timeText } from './history.js';
-import type { Bounds, History } from './history.js';
-import { holdSpans, overlap, pairs, quorateSpans, runningMs, withoutPauses } from './spans.js';
-import type { HoldSpan, QuorateSpan } from './spans.js';
+import { timeText, type Bounds, type History } from './history.js';
+import {
+  holdSpans,
+  overlap,
+  pairs,
+  quorateSpans,
+  runningMs,
+  withoutPauses,
+  type HoldSpan,
+  type QuorateSpan,
+} from './spans.js';
 
 const SETTLED_MS = 100;
 

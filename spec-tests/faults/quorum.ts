@@ -1,6 +1,5 @@
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { openQuorum } from 'chorale/quorum';
-import type { QuorumClient } from 'chorale/quorum';
+import { openQuorum, type QuorumClient } from 'chorale/quorum';
 import { now, served, write } from './writing.js';
 
 const ASK_EVERY_MS = 50;

@@ -3,11 +3,18 @@ import { eventually } from '../support/wait.js';
 import type { FaultyCluster } from './cluster.js';
 import { queues } from './data-checks.js';
 import { everyMessage } from './delivery-checks.js';
-import { timeText } from './history.js';
-import type { Bounds, Calm, Copy, FinalMap, History, NodeKeys, Trial } from './history.js';
+import {
+  timeText,
+  type Bounds,
+  type Calm,
+  type Copy,
+  type FinalMap,
+  type History,
+  type NodeKeys,
+  type Trial,
+} from './history.js';
 import { isQueueEmpty, mapOf, overviewOf } from './inspect.js';
-import { faultText } from './schedule.js';
-import type { Episode, Fault } from './schedule.js';
+import { faultText, type Episode, type Fault } from './schedule.js';
 import { runningMs } from './spans.js';
 import { now } from './writing.js';
 

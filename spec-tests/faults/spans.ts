@@ -1,5 +1,4 @@
-import { isOnSatellite } from './history.js';
-import type { History, Pause, ProgramLog, Span } from './history.js';
+import { isOnSatellite, type History, type Pause, type ProgramLog, type Span } from './history.js';
 
 /** A time in which a program took its node as quorate. */
 export interface QuorateSpan extends Span {

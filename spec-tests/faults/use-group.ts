@@ -1,10 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import { CpgClient } from 'chorale/cpg';
-import type { CpgMember } from 'chorale/cpg';
+import { CpgClient, type CpgMember } from 'chorale/cpg';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { connect } from '../../core/client/connect.js';
-import { now, restIfQuiet, served, write } from './writing.js';
-import type { User } from './writing.js';
+import { now, restIfQuiet, served, write, type User } from './writing.js';
 
 const GROUP = 'order';
 const SEND_EVERY_MS = 30;

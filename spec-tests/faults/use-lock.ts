@@ -1,9 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, type SaError } from 'chorale/sdk';
 import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
-import { now, restIfQuiet, served, write } from './writing.js';
-import type { User } from './writing.js';
+import { now, restIfQuiet, served, write, type User } from './writing.js';
 
 const LOCK = 'only one';
 const HOLD_MS = 150;

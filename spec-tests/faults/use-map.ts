@@ -1,9 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import { openCmap } from 'chorale/cmap';
-import type { CmapClient, CsError } from 'chorale/cmap';
+import { openCmap, type CmapClient, type CsError } from 'chorale/cmap';
 import { MAP_PREFIX } from './history.js';
-import { now, restIfQuiet, served, write } from './writing.js';
-import type { User } from './writing.js';
+import { now, restIfQuiet, served, write, type User } from './writing.js';
 
 /** All programs overwrite this key, and follow it. */
 const SHARED_KEY = 'cluster.shared';

@@ -1,11 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_ONE_MILLISECOND, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
-import { CreationFlags, MsgLibrary, OpenFlags } from 'chorale/msg';
-import type { Msg, MsgQueue } from 'chorale/msg';
+import { B_01_01, SA_TIME_ONE_MILLISECOND, SA_TIME_ONE_SECOND, type SaError } from 'chorale/sdk';
+import { CreationFlags, MsgLibrary, OpenFlags, type Msg, type MsgQueue } from 'chorale/msg';
 import { QUEUE } from './history.js';
-import { now, restIfQuiet, served, write } from './writing.js';
-import type { User } from './writing.js';
+import { now, restIfQuiet, served, write, type User } from './writing.js';
 
 const AREA = 1_000_000;
 const ATTRIBUTES = { creationFlags: CreationFlags.PERSISTENT, size: [AREA, AREA, AREA, AREA], retentionTime: 0n };

@@ -1,10 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import { B_01_01, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
-import { CkptLibrary, CreationFlags, OpenFlags } from 'chorale/ckpt';
-import type { CkptCheckpoint } from 'chorale/ckpt';
-import { now, restIfQuiet, served, write } from './writing.js';
-import type { User } from './writing.js';
+import { B_01_01, SA_TIME_ONE_SECOND, type SaError } from 'chorale/sdk';
+import { CkptLibrary, CreationFlags, OpenFlags, type CkptCheckpoint } from 'chorale/ckpt';
+import { now, restIfQuiet, served, write, type User } from './writing.js';
 
 const CHECKPOINT = 'registers';
 const REGISTERS = ['r1', 'r2', 'r3'];

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { ConfigText } from 'chorale/sdk/cli';
-import { sectionsAt, valueIn } from 'chorale/sdk/engine';
-import type { Clock } from 'chorale/sdk/engine';
+import { sectionsAt, valueIn, type Clock } from 'chorale/sdk/engine';
 import { fenceNode, unfenceNode } from '../../plugins/fence/agents/actions.js';
 import type { AgentWork } from '../../plugins/fence/agents/agents.js';
 import { ownPortStatus } from '../../plugins/fence/agents/fabric.js';

@@ -1,15 +1,20 @@
-import { definePlugin } from 'chorale/sdk';
-import type { Capabilities, ClusterElement, Files, Plugin, SocketEvent, Sockets, Processes } from 'chorale/sdk';
-import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
-import type { SimulatedProcess } from 'chorale/testing';
-import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
-import type { RingParameters } from '../../core/totem/srp/parameters.js';
+import {
+  definePlugin,
+  type Capabilities,
+  type ClusterElement,
+  type Files,
+  type Plugin,
+  type SocketEvent,
+  type Sockets,
+  type Processes,
+} from 'chorale/sdk';
+import { SimulatedCluster, SimulatedProcesses, type SimulatedProcess } from 'chorale/testing';
+import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../core/totem/srp/parameters.js';
 import amfPlugin from '../../plugins/amf/index.js';
 import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
 import { SimulatedWatchdog } from '../../core/sim/machine/watchdog.js';
-import fencePlugin, { openFence } from '../../plugins/fence/index.js';
-import type { FenceClient } from '../../plugins/fence/index.js';
+import fencePlugin, { openFence, type FenceClient } from '../../plugins/fence/index.js';
 
 type Attributes = Readonly<Record<string, string>>;
 

@@ -9,8 +9,7 @@ import { openCpg } from '../../core/client/cpg/index.js';
 import { instancePath } from '../../core/protocol/socket-path.js';
 import { packed, wordsIn } from '../../plugins/cman/ccs/words.js';
 import { Lines } from '../cli/lines.js';
-import { CHORALE, CHORALED, TestCluster, run, start } from '../cli/processes.js';
-import type { Running, TestDaemon } from '../cli/processes.js';
+import { CHORALE, CHORALED, TestCluster, run, start, type Running, type TestDaemon } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
 import { fencedQuery, writeAgent, writeClusterConf } from './daemons.js';
 

@@ -2,11 +2,9 @@
 // @needs root corosync-qdevice corosync-qnetd
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { Arbiter, voting } from '../interop/arbiter.js';
-import type { Algorithm } from '../interop/arbiter.js';
+import { Arbiter, voting, type Algorithm } from '../interop/arbiter.js';
 import { addressOf } from '../interop/lab-configuration.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon, Kind } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from '../interop/lab.js';
 
 const TIMEOUT_MS = 4000;
 /** S of plugins/fence/watchdog.md. */

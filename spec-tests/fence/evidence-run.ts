@@ -1,9 +1,7 @@
 import type { ClusterElement } from 'chorale/sdk';
 import type { SimulatedCluster } from 'chorale/testing';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
-import { FenceCluster, device, methods } from './cluster.js';
-import type { AgentRun, FenceClusterOptions } from './cluster.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { FenceCluster, device, methods, type AgentRun, type FenceClusterOptions } from './cluster.js';
 
 const SAFE = 'fence evidence: a method without evidence does not count';
 const LIVE = 'fence evidence: a working method counts';

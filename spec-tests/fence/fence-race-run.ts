@@ -6,10 +6,8 @@ import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../authority/quorum-device.js';
 import { QuorumDisk } from '../authority/quorum-disk.js';
 import { CmanMachine } from '../cman/cluster.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
-import { FenceCluster, device, methods } from './cluster.js';
-import type { AgentRun, FenceClusterOptions } from './cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { FenceCluster, device, methods, type AgentRun, type FenceClusterOptions } from './cluster.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONE_SIDE = 'fence: exactly one side of a split survives';
 

@@ -1,9 +1,7 @@
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { FenceCluster, device, methods } from './cluster.js';
-import type { AgentBehaviour, AgentRun } from './cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { FenceCluster, device, methods, type AgentBehaviour, type AgentRun } from './cluster.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const EVIDENCE = 'fence: only an agent or an operator makes a node fenced';
 const ONE_ACTIVE = 'fence: no work moves before its node is fenced';

@@ -7,8 +7,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { HMC_PASSWORD, writeMockHmc } from '../fence/mock-hmc.js';
 import { addressOf } from '../interop/lab-configuration.js';
-import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, namespaceOf, needsLab, type Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));

@@ -1,8 +1,7 @@
 // @minutes 2
 // @needs root fence_ifmib snmpd snmpget
 // @minutes-alone 0.5
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

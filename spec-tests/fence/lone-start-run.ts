@@ -4,10 +4,8 @@ import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
 import { SINCE } from '../../plugins/fence/rules.js';
-import { votequorumPlugins } from '../durable/journal-cluster.js';
-import type { QuorumKeys } from '../durable/journal-cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 import { FenceCluster } from './cluster.js';
 
 const SPARED = 'fence: restarted nodes spare a running peer that they meet within post_join_delay';

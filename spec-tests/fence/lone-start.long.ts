@@ -3,8 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { addressOf } from '../interop/lab-configuration.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';

@@ -4,8 +4,7 @@ import { definePlugin } from 'chorale/sdk';
 import type { LocalWork } from 'chorale/sdk/engine';
 import { warningsOf } from '../../plugins/fence/warnings.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
-import { FenceCluster, device, methods } from './cluster.js';
-import type { FenceClusterOptions } from './cluster.js';
+import { FenceCluster, device, methods, type FenceClusterOptions } from './cluster.js';
 
 const fabric = (id: number) => [
   methods([device('fabric', { port: `${id}`, action: 'off' })]),

@@ -3,8 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { openFence } from '../../plugins/fence/client.js';
 import { openResourceManager } from '../../plugins/rgmanager/client.js';
-import { TestCluster } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
 import { writeClusterConf } from './daemons.js';
 

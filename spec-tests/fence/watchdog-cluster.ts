@@ -5,11 +5,9 @@ import { quorumPlugin } from '../../core/services/quorum/index.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import cmanPlugin from '../../plugins/cman/index.js';
 import { CmanMachine } from '../cman/cluster.js';
-import { votequorumPlugins } from '../durable/journal-cluster.js';
-import type { QuorumKeys } from '../durable/journal-cluster.js';
+import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
-import { FenceCluster } from './cluster.js';
-import type { FenceClusterOptions } from './cluster.js';
+import { FenceCluster, type FenceClusterOptions } from './cluster.js';
 
 export const WatchdogProperty = {
   EVIDENCE: 'fence: a node counts as fenced by its watchdog only after its reset',

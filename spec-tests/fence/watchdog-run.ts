@@ -1,8 +1,7 @@
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { FenceCluster } from './cluster.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const EVIDENCE = 'fence: a node counts as fenced by its watchdog only after its reset';
 const ONE_ACTIVE = 'fence: no work moves before its node is fenced';

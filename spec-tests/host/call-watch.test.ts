@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
-import { ChoraleNode } from '../../core/node/node.js';
-import type { NodeBindings } from '../../core/node/node.js';
+import { ChoraleNode, type NodeBindings } from '../../core/node/node.js';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { TestCluster } from './cluster.js';

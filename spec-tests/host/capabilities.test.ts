@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { definePlugin } from 'chorale/sdk';
-import type { PluginContext, Processes } from 'chorale/sdk';
+import { definePlugin, type PluginContext, type Processes } from 'chorale/sdk';
 import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
 
 const SERVICE = { id: 61, name: 'runner' };

@@ -2,15 +2,12 @@ import { MessageView } from '../../core/base/message-view.js';
 import { MAX_HELD_BYTES } from '../../core/host/causal/held-messages.js';
 import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../core/host/causal/waits.js';
 import { Fn } from '../../core/replication/durable/wire.js';
-import { SESSIONS } from '../../core/replication/sessions/session-engine.js';
-import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
+import { SESSIONS, type SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { Operations } from '../durable/journal.js';
 import { keepRingOrder } from '../durable/ring-order.js';
-import { CausalCluster, SATELLITE, register } from './causal-cluster.js';
-import type { Program } from './causal-cluster.js';
+import { CausalCluster, SATELLITE, register, type Program } from './causal-cluster.js';
 import { CAUSAL } from './causal-run.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const BOUNDED = 'causal order: a service that is behind delays others only for a limited time';
 const SYNCHRONY = 'causal order: a message that waits stays in its configuration';

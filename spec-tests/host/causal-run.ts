@@ -4,10 +4,15 @@ import { Random } from '../../core/sim/random.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../authority/quorum-device.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
-import { CausalCluster, MEMORY_PLUGINS, SATELLITE, register } from './causal-cluster.js';
-import type { MemoryClients, Program } from './causal-cluster.js';
-import { ClusterRun, unequalDistances } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import {
+  CausalCluster,
+  MEMORY_PLUGINS,
+  SATELLITE,
+  register,
+  type MemoryClients,
+  type Program,
+} from './causal-cluster.js';
+import { ClusterRun, unequalDistances, type ServiceRunResult } from '../sim/cluster-run.js';
 
 export const CAUSAL = 'causal order: what a node has seen before it sends, every receiver sees first';
 const FINISHES = 'causal order: every call completes';

@@ -7,8 +7,7 @@ import type { ClientService } from '../../core/host/client-service.js';
 import type { ClientSession } from '../../core/host/client-session.js';
 import type { ClientChannel } from '../../core/host/client-transport.js';
 import { connectLocally } from '../../core/host/local-connection.js';
-import { RequestPostponed } from '../../core/host/service-engine.js';
-import type { Client } from '../../core/host/service-engine.js';
+import { RequestPostponed, type Client } from '../../core/host/service-engine.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 const root = { pid: 1, uid: 0, gid: 0 };

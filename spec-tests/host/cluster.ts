@@ -1,8 +1,7 @@
 import type { Clock, Timer } from '../../core/base/clock.js';
 import type { LoggerOf } from '../../core/base/logger.js';
 import type { Kept, Store } from '../../core/base/store.js';
-import { ChoraleNode } from '../../core/node/node.js';
-import type { NodeBindings } from '../../core/node/node.js';
+import { ChoraleNode, type NodeBindings } from '../../core/node/node.js';
 import type { NodeOptions } from '../../core/node/node-options.js';
 import type { LoadRequest } from '../../core/host/plugin-instance.js';
 import { FrameMemory } from '../../core/net/frame-memory.js';

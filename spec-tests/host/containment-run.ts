@@ -12,8 +12,7 @@ import { WorkLimit } from '../../core/host/turns/work-limit.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { notingPlugin } from './plugins.js';
-import type { NotingEngine } from './plugins.js';
+import { notingPlugin, type NotingEngine } from './plugins.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
 
 export const BASE =

@@ -1,5 +1,4 @@
-import type { MessageView } from '../../core/base/message-view.js';
-import { MessageView as View } from '../../core/base/message-view.js';
+import { MessageView as View, type MessageView } from '../../core/base/message-view.js';
 import type { MessageReceiver, Ring, RingExtensions, RingGroup } from '../../core/base/ring.js';
 
 /** A ring of one node that keeps what is multicast, and has as much room as it is told. */

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
-import { CpgClient } from '../../core/client/cpg/client.js';
-import type { CpgMembershipEvent } from '../../core/client/cpg/client.js';
+import { CpgClient, type CpgMembershipEvent } from '../../core/client/cpg/client.js';
 import { TestCluster } from './cluster.js';
 
 describe('a node that leaves with clients connected', () => {

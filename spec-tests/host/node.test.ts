@@ -6,8 +6,7 @@ import { StartError } from '../../core/host/errors.js';
 import { definePlugin } from '../../core/host/plugin.js';
 import type { ServiceEngine } from '../../core/host/service-engine.js';
 import { TestCluster } from './cluster.js';
-import { notingPlugin } from './plugins.js';
-import type { NotingEngine } from './plugins.js';
+import { notingPlugin, type NotingEngine } from './plugins.js';
 
 /** A cluster with one noting service on each node; `engine(n)` is node n's. */
 async function notingCluster(...nodeIds: number[]) {

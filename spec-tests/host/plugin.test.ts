@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { ContainerModule } from 'inversify';
 import { PluginError } from '../../core/host/errors.js';
 import { loadOrder } from '../../core/host/load-order.js';
-import { checkManifest, definePlugin } from '../../core/host/plugin.js';
-import type { PluginManifest } from '../../core/host/plugin.js';
+import { checkManifest, definePlugin, type PluginManifest } from '../../core/host/plugin.js';
 import { checkEngine } from '../../core/host/engine-check.js';
 
 const create = (): never => {

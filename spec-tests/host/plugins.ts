@@ -1,5 +1,4 @@
-import { definePlugin } from '../../core/host/plugin.js';
-import type { Plugin, PluginContext, PluginManifest } from '../../core/host/plugin.js';
+import { definePlugin, type Plugin, type PluginContext, type PluginManifest } from '../../core/host/plugin.js';
 import type { ServiceEngine } from '../../core/host/service-engine.js';
 import type { Configuration } from '../../core/base/ring.js';
 

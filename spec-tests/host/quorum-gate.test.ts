@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { definePlugin } from 'chorale/sdk';
-import { ProgramSupervisor, QuorumGate } from 'chorale/sdk/engine';
-import type { Processes } from 'chorale/sdk/engine';
+import { ProgramSupervisor, QuorumGate, type Processes } from 'chorale/sdk/engine';
 import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
 
 describe('a quorum gate that retires', () => {

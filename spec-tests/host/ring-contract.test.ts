@@ -10,8 +10,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { SingleRing } from '../../core/totem/srp/single-ring.js';
 import { Totem } from '../../core/totem/totem.js';
 import { MemoryStore } from './cluster.js';
-import { NODE_IDS, describeRingContract } from './ring-contract.js';
-import type { RingFixture } from './ring-contract.js';
+import { NODE_IDS, describeRingContract, type RingFixture } from './ring-contract.js';
 
 function simulatedTotem(): RingFixture {
   const scheduler = new Scheduler();

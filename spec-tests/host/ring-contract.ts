@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { Guarantee, formatRingId } from '../../core/base/ring.js';
-import type { Configuration, Ring, RingGroup } from '../../core/base/ring.js';
+import { Guarantee, formatRingId, type Configuration, type Ring, type RingGroup } from '../../core/base/ring.js';
 import type { RingExtensionName, ServiceEngine } from '../../core/host/service-engine.js';
 import { ServiceHost } from '../../core/host/service-host.js';
 import { silentLogger } from '../../core/base/logger.js';

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { MalformedMessage } from '../../core/base/message-view.js';
-import type { MessageView } from '../../core/base/message-view.js';
-import { Router } from '../../core/host/router.js';
-import type { MessageTarget } from '../../core/host/router.js';
+import { MalformedMessage, type MessageView } from '../../core/base/message-view.js';
+import { Router, type MessageTarget } from '../../core/host/router.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { FakeTotem } from './fake-totem.js';
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { notingPlugin } from './plugins.js';
-import type { NotingEngine } from './plugins.js';
+import { notingPlugin, type NotingEngine } from './plugins.js';
 
 type SyncProcess = (engine: NotingEngine, elapsedMs: number) => boolean;
 

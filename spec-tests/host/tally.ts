@@ -1,7 +1,5 @@
-import { oneStep } from '../../core/base/turns.js';
-import type { Steps, Turns } from '../../core/base/turns.js';
-import { definePlugin } from '../../core/host/plugin.js';
-import type { Plugin, PluginContext } from '../../core/host/plugin.js';
+import { oneStep, type Steps, type Turns } from '../../core/base/turns.js';
+import { definePlugin, type Plugin, type PluginContext } from '../../core/host/plugin.js';
 import { turnsOf } from '../../core/host/turns/scheduler.js';
 import { Nothing, jsonCodec, local, ordered } from '../../core/protocol/operations.js';
 import { ReplicatedEngine } from '../../core/replication/replicated-engine.js';

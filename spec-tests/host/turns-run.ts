@@ -3,10 +3,8 @@ import { Fn } from '../../core/replication/engine-wire.js';
 import { MAX_ANNOUNCED } from '../../core/replication/expiries.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { Tally, tallyPlugin } from './tally.js';
-import type { TallyEngine } from './tally.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { Tally, tallyPlugin, type TallyEngine } from './tally.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 /** Node 3 never pauses, like one of release 0.4.0. */
 const STEPS = [4, 7, Infinity];

@@ -20,8 +20,7 @@ import { runTurns } from './turns-run.js';
 import { seeds } from '../support/effort.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { slowTurns } from './slow-turns.js';
-import type { TallyEngine } from './tally.js';
-import { Tally, tallyPlugin } from './tally.js';
+import { Tally, tallyPlugin, type TallyEngine } from './tally.js';
 
 /** An event loop on which only work takes time. */
 class Loop implements Clock {

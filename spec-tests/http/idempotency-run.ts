@@ -4,10 +4,8 @@ import { KEY_REUSED } from '../../core/coordination/protocol/idempotency.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { TALLY, clientOf, count, idempotencyOf, setKey, total } from './keyed-calls.js';
-import type { Caller } from './keyed-calls.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { TALLY, clientOf, count, idempotencyOf, setKey, total, type Caller } from './keyed-calls.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 4;
 const ONCE = 'idempotency: every answer is the first result';

@@ -2,11 +2,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { ClusterWatch } from '../../core/notify/watch.js';
-import { TestCluster } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../cli/processes.js';
 import { socketIn } from '../coordination/satellite-daemon.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';

@@ -1,13 +1,17 @@
 import { connect } from 'chorale';
-import { ReplicatedEngine, definePlugin, defineService } from 'chorale/sdk';
-import type { Branch, Plugin, PluginContext } from 'chorale/sdk';
+import {
+  ReplicatedEngine,
+  definePlugin,
+  defineService,
+  type Branch,
+  type Plugin,
+  type PluginContext,
+} from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
 import { Random } from '../../core/sim/random.js';
-import { notingPlugin } from '../host/plugins.js';
-import type { NotingEngine } from '../host/plugins.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { notingPlugin, type NotingEngine } from '../host/plugins.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const APART = 'names: nothing passes to another service';
 const WARNED = 'names: the status shows a conflict';

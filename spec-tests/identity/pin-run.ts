@@ -1,9 +1,7 @@
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { SimulatedCluster } from 'chorale/testing';
 import { counter } from '../defined/counter.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STAYS = 'clients: a client stays with its cluster';
 const RETURNS = 'clients: a client recognizes its cluster';

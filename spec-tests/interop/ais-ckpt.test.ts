@@ -1,16 +1,13 @@
 // @slow
 import { expect } from 'chai';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { endOf } from '../../core/platform/child-end.js';
-import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
-import type { Ckpt } from '../../plugins/ckpt/index.js';
+import { CkptLibrary, CreationFlags, OpenFlags, type Ckpt } from '../../plugins/ckpt/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 
 const PROGRAM = fileURLToPath(new URL('ais-checkpoints.ts', import.meta.url));

@@ -1,12 +1,10 @@
 // @slow
 import { expect } from 'chai';
 import { ClusterChange } from '../../plugins/clm/index.js';
-import { expectAgreement, expectUnbroken, membersOf } from '../ais/clm/views.js';
-import type { View } from '../ais/clm/views.js';
+import { expectAgreement, expectUnbroken, membersOf, type View } from '../ais/clm/views.js';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { ServiceLab } from './ais-lab.js';
-import type { LabProgram } from './ais-lab.js';
+import { ServiceLab, type LabProgram } from './ais-lab.js';
 
 const { NO_CHANGE, JOINED, LEFT } = ClusterChange;
 

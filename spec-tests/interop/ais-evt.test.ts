@@ -1,17 +1,14 @@
 // @slow
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
-import { ChannelOpenFlags, EvtLibrary } from '../../plugins/evt/index.js';
-import type { Evt, EvtChannel } from '../../plugins/evt/index.js';
+import { ChannelOpenFlags, EvtLibrary, type Evt, type EvtChannel } from '../../plugins/evt/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { endProcess } from '../support/end-process.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 import { programFile } from '../support/program-file.js';
 
 const PROGRAM = fileURLToPath(new URL('ais-events.ts', import.meta.url));

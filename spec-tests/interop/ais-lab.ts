@@ -1,12 +1,9 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { daemonBindings } from 'chorale/sdk';
-import type { LibraryBindings } from 'chorale/sdk';
+import { daemonBindings, type LibraryBindings } from 'chorale/sdk';
 import { endOf, hasEnded } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 import { programFile } from '../support/program-file.js';
 
 /**

@@ -1,12 +1,10 @@
 // @slow
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags } from '../../plugins/lck/index.js';
-import type { Lck } from '../../plugins/lck/index.js';
+import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags, type Lck } from '../../plugins/lck/index.js';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { ServiceLab } from './ais-lab.js';
-import type { LabProgram } from './ais-lab.js';
+import { ServiceLab, type LabProgram } from './ais-lab.js';
 import { now } from './ais-program.js';
 
 /** Somebody had the lock, from when he knew it until he gave it up: what was taken from him ends for certain at its beginning. */

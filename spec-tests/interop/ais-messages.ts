@@ -7,8 +7,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk/library';
 import type { SaError } from 'chorale/sdk';
-import { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
-import type { Msg, MsgQueue } from '../../plugins/msg/index.js';
+import { CreationFlags, MsgLibrary, OpenFlags, type Msg, type MsgQueue } from '../../plugins/msg/index.js';
 import { forever, say } from './ais-program.js';
 
 const PAUSE_MS = 5;

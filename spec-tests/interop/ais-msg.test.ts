@@ -2,8 +2,7 @@
 import { expect } from 'chai';
 import { daemonRow } from '../ais/rows.js';
 import { eventually } from '../support/wait.js';
-import { ServiceLab } from './ais-lab.js';
-import type { LabProgram } from './ais-lab.js';
+import { ServiceLab, type LabProgram } from './ais-lab.js';
 
 const QUEUE = 'jobs';
 

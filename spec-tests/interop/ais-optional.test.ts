@@ -8,8 +8,9 @@ import {
   SA_TIME_ONE_MILLISECOND,
   SA_TIME_ONE_SECOND,
   daemonBindings,
+  type LibraryBindings,
+  type SaError,
 } from 'chorale/sdk';
-import type { LibraryBindings, SaError } from 'chorale/sdk';
 import { ControlClient } from '../../core/client/control-client.js';
 import { CkptLibrary, CreationFlags, OpenFlags as CkptOpen } from '../../plugins/ckpt/index.js';
 import { ClmLibrary, TrackFlags, notificationBuffer } from '../../plugins/clm/index.js';
@@ -18,8 +19,7 @@ import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags } from '
 import { CreationFlags as MsgCreation, MsgLibrary, OpenFlags as MsgOpen } from '../../plugins/msg/index.js';
 import { TimeType, TmrLibrary } from '../../plugins/tmr/index.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Client, Daemon } from './lab.js';
+import { Lab, needsLab, type Client, type Daemon } from './lab.js';
 
 const PATIENCE = 20n * SA_TIME_ONE_SECOND;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { daemonRow } from '../ais/rows.js';
-import { ServiceLab } from './ais-lab.js';
-import type { LabProgram } from './ais-lab.js';
+import { ServiceLab, type LabProgram } from './ais-lab.js';
 
 /**
  * The Timer Service in real daemons on three hosts. On each a program runs timers and checks every expiry, through everything that

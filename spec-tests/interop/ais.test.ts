@@ -10,15 +10,21 @@ import {
   SA_CLM_LOCAL_NODE_ID,
   TrackFlags,
   notificationBuffer,
+  type ClusterNotificationBuffer,
 } from '../../plugins/clm/index.js';
-import type { ClusterNotificationBuffer } from '../../plugins/clm/index.js';
-import { LckLibrary, LockFlags, LockMode, LockStatus, ResourceOpenFlags } from '../../plugins/lck/index.js';
-import type { Lck, LckCallbacks } from '../../plugins/lck/index.js';
+import {
+  LckLibrary,
+  LockFlags,
+  LockMode,
+  LockStatus,
+  ResourceOpenFlags,
+  type Lck,
+  type LckCallbacks,
+} from '../../plugins/lck/index.js';
 import { outcomeName } from '../ais/cluster.js';
 import { daemonRow } from '../ais/rows.js';
 import { Lines } from '../cli/lines.js';
-import { TestCluster, start } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { TestCluster, start, type TestDaemon } from '../cli/processes.js';
 import { endProcess } from '../support/end-process.js';
 import { eventually } from '../support/wait.js';
 

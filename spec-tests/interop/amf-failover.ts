@@ -4,13 +4,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
-import { AmfLibrary } from '../../plugins/amf/index.js';
-import type { Amf, AmfTree } from '../../plugins/amf/index.js';
+import { AmfLibrary, type Amf, type AmfTree } from '../../plugins/amf/index.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { clientsOf } from './flood.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 /** Somebody was active, from his first sign until his last. */
 interface Life {

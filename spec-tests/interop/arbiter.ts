@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { endProcess } from '../support/end-process.js';
 import { eventually } from '../support/wait.js';
 import { addressOf } from './lab-configuration.js';
-import { namespaceOf } from './lab.js';
-import type { Daemon } from './lab.js';
+import { namespaceOf, type Daemon } from './lab.js';
 
 export type Algorithm = 'ffsplit' | 'lms';
 

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { flightData } from '../../core/monitoring/overview/flight-data.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 import { execFileSync } from '../support/commands.js';
 
 describe("Corosync's black box", function () {

@@ -7,8 +7,7 @@
 import { createInterface } from 'node:readline';
 import { NodeClock } from '../../core/platform/node-clock.js';
 import { connect } from '../../core/client/connect.js';
-import { CpgClient } from '../../core/client/cpg/client.js';
-import type { CpgEvent, CpgMemberChange } from '../../core/client/cpg/client.js';
+import { CpgClient, type CpgEvent, type CpgMemberChange } from '../../core/client/cpg/client.js';
 import { flushAndExit } from '../../core/platform/process-end.js';
 
 const HEAD_BYTES = 12;

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
-import { Lab, needsLab } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
-import type { Daemon } from './lab.js';
 
 /** Three real Chorale daemons on hosts of their own. */
 describe('a ring of three Chorale nodes', function () {

@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 /** Corosync's own tool on three Chorale nodes, with a Corosync node on the same ring. */
 describe("cmap's keys of the cluster, by corosync-cmapctl", function () {

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 /** What Corosync's own tools, run on a Corosync node, make a Chorale node of the same ring do. */
 describe("Corosync's tools and a Chorale node", function () {

@@ -3,8 +3,7 @@ import { closeSync, openSync, readFileSync, readdirSync, writeSync } from 'node:
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { FileSink } from '../../core/log/file-sink.js';
-import { TestCluster } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../cli/processes.js';
 import { needsLab } from './lab.js';
 import { execFileSync, spawnSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';

@@ -33,14 +33,12 @@ import {
   TWO_LINKS,
   unnoticed,
   useClusters,
+  type Settings,
 } from '../interop/failure-scenarios.js';
-import type { Settings } from '../interop/failure-scenarios.js';
-import { needsLab } from '../interop/lab.js';
-import type { Kind } from '../interop/lab.js';
+import { needsLab, type Kind } from '../interop/lab.js';
 import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
 import { eventually } from '../support/wait.js';
-import { ManagedResource } from './managed-resource.js';
-import type { Policy } from './managed-resource.js';
+import { ManagedResource, type Policy } from './managed-resource.js';
 import { RELEASES, commitOf } from '../released/releases.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 

@@ -6,10 +6,8 @@ import { expect } from 'chai';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 import { namespaceOf } from './lab.js';
-import { addressOf } from './lab-configuration.js';
-import type { ClusterSettings } from './lab-configuration.js';
-import { WatchedCluster } from './watched-cluster.js';
-import type { Engine } from './watched-cluster.js';
+import { addressOf, type ClusterSettings } from './lab-configuration.js';
+import { WatchedCluster, type Engine } from './watched-cluster.js';
 
 /** The faults that failover.test.ts and failure-detection.long.ts share, and what clients may see of them. */
 

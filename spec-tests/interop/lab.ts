@@ -1,6 +1,5 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import {
   accessSync,
@@ -21,8 +20,7 @@ import { hasEnded } from '../../core/platform/child-end.js';
 import { builtFrom, contentsOf } from '../support/build-cache.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
-import { configurationText } from './lab-configuration.js';
-import type { ClusterSettings } from './lab-configuration.js';
+import { configurationText, type ClusterSettings } from './lab-configuration.js';
 import { execFileSync } from '../support/commands.js';
 
 /**

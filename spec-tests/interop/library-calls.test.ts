@@ -3,12 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
-import { clusterCalls, cmapCalls, cpgCalls, statisticsCalls } from './library-calls.js';
-import type { Call } from './library-calls.js';
-import { buildPuppet, play } from './library-puppet.js';
-import type { Outcome } from './library-puppet.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
+import { clusterCalls, cmapCalls, cpgCalls, statisticsCalls, type Call } from './library-calls.js';
+import { buildPuppet, play, type Outcome } from './library-puppet.js';
 
 /** Sequences that once found a difference, and another one, which may be given. */
 const SEED = Number(process.env['LIBRARY_SEED'] ?? 7);

@@ -6,8 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LONG } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
 import { clientsOf, flood } from './flood.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 
 const SETTINGS = { nodes: 2, transport: 'knet', networks: 2, encryption: ['aes256', 'sha256'], token: 3000 } as const;

@@ -4,8 +4,7 @@
 import { expect } from 'chai';
 import { LONG, times } from '../support/effort.js';
 import { clientsOf, flood } from './flood.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 
 const SIZES = [1, 1024, 100 * 1024, 1024 * 1024];
 const FLOOD_SECONDS = times(64);

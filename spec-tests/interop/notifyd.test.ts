@@ -1,14 +1,12 @@
 // @slow
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 const CHORALE = fileURLToPath(new URL('../../core/cli/chorale.ts', import.meta.url));
 const BUS = 'unix:path=/run/test-bus';

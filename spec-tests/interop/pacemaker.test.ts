@@ -3,8 +3,7 @@
 import { accessSync } from 'node:fs';
 import { expect } from 'chai';
 import { LONG } from '../support/effort.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 import { Pacemaker } from './pacemaker.js';
 

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 const MESSAGES = 40;
 const BYTES = 50_000;

@@ -2,8 +2,7 @@
 import { once } from 'node:events';
 import { expect } from 'chai';
 import { Arbiter, voting } from './arbiter.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 
 /** Of corosync-qnetd. */
 const ARBITER = 3;

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from './lab.js';
 import { QuorumWatch } from './quorum-watch.js';
 
 /** The laboratory's; consensus is 1.2 times that. */

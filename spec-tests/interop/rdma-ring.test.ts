@@ -5,8 +5,7 @@ import { expect } from 'chai';
 import { Card } from '../lab/verbs/card.js';
 import { missing } from '../lab/verbs/fabric.js';
 import { clientsOf } from './flood.js';
-import { Lab, needsLab } from './lab.js';
-import type { Client, Daemon } from './lab.js';
+import { Lab, needsLab, type Client, type Daemon } from './lab.js';
 
 /** Three real daemons on hosts of their own, each with an RDMA card: the stand-in of ../lab/verbs. */
 describe('a ring of three Chorale nodes over RDMA', function () {

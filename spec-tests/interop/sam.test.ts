@@ -1,6 +1,5 @@
 // @slow
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,8 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { hasEnded } from '../../core/platform/child-end.js';
 import { eventually } from '../support/wait.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 import { execFileSync } from '../support/commands.js';
 
 const SOURCE = fileURLToPath(new URL('sam-program.c', import.meta.url));

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
-import { needsLab } from './lab.js';
-import type { Client, Daemon } from './lab.js';
+import { needsLab, type Client, type Daemon } from './lab.js';
 import { SatelliteLab, parentOf } from './satellite-lab.js';
 
 /** Why a process came or went, in libcpg's numbers. */

@@ -3,8 +3,7 @@ import { satelliteKey } from '../../core/base/satellite-keys.js';
 import { readMaster } from '../../core/config/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import type { ClusterSettings } from './lab-configuration.js';
-import { Lab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, type Daemon } from './lab.js';
 
 /** Three ring nodes, the last of them Corosync's, and hosts for satellites, whose node ids are 1000 more than their hosts' numbers if not said otherwise. */
 export class SatelliteLab extends Lab {

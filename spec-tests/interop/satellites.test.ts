@@ -2,8 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { eventually } from '../support/wait.js';
-import { needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { needsLab, type Daemon } from './lab.js';
 import { SatelliteLab, parentOf } from './satellite-lab.js';
 
 const HOST = 4;

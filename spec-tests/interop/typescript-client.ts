@@ -5,8 +5,7 @@
 import { openCfg } from '../../core/client/cfg/index.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import { openConfdb } from '../../core/client/confdb/index.js';
-import { openCpg } from '../../core/client/cpg/index.js';
-import type { CpgEvent } from '../../core/client/cpg/index.js';
+import { openCpg, type CpgEvent } from '../../core/client/cpg/index.js';
 import { openQuorum } from '../../core/client/quorum/index.js';
 import { openVotequorum } from '../../core/client/votequorum/index.js';
 

@@ -3,8 +3,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { Lab, namespaceOf } from './lab.js';
-import type { Daemon, Kind } from './lab.js';
+import { Lab, namespaceOf, type Daemon, type Kind } from './lab.js';
 import type { ClusterSettings } from './lab-configuration.js';
 
 const WATCH_SOURCE = fileURLToPath(new URL('membership-watch.c', import.meta.url));

@@ -1,8 +1,7 @@
 // @slow
 import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
-import { Lab, needsLab } from './lab.js';
-import type { Daemon } from './lab.js';
+import { Lab, needsLab, type Daemon } from './lab.js';
 
 /** docs/internals/performance-mechanisms.md, with real daemons. */
 describe('the windows of a ring', function () {

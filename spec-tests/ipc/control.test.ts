@@ -11,9 +11,8 @@ import { connect } from '../../core/client/connect.js';
 import { readLog } from '../../core/journal/index.js';
 import { ControlClient } from '../../core/client/control-client.js';
 import type { Overview } from '../../core/protocol/overview.js';
-import { ControlService } from '../../core/daemon/control-service.js';
+import { ControlService, type ControlActions } from '../../core/daemon/control-service.js';
 import { ControlRequest } from '../../core/protocol/control.js';
-import type { ControlActions } from '../../core/daemon/control-service.js';
 import { LibqbServer } from '../../core/ipc/server.js';
 
 const status: NodeStatus = {

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
-import { connectIpc, listenIpc } from '../../core/ipc/standalone/index.js';
-import type { IpcPeer, IpcServer } from '../../core/ipc/standalone/index.js';
+import { connectIpc, listenIpc, type IpcPeer, type IpcServer } from '../../core/ipc/standalone/index.js';
 import { eventually } from '../support/wait.js';
 
 const BUILT = new URL('../../dist/core/ipc/standalone/index.js', import.meta.url);

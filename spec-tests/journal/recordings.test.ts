@@ -3,9 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { readLog } from '../../core/journal/index.js';
+import { readLog, type LogEntry, type ReadLogOptions } from '../../core/journal/index.js';
 import { replay } from '../../core/cli/commands/replay.js';
-import type { LogEntry, ReadLogOptions } from '../../core/journal/index.js';
 
 /** Two nodes of version 0.1.0: node 2 comes, a program says something on node 1, node 2 leaves, node 1 leaves. */
 describe('recordings of version 0.1.0', () => {

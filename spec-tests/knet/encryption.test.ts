@@ -4,8 +4,7 @@ import { on, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { TRANSMIT_FIELDS, loadNative } from '../../core/platform/native.js';
-import type { NativeCryptor } from '../../core/platform/native.js';
+import { TRANSMIT_FIELDS, loadNative, type NativeCryptor } from '../../core/platform/native.js';
 import { CAPTURES, readCapture } from '../support/pcap.js';
 import { openedCapture } from './opened.js';
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { routeTo } from '../../core/knet/link-choice.js';
-import type { LinkMode } from '../../core/knet/link-choice.js';
+import { routeTo, type LinkMode } from '../../core/knet/link-choice.js';
 import { LinkHealth } from '../../core/knet/link-health.js';
 import { PacketType } from '../../core/knet/packet.js';
 import type { LinkChange } from '../../core/knet/status.js';

@@ -1,7 +1,6 @@
 import { createDecipheriv, createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { CAPTURES, readCapture } from '../support/pcap.js';
-import type { CapturedDatagram } from '../support/pcap.js';
+import { CAPTURES, readCapture, type CapturedDatagram } from '../support/pcap.js';
 
 interface Sealing {
   readonly key: string;

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
-import { FaultyConditions } from '../sim/harness/faulty-conditions.js';
-import type { NetworkFault } from '../sim/harness/faulty-conditions.js';
+import { FaultyConditions, type NetworkFault } from '../sim/harness/faulty-conditions.js';
 import { FaultyNetwork } from '../sim/harness/faulty-network.js';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { DATA_HEADER_BYTES } from '../../core/knet/packet.js';
 import { FrameMemory, LARGE_FRAME_BYTES } from '../../core/net/frame-memory.js';
-import { loadNative, TRANSMIT_FIELDS } from '../../core/platform/native.js';
-import type { NativeUdpEndpoints } from '../../core/platform/native.js';
+import { loadNative, TRANSMIT_FIELDS, type NativeUdpEndpoints } from '../../core/platform/native.js';
 import { bringUp, listener, packetOf, TIMING } from './listener.js';
 
 const HOST = 2;

@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { formatLine, formatTime } from '../../core/log/line.js';
+import { formatLine, formatTime, type LogLine } from '../../core/log/line.js';
 import { LogTarget } from '../../core/log/log-target.js';
 import { IDENTITY, MemorySink } from './sinks.js';
-import type { LogLine } from '../../core/log/line.js';
 
 const at = new Date(2026, 10, 1, 7, 3, 9, 45).getTime();
 const line = (text: string, rank = 5, subsystem = 'TOTEM'): LogLine => ({

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,6 @@ import { nativeCalls } from '../../core/platform/blocking-calls.js';
 import { SyslogSink } from '../../core/log/syslog-sink.js';
 import { createLogging } from '../../core/log/logging.js';
 import { IDENTITY, logging, MemorySinks } from './sinks.js';
-import type { ChildProcess } from 'node:child_process';
 import { spawnSync } from '../support/commands.js';
 
 /** A system log: a Unix datagram socket whose messages come out as lines. Node.js has no such sockets, Perl has. */

@@ -1,15 +1,13 @@
 import type { Capabilities } from '../../core/host/capabilities.js';
 import type { DepartureAnswer } from '../../core/host/departure.js';
-import { definePlugin } from '../../core/host/plugin.js';
-import type { Plugin, PluginContext } from '../../core/host/plugin.js';
+import { definePlugin, type Plugin, type PluginContext } from '../../core/host/plugin.js';
 import type { ServiceEngine } from '../../core/host/service-engine.js';
 import { maintenanceOf } from '../../core/services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../core/services/maintenance/engine.js';
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { monitoring } from '../../core/services/maintenance/monitoring.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { votequorumPlugins } from '../durable/journal-cluster.js';
-import type { QuorumKeys } from '../durable/journal-cluster.js';
+import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 
 export const MOVE_MS = 500;

@@ -3,8 +3,7 @@ import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { DepartureAnswer } from '../../core/host/departure.js';
 import { failureTolerance } from '../../core/services/maintenance/monitoring.js';
 import { toleratedFailures } from '../../core/services/maintenance/tolerance.js';
-import { MaintainedCluster } from './cluster.js';
-import type { Options } from './cluster.js';
+import { MaintainedCluster, type Options } from './cluster.js';
 
 describe('drains', () => {
   let cluster: MaintainedCluster;

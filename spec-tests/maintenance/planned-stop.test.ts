@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
 import type { PeerStates } from '../../core/base/peer-states.js';
-import { definePlugin } from '../../core/host/plugin.js';
-import type { PluginContext } from '../../core/host/plugin.js';
+import { definePlugin, type PluginContext } from '../../core/host/plugin.js';
 import { ReplicatedEngine } from '../../core/replication/replicated-engine.js';
 import type { Branch } from '../../core/replication/state-transfer.js';
-import { MOVE_MS, MaintainedCluster } from './cluster.js';
-import type { Options } from './cluster.js';
+import { MOVE_MS, MaintainedCluster, type Options } from './cluster.js';
 
 const RECORDS = 20_000;
 const SERVICE = { id: 61, name: 'records' };

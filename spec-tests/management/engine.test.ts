@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Outcome } from '../../core/management/engine/contract.js';
-import { JOIN_TIMEOUT_MS, STEP_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
-import type { Send } from '../../core/management/engine/coordinator.js';
+import { JOIN_TIMEOUT_MS, STEP_TIMEOUT_MS, type Send } from '../../core/management/engine/coordinator.js';
 import { Step } from '../../core/management/engine/messages.proto.js';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
 import { runManagement } from './management-run.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { KeyCoordinator } from '../../core/management/keys/coordinator.js';
-import type { KeyHolder, KeyState } from '../../core/management/keys/coordinator.js';
+import { KeyCoordinator, type KeyHolder, type KeyState } from '../../core/management/keys/coordinator.js';
 
 const STAGED: KeyState = { installed: 'old', staged: 'new', loaded: ['old'] };
 const INSTALLED: KeyState = { installed: 'new', staged: undefined, loaded: ['new'] };

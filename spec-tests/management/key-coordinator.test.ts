@@ -1,6 +1,10 @@
 import { expect } from 'chai';
-import { KeyCoordinator } from '../../core/management/keys/coordinator.js';
-import type { KeyHolder, KeyOrder, KeyState } from '../../core/management/keys/coordinator.js';
+import {
+  KeyCoordinator,
+  type KeyHolder,
+  type KeyOrder,
+  type KeyState,
+} from '../../core/management/keys/coordinator.js';
 
 /** Three nodes, whose keys are their own ids. After each order, a restart of all must find a key that all have. */
 class Cluster {

@@ -1,14 +1,23 @@
 import type { Timer } from '../../core/base/clock.js';
 import type { Plugin, PluginContext } from '../../core/host/plugin.js';
 import { Icmap, StatisticsMap, ValueType, cmapPlugin } from '../../core/services/cmap/index.js';
-import { MANAGED_CONFIG } from '../../core/management/engine/contract.js';
-import type { ConfigEvent, ManagedConfig, Outcome, Request } from '../../core/management/engine/contract.js';
+import {
+  MANAGED_CONFIG,
+  type ConfigEvent,
+  type ManagedConfig,
+  type Outcome,
+  type Request,
+} from '../../core/management/engine/contract.js';
 import { managementPlugin } from '../../core/management/engine/index.js';
-import { ChangeKind, NodeState } from '../../core/management/engine/messages.proto.js';
-import type { Change, ListedNode, Summary } from '../../core/management/engine/messages.proto.js';
+import {
+  ChangeKind,
+  NodeState,
+  type Change,
+  type ListedNode,
+  type Summary,
+} from '../../core/management/engine/messages.proto.js';
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
-import { quorumPlugin } from '../../core/services/quorum/index.js';
-import type { QuorumEngine } from '../../core/services/quorum/index.js';
+import { quorumPlugin, type QuorumEngine } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Conditions, NetworkFault } from '../../core/sim/conditions.js';

@@ -3,10 +3,8 @@ import type { Outcome } from '../../core/management/engine/contract.js';
 import { NodeState } from '../../core/management/engine/messages.proto.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { HOSTS, ManagedCluster } from './managed-cluster.js';
-import type { File } from './managed-cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { HOSTS, ManagedCluster, type File } from './managed-cluster.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 7;
 /** A change takes about so long. */

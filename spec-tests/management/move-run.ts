@@ -5,8 +5,7 @@ import type { Outcome } from '../../core/management/engine/contract.js';
 import { NodeState } from '../../core/management/engine/messages.proto.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Workload } from '../maintenance/cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 import { HOSTS, ManagedCluster, activeNode } from './managed-cluster.js';
 
 const FAULT_MS = 8000;

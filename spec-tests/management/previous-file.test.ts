@@ -2,8 +2,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { messageOf } from '../../core/base/errors.js';
-import { ConfigFile } from '../../core/management/daemon/config-file.js';
-import type { HistoryStep } from '../../core/management/daemon/config-file.js';
+import { ConfigFile, type HistoryStep } from '../../core/management/daemon/config-file.js';
 import { temporaryDirectory } from '../../core/platform/loopback-layout.js';
 
 describe('management: the file that a rollback would push', () => {

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { FrameMemory } from '../../core/net/frame-memory.js';
-import { loadNative, TRANSMIT_FIELDS } from '../../core/platform/native.js';
-import type { NativeUdpEndpoints } from '../../core/platform/native.js';
+import { loadNative, TRANSMIT_FIELDS, type NativeUdpEndpoints } from '../../core/platform/native.js';
 import { closeNodes, multicastTexts, startNodes, unicastText } from './probe.js';
 
 const MAX_SEGMENT = 1472;

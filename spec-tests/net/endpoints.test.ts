@@ -2,8 +2,13 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { NativeUdpEndpoints } from '../../core/platform/native.js';
-import { ALL_DESTINATIONS, HEAD_BYTES, loadNative, TRANSMIT_FIELDS } from '../../core/platform/native.js';
+import {
+  ALL_DESTINATIONS,
+  HEAD_BYTES,
+  loadNative,
+  TRANSMIT_FIELDS,
+  type NativeUdpEndpoints,
+} from '../../core/platform/native.js';
 
 const SLOTS = 8;
 const LARGE = 2;

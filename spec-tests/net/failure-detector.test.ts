@@ -1,7 +1,6 @@
 // @slow
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { spawn } from 'node:child_process';
 import { expect } from 'chai';
 import { LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';

@@ -6,8 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { freePort } from '../../core/platform/free-port.js';
-import { loadNative } from '../../core/platform/native.js';
-import type { NativeCryptor } from '../../core/platform/native.js';
+import { loadNative, type NativeCryptor } from '../../core/platform/native.js';
 import { eventually } from '../support/wait.js';
 
 const CIPHERS = ['aes256-gcm', 'chacha20-poly1305'] as const;

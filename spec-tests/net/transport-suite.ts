@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { openTransport } from '../../core/net/open-transport.js';
 import type { TransportOptions } from '../../core/net/options.js';
 import { reservePort } from '../../core/platform/free-port.js';
-import { frameOf, multicastTexts, plain, startNodes, unicastText, untilFree } from './probe.js';
-import type { Node } from './probe.js';
+import { frameOf, multicastTexts, plain, startNodes, unicastText, untilFree, type Node } from './probe.js';
 
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, i) => `frame ${i}`);
 export const patterned = (bytes: number): Uint8Array =>

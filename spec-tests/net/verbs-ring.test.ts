@@ -6,8 +6,7 @@ import { connect } from '../../core/client/connect.js';
 import { CpgClient } from '../../core/client/cpg/client.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
-import { createDaemonNode } from '../../core/roles/compose.js';
-import type { Daemon } from '../../core/roles/compose.js';
+import { createDaemonNode, type Daemon } from '../../core/roles/compose.js';
 import { createLogging } from '../../core/log/logging.js';
 import {
   configFile,
@@ -15,8 +14,8 @@ import {
   makeLayout,
   NODE_IDS,
   temporaryDirectory,
+  type LoopbackLayout,
 } from '../../core/platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../core/platform/loopback-layout.js';
 import { nodeClock } from '../../core/platform/node-clock.js';
 import { ADDRESSES, fabric, isEmulated, missing } from '../lab/verbs/fabric.js';
 import { eventually } from '../support/wait.js';

@@ -5,12 +5,20 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { TransportOptions } from '../../core/net/options.js';
 import { reservePort } from '../../core/platform/free-port.js';
-import { loadNative } from '../../core/platform/native.js';
-import type { NativeCryptor } from '../../core/platform/native.js';
+import { loadNative, type NativeCryptor } from '../../core/platform/native.js';
 import { ADDRESSES, fabric, missing } from '../lab/verbs/fabric.js';
 import type { Card } from '../lab/verbs/card.js';
-import { closeNodes, frameOf, multicastTexts, plain, startNode, startNodes, unicastText, untilFree } from './probe.js';
-import type { Node } from './probe.js';
+import {
+  closeNodes,
+  frameOf,
+  multicastTexts,
+  plain,
+  startNode,
+  startNodes,
+  unicastText,
+  untilFree,
+  type Node,
+} from './probe.js';
 import { itIsATransport, letArrive, patterned } from './transport-suite.js';
 
 type Options = Partial<TransportOptions>;

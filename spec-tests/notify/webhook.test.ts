@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createHmac } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { IncomingHttpHeaders, Server } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import type { ClusterEvent } from '../../core/notify/events.js';
-import { bodyOf } from '../../core/notify/webhook/event-body.js';
-import type { EventBody } from '../../core/notify/webhook/event-body.js';
+import { bodyOf, type EventBody } from '../../core/notify/webhook/event-body.js';
 import { parseSecret, parseWebhook } from '../../core/notify/webhook/request.js';
 import { execFileSync } from '../support/commands.js';
 import { WebhookTarget } from '../../core/notify/webhook/target.js';

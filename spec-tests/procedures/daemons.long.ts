@@ -10,8 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { PROCEDURES } from '../procedures/procedures.js';
-import { RealOperator } from './daemons/real-operator.js';
-import type { Shape } from './daemons/real-operator.js';
+import { RealOperator, type Shape } from './daemons/real-operator.js';
 import { PATIENCE_MS } from './daemons/workloads.js';
 import { raiseSessionPriority } from './daemons/session-priority.js';
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { cellOf } from './simulated/known-faults.js';
-import { runCell } from './simulated/run.js';
-import type { Scenario } from './simulated/run.js';
+import { runCell, type Scenario } from './simulated/run.js';
 import { CATCH_UP_MS } from './simulated/slow-transfers.js';
 
 /** With a quick catch-up, every procedure would pass without its waits. */

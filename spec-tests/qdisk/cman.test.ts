@@ -1,9 +1,7 @@
 import { expect } from 'chai';
 import type { Logger } from 'chorale/sdk/engine';
-import { NodeState } from '../../plugins/cman/index.js';
-import type { CmanClient } from '../../plugins/cman/index.js';
-import { makeDisk, readSettings, useQuorumDisk } from '../../plugins/cman/qdisk/index.js';
-import type { Ending, Settings } from '../../plugins/cman/qdisk/index.js';
+import { NodeState, type CmanClient } from '../../plugins/cman/index.js';
+import { makeDisk, readSettings, useQuorumDisk, type Ending, type Settings } from '../../plugins/cman/qdisk/index.js';
 import { DiskState, idleBlock, writeNodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
 import { slotOffset } from '../../plugins/cman/qdisk/layout.js';
 import { CmanCluster } from '../cman/cluster.js';

@@ -1,6 +1,5 @@
 import { Random } from '../../core/sim/random.js';
-import { DiskCluster } from './simulated-cluster.js';
-import type { ClusterOptions } from './simulated-cluster.js';
+import { DiskCluster, type ClusterOptions } from './simulated-cluster.js';
 import type { Trouble } from './simulated-disk.js';
 
 const TROUBLES = { hangs: 3, fails: 2, lies: 2, tears: 1 } as const satisfies Partial<Record<Trouble, number>>;

@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { DiskState, readNodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import type { NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import { DiskCluster } from './simulated-cluster.js';
-import type { ClusterOptions } from './simulated-cluster.js';
+import { DiskState, readNodeBlock, type NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
+import { DiskCluster, type ClusterOptions } from './simulated-cluster.js';
 
 describe('qdisk: keepers on one disk', () => {
   let cluster: DiskCluster;

@@ -9,8 +9,8 @@ import {
   idleBlock,
   readNodeBlock,
   writeNodeBlock,
+  type NodeBlock,
 } from '../../plugins/cman/qdisk/layout-status.js';
-import type { NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(' ', ''), 'hex'));
 const hex = (sector: Uint8Array, length: number): string => Buffer.from(sector.subarray(0, length)).toString('hex');

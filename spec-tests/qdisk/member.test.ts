@@ -1,9 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger } from 'chorale/sdk/engine';
-import { Member } from '../../plugins/cman/qdisk/engine/member.js';
-import type { Turn } from '../../plugins/cman/qdisk/engine/member.js';
-import { DiskState, Message, idleBlock } from '../../plugins/cman/qdisk/layout-status.js';
-import type { NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
+import { Member, type Turn } from '../../plugins/cman/qdisk/engine/member.js';
+import { DiskState, Message, idleBlock, type NodeBlock } from '../../plugins/cman/qdisk/layout-status.js';
 import { DEFAULT_RULES } from './simulated-cluster.js';
 
 /** Node 2, and what nodes 1 and 3 write: looks are made by hand. */

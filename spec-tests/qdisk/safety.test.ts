@@ -1,10 +1,8 @@
 // @simulation
 import { expect } from 'chai';
 import { seeds } from '../support/effort.js';
-import { runWithFaults } from './faults.js';
-import type { Findings } from './faults.js';
-import type { DiskCluster } from './simulated-cluster.js';
-import { DEFAULT_RULES } from './simulated-cluster.js';
+import { runWithFaults, type Findings } from './faults.js';
+import { DEFAULT_RULES, type DiskCluster } from './simulated-cluster.js';
 
 /** cman does not end the votes by itself for a minute: all hangs on what keepers tell it. */
 const OPTIONS = { pollMs: 60_000, ringMs: 1000 };

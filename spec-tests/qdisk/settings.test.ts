@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { readClusterDocument } from '../../plugins/cman/qdisk/cluster-document.js';
-import { readSettings } from '../../plugins/cman/qdisk/settings.js';
-import type { ClusterFacts, Settings } from '../../plugins/cman/qdisk/settings.js';
+import { readSettings, type ClusterFacts, type Settings } from '../../plugins/cman/qdisk/settings.js';
 
 const TWO: ClusterFacts = { tokenMs: 10_000, nodeVotes: [1, 1] };
 const FOUR: ClusterFacts = { tokenMs: 10_000, nodeVotes: [1, 1, 1, 1] };

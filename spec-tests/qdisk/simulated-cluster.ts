@@ -1,8 +1,7 @@
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
-import { Keeper } from '../../plugins/cman/qdisk/engine/keeper.js';
-import type { Ending } from '../../plugins/cman/qdisk/engine/keeper.js';
+import { Keeper, type Ending } from '../../plugins/cman/qdisk/engine/keeper.js';
 import type { Rules, Score } from '../../plugins/cman/qdisk/engine/contracts.js';
 import type { Report } from '../../plugins/cman/qdisk/engine/report.js';
 import { DiskState } from '../../plugins/cman/qdisk/layout-status.js';

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
-import { createDaemonNode } from '../../core/roles/compose.js';
-import type { Daemon } from '../../core/roles/compose.js';
+import { createDaemonNode, type Daemon } from '../../core/roles/compose.js';
 import { ReplayedDaemon } from '../../core/roles/replay/replayed-daemon.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
@@ -12,8 +11,7 @@ import { reservePort } from '../../core/platform/free-port.js';
 import { readRecording } from '../../core/recorder/recording.js';
 import { NodeClock } from '../../core/platform/node-clock.js';
 import { createLogging } from '../../core/log/logging.js';
-import { CmapClient } from '../../core/client/cmap/client.js';
-import type { CmapMap } from '../../core/client/cmap/client.js';
+import { CmapClient, type CmapMap } from '../../core/client/cmap/client.js';
 
 /** Keys that show what is outside of the node: the machine, its clients' names, time. */
 describe('the keys of a recorded daemon', () => {

@@ -2,8 +2,7 @@
 import { expect } from 'chai';
 import { appendFileSync, existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CHORALE, TestCluster, run } from '../cli/processes.js';
-import type { Finished } from '../cli/processes.js';
+import { CHORALE, TestCluster, run, type Finished } from '../cli/processes.js';
 
 /** A service engine of nobody's; it needs nothing but the host. */
 const PLAIN = `export default {

@@ -1,14 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLogger } from '../../core/base/logger.js';
-import type { LoggerOf } from '../../core/base/logger.js';
+import { silentLogger, type LoggerOf } from '../../core/base/logger.js';
 import type { ChoraleNode, NodeBindings } from '../../core/node/node.js';
 import type { LoadRequest } from '../../core/host/plugin-instance.js';
 import { FlightRecorder } from '../../core/recorder/flight-recorder.js';
 import { RecordedNode } from '../../core/recorder/recorded-node.js';
-import { Replay } from '../../core/recorder/replay.js';
-import type { ReplayOutcome } from '../../core/recorder/replay.js';
+import { Replay, type ReplayOutcome } from '../../core/recorder/replay.js';
 import { readRecording } from '../../core/recorder/recording.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { TestCluster } from '../host/cluster.js';

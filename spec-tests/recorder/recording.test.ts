@@ -7,15 +7,18 @@ import { requestMessage } from '../../core/protocol/client-message.js';
 import { silentLogger } from '../../core/base/logger.js';
 import { BlockFile } from '../../core/recorder/block-file.js';
 import { BLOCK_HEADER_BYTES, DATA_BLOCK, MAGIC, Tag } from '../../core/recorder/format.js';
-import { checkRecording, isInput, readRecording, RecordingError } from '../../core/recorder/recording.js';
-import type { Recording } from '../../core/recorder/recording.js';
-import { Replay } from '../../core/recorder/replay.js';
-import type { ReplayOutcome } from '../../core/recorder/replay.js';
+import {
+  checkRecording,
+  isInput,
+  readRecording,
+  RecordingError,
+  type Recording,
+} from '../../core/recorder/recording.js';
+import { Replay, type ReplayOutcome } from '../../core/recorder/replay.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { seededRandom } from '../support/ring-fake.js';
-import { echo } from './echo.js';
-import type { EchoTraits } from './echo.js';
+import { echo, type EchoTraits } from './echo.js';
 import { RecordedCluster, replayed, stateOf } from './recorded-cluster.js';
 
 const ignore = (): void => undefined;

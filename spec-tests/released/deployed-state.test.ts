@@ -2,8 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import type { TestCluster } from '../cli/processes.js';
 import type { ApiCluster } from '../http/api-cluster.js';
 import { execFileSync } from '../support/commands.js';

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
-import { readInterface } from './interface.js';
-import type { Interface } from './interface.js';
+import { readInterface, type Interface } from './interface.js';
 import { RELEASES } from './releases.js';
 
 const read = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8');

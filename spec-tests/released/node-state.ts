@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { openCmap } from 'chorale/cmap';
-import type { CmapClient } from 'chorale/cmap';
+import { openCmap, type CmapClient } from 'chorale/cmap';
 import { TestCluster } from '../cli/processes.js';
 
 export const KEYS = { 'cluster.color': 'grün', 'cluster.shape': 'round' };

@@ -12,9 +12,8 @@ import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
 import type { NodeStatus } from '../../core/protocol/node-status.js';
 import { RELEASES } from './releases.js';
-import { readReport } from './report.js';
+import { readReport, type Report } from './report.js';
 import type { EmbeddedOptions, StartNodeOptions } from '../../core/client/embedded/options.js';
-import type { Report } from './report.js';
 import type { Shape } from './interface.js';
 
 const FOLDER = import.meta.dirname;

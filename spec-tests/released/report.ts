@@ -2,12 +2,9 @@ import { resolve } from 'node:path';
 import { loadFamilies } from '../../core/cli/commands/families.js';
 import { choraleProgram } from '../../core/cli/commands/program.js';
 import { daemonProgram } from '../../core/daemon/process/options.js';
-import { readCommandLines } from './command-lines.js';
-import type { CommandLines } from './command-lines.js';
-import { readExports, readInterface } from './interface.js';
-import type { Interface } from './interface.js';
-import { readValues } from './values.js';
-import type { Values } from './values.js';
+import { readCommandLines, type CommandLines } from './command-lines.js';
+import { readExports, readInterface, type Interface } from './interface.js';
+import { readValues, type Values } from './values.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const families = await loadFamilies();

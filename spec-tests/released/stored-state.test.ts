@@ -2,13 +2,11 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { TestCluster } from '../cli/processes.js';
 import { startNode } from '../embedded/built-client.js';
 import { execFileSync } from '../support/commands.js';
-import { expectHistory, expectSample } from './sample-state.js';
-import type { Sample } from './sample-state.js';
+import { expectHistory, expectSample, type Sample } from './sample-state.js';
 
 const ARCHIVES = readdirSync(import.meta.dirname).filter((file) => file.endsWith('.tar.gz'));
 

@@ -7,8 +7,7 @@ import type * as Chorale from 'chorale';
 import { TestCluster, TestDaemon } from '../cli/processes.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { SHORT_MS, storeSample } from './sample-state.js';
-import type { Sample } from './sample-state.js';
+import { SHORT_MS, storeSample, type Sample } from './sample-state.js';
 
 const [checkout, archive] = process.argv.slice(2) as [string, string];
 const built = (file: string): string => resolve(checkout, 'dist/core', file);

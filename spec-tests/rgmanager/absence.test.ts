@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { acceptLoss } from '../../core/daemon/accept-loss.js';
-import { script, service } from './cluster.js';
-import type { ManagerCluster } from './cluster.js';
+import { script, service, type ManagerCluster } from './cluster.js';
 import { useClusters } from './scenario.js';
 
 const PAIR = { nodes: 2, quorum: { two_node: 1, wait_for_all: 0 }, fenceDaemon: { startup_wait: '1' } };

@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { ManagerCluster, domain, service } from './cluster.js';
-import type { ManagerClusterOptions } from './cluster.js';
+import { ManagerCluster, domain, service, type ManagerClusterOptions } from './cluster.js';
 
 /** Node 1 fails to stop `web`, and the fence device fails too. */
 async function failToStop(options: Partial<ManagerClusterOptions> = {}): Promise<ManagerCluster> {

@@ -1,18 +1,29 @@
-import { CLUSTER_DOCUMENT_KEY, definePlugin } from 'chorale/sdk';
-import type { Capabilities, Clock, ClusterElement, ConfigurationView, Plugin, Processes } from 'chorale/sdk';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  definePlugin,
+  type Capabilities,
+  type Clock,
+  type ClusterElement,
+  type ConfigurationView,
+  type Plugin,
+  type Processes,
+} from 'chorale/sdk';
 import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
 import fencePlugin from '../../plugins/fence/index.js';
 import { readConfiguration } from '../../plugins/rgmanager/configuration/read.js';
 import { documentOf } from '../../plugins/rgmanager/configuration/source.js';
-import { ManagerEngine } from '../../plugins/rgmanager/engine.js';
-import type { Environment } from '../../plugins/rgmanager/engine.js';
+import { ManagerEngine, type Environment } from '../../plugins/rgmanager/engine.js';
 import managerPlugin from '../../plugins/rgmanager/index.js';
 import { LocalRunner } from '../../plugins/rgmanager/node/runner.js';
 import type { AgentCall, AgentResult, ResourceAgents } from '../../plugins/rgmanager/node/types.js';
-import { fullNameOf } from '../../plugins/rgmanager/types.js';
-import type { ManagerRequest, RequestResult, ServiceState, ServiceStatus } from '../../plugins/rgmanager/types.js';
-import { votequorumPlugins } from '../durable/journal-cluster.js';
-import type { QuorumKeys } from '../durable/journal-cluster.js';
+import {
+  fullNameOf,
+  type ManagerRequest,
+  type RequestResult,
+  type ServiceState,
+  type ServiceStatus,
+} from '../../plugins/rgmanager/types.js';
+import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { ExitMarks } from '../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../sim/cluster-run.js';

@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { domain, element, service } from './cluster.js';
-import type { ManagerCluster } from './cluster.js';
+import { domain, element, service, type ManagerCluster } from './cluster.js';
 import { on, useClusters } from './scenario.js';
 
 const db = (...nodeIds: number[]) => [

@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { domain, element, script, service } from './cluster.js';
-import type { ManagerCluster } from './cluster.js';
+import { domain, element, script, service, type ManagerCluster } from './cluster.js';
 import { crash, on, useClusters } from './scenario.js';
 
 const ownerOf = (world: ManagerCluster, name = 'web'): number | undefined => world.status(name)!.owner;

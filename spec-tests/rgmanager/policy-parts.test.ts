@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
-import { History } from '../../core/supervision/history.js';
-import type { PastEvent } from '../../core/supervision/history.js';
+import { History, type PastEvent } from '../../core/supervision/history.js';
 import { deadLinkOf, parseLinks } from '../../core/supervision/links.js';
 
 describe('the carrier of a floating address', () => {

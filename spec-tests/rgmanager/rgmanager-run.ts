@@ -2,12 +2,10 @@ import type { ClusterElement } from 'chorale/sdk';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import type { ServiceAction } from '../../plugins/rgmanager/types.js';
-import { AGENT_MS, ManagerCluster, domain, element, script, service } from './cluster.js';
-import type { Behaviour, Call } from './cluster.js';
+import { AGENT_MS, ManagerCluster, domain, element, script, service, type Behaviour, type Call } from './cluster.js';
 import { crash } from './scenario.js';
 import { recordsOf } from '../sim/harness/faulty-records.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const ONE = 'rgmanager: no resource runs on two nodes';
 const QUORUM = 'rgmanager: a node without quorum stops its services';

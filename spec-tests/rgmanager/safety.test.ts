@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
-import { AGENT_MS, domain, element, script, service } from './cluster.js';
-import type { ManagerCluster } from './cluster.js';
+import { AGENT_MS, domain, element, script, service, type ManagerCluster } from './cluster.js';
 import { crash, on, useClusters } from './scenario.js';
 
 const WEB = 'script:web';

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { ClusterElement } from 'chorale/sdk';
-import { ManagerCluster } from './cluster.js';
-import type { Behaviour, Call, ManagerClusterOptions } from './cluster.js';
+import { ManagerCluster, type Behaviour, type Call, type ManagerClusterOptions } from './cluster.js';
 
 type Options = Omit<ManagerClusterOptions, 'rm'>;
 

@@ -1,7 +1,6 @@
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { ManagerCluster, service } from './cluster.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 import { RULES, growthProblemOf } from '../workloads/supervision-rules.js';
 
 /** A service of the resource manager that starts nowhere or fails to stop, with and without the settings for that. */

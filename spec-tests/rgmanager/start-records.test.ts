@@ -2,8 +2,7 @@
 import { expect } from 'chai';
 import type { ClusterElement } from 'chorale/sdk';
 import { recordsOf } from '../sim/harness/faulty-records.js';
-import { element, script, service } from './cluster.js';
-import type { Behaviour, ManagerCluster } from './cluster.js';
+import { element, script, service, type Behaviour, type ManagerCluster } from './cluster.js';
 import { on, useClusters } from './scenario.js';
 
 const WEB = 'script:web';

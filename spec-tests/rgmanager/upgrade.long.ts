@@ -2,11 +2,9 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, wri
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ManagerStatus } from '../../plugins/rgmanager/types.js';
-import { TestCluster } from '../cli/processes.js';
-import type { TestDaemon } from '../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../cli/processes.js';
 import { writeClusterConf } from '../fence/daemons.js';
-import { upgradeSources } from '../released/releases.js';
-import type { Release } from '../released/releases.js';
+import { upgradeSources, type Release } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { releasedDaemon } from '../released/builds.js';
 

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { generatePlan } from '../sim/harness/generate.js';
 import type { Plan } from '../sim/harness/plan.js';
 import { runPlan } from '../sim/harness/run.js';
-import { runOverload, violationsOf } from '../rings/backbone/overload.js';
-import type { Overload } from '../rings/backbone/overload.js';
+import { runOverload, violationsOf, type Overload } from '../rings/backbone/overload.js';
 import { crashAfterLoss, sharedRecovery } from '../sim/mutations/changes.js';
 import { seeds } from '../support/effort.js';
 

@@ -5,8 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { configurationText } from '../interop/lab-configuration.js';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Client, Daemon } from '../interop/lab.js';
+import { Lab, needsLab, type Client, type Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { PATIENCE_MS, connected } from './ring-views.js';
 

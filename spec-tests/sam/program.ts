@@ -1,8 +1,7 @@
 /**
  * A supervised program, as the mode in its first argument says. It prints a line for what it sees.
  */
-import { register } from '../../core/client/sam/index.js';
-import type { SamOptions } from '../../core/client/sam/index.js';
+import { register, type SamOptions } from '../../core/client/sam/index.js';
 import { flushAndExit } from '../../core/platform/process-end.js';
 
 const [mode, options] = process.argv.slice(2) as [string, string];

@@ -1,13 +1,11 @@
 import { expect } from 'chai';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { createDaemonNode } from '../../core/roles/compose.js';
-import type { Daemon } from '../../core/roles/compose.js';
+import { createDaemonNode, type Daemon } from '../../core/roles/compose.js';
 import { openCmap } from '../../core/client/cmap/index.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';

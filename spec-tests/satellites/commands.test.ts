@@ -5,12 +5,10 @@ import { expect } from 'chai';
 import { CkptLibrary, CreationFlags, OpenFlags, SA_CKPT_DEFAULT_SECTION_ID } from 'chorale/ckpt';
 import { openCpg } from '../../core/client/cpg/index.js';
 import { openQuorum } from '../../core/client/quorum/index.js';
-import { openSatellites } from '../../core/satellites/client/index.js';
-import type { SatelliteInfo } from '../../core/satellites/client/index.js';
+import { openSatellites, type SatelliteInfo } from '../../core/satellites/client/index.js';
 import { checkConfiguration } from '../../core/roles/check.js';
 import { freePort } from '../../core/platform/free-port.js';
-import { CHORALE, CHORALED, TestCluster, TestDaemon, run, start } from '../cli/processes.js';
-import type { Finished } from '../cli/processes.js';
+import { CHORALE, CHORALED, TestCluster, TestDaemon, run, start, type Finished } from '../cli/processes.js';
 import { testProgram } from '../cli/program.js';
 
 describe('cli: a ring node and its satellites', function () {

@@ -1,6 +1,5 @@
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
-import { CsError, requestMessage, responseBody } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import { CsError, requestMessage, responseBody, type Plugin } from 'chorale/sdk';
 import { SessionClient } from 'chorale/sdk/sessions';
 import { openEvs } from '../../core/client/evs/index.js';
 import { ClientHub } from '../../core/host/client-hub.js';
@@ -17,8 +16,7 @@ import { Random } from '../../core/sim/random.js';
 import sequencePlugin, { Operations } from '../../examples/sequence/index.js';
 import { SatelliteCluster } from './cluster.js';
 import { NEXT_SERIAL, Probe, Tags, openHandle, probePlugin, serialPlugin, tagsPlugin } from './user-plugins.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const SATELLITE = 1001;
 

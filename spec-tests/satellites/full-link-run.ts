@@ -1,5 +1,4 @@
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { LibraryBindings, Plugin } from 'chorale/sdk';
+import { B_01_01, SA_TIME_END, type LibraryBindings, type Plugin } from 'chorale/sdk';
 import { ClientHub } from '../../core/host/client-hub.js';
 import type { ClientGate } from '../../core/host/client-transport.js';
 import { connectLocally } from '../../core/host/local-connection.js';
@@ -10,8 +9,7 @@ import lckPlugin, { LckLibrary, LockMode, ResourceOpenFlags } from '../../plugin
 import { SatelliteCluster } from './cluster.js';
 import { hostOf } from './world.js';
 import { range } from '../support/effort.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const SLOWS_ONE = 'a full link slows only the program that fills it';
 const SATELLITE = 1001;

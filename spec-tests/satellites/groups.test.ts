@@ -1,13 +1,11 @@
 // @simulation
 import { expect } from 'chai';
-import { SatellitesClient } from '../../core/satellites/client/client.js';
-import type { MoveSatellites } from '../../core/satellites/client/client.js';
+import { SatellitesClient, type MoveSatellites } from '../../core/satellites/client/client.js';
 import { Reason, RingFn, Size } from '../../core/protocol/cpg.js';
 import { EntryType, EntryWriter, entriesOf } from '../../core/satellites/link/entries.js';
 import { writeChange } from '../../core/satellites/link/group-entries.js';
 import type { SatelliteCpgEngine } from '../../core/satellites/engine/cpg-engine.js';
-import { satelliteCpgPlugin } from '../../core/satellites/engine/index.js';
-import type { SatellitesEngine } from '../../core/satellites/engine/index.js';
+import { satelliteCpgPlugin, type SatellitesEngine } from '../../core/satellites/engine/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { MessageView } from '../../core/base/message-view.js';
 import { SatelliteCluster, TIMES } from './cluster.js';

@@ -12,8 +12,8 @@ import {
   encryptWelcome,
   takeHello,
   takeWelcome,
+  type EncryptedHello,
 } from '../../core/satellites/link/handshake.js';
-import type { EncryptedHello } from '../../core/satellites/link/handshake.js';
 import { frameKey, helloKey, welcomeKey } from '../../core/satellites/link/keys.js';
 
 const begin = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex', 0, 8);

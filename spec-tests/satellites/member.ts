@@ -1,6 +1,5 @@
-import type { CpgClient, CpgEvent } from '../../core/client/cpg/client.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
-import { CpgClient as Client } from '../../core/client/cpg/client.js';
+import { CpgClient as Client, type CpgClient, type CpgEvent } from '../../core/client/cpg/client.js';
 
 const decoder = new TextDecoder();
 const encoder = new TextEncoder();

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { LinkName } from '../../core/satellites/server/messages.js';
 import type { SatelliteGroups } from '../../core/satellites/engine/groups.js';
-import { ProxyHandover } from '../../core/satellites/engine/proxy-handover.js';
-import type { ProxyHandoverOptions } from '../../core/satellites/engine/proxy-handover.js';
+import { ProxyHandover, type ProxyHandoverOptions } from '../../core/satellites/engine/proxy-handover.js';
 import { SatelliteTable } from '../../core/satellites/engine/table.js';
 
 const OLD: LinkName = { nodeId: 1001, run: 7, link: 1 };

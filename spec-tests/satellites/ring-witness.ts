@@ -1,10 +1,8 @@
 import { MessageView } from '../../core/base/message-view.js';
-import { formatRingId, sameRing } from '../../core/base/ring.js';
-import type { RingId } from '../../core/base/ring.js';
+import { formatRingId, sameRing, type RingId } from '../../core/base/ring.js';
 import type { ChoraleNode } from '../../core/node/node.js';
 import { RingFn } from '../../core/protocol/cpg.js';
-import { isAfter } from '../../core/replication/order-log/place.js';
-import type { Place } from '../../core/replication/order-log/place.js';
+import { isAfter, type Place } from '../../core/replication/order-log/place.js';
 import { markOf } from '../../core/services/cpg/outside.js';
 import type { RingOrder } from '../../core/totem/srp/ring-order.js';
 import { CorosyncModel } from '../totem-pg/corosync-model.js';

@@ -1,12 +1,10 @@
-import type { CmapEngine } from '../../core/services/cmap/index.js';
-import { TrackEvent } from '../../core/services/cmap/index.js';
+import { TrackEvent, type CmapEngine } from '../../core/services/cmap/index.js';
 import type { QuorumEngine } from '../../core/services/quorum/index.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { SatelliteCluster, TIMES } from './cluster.js';
 import { hostOf } from './world.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 16;
 /** Longer than a satellite needs to find the best parent, and the cluster to expire a dead one. */

@@ -2,12 +2,9 @@
 import { availableParallelism, freemem } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect } from 'chai';
-import { usageOf } from '../../bench/ring/proc.js';
-import type { Usage } from '../../bench/ring/proc.js';
-import { openCpg } from '../../core/client/cpg/index.js';
-import type { CpgClient } from '../../core/client/cpg/index.js';
-import { needsLab } from '../interop/lab.js';
-import type { Client, Daemon } from '../interop/lab.js';
+import { usageOf, type Usage } from '../../bench/ring/proc.js';
+import { openCpg, type CpgClient } from '../../core/client/cpg/index.js';
+import { needsLab, type Client, type Daemon } from '../interop/lab.js';
 import { SatelliteLab } from '../interop/satellite-lab.js';
 import { RUN_SEED, SLICE } from '../support/effort.js';
 import { eventually } from '../support/wait.js';

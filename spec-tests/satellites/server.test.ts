@@ -6,8 +6,7 @@ import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import { EntryWriter } from '../../core/satellites/link/entries.js';
 import { Wish, encryptHello } from '../../core/satellites/link/handshake.js';
 import { NOWHERE } from '../../core/replication/order-log/place.js';
-import { MASTER, PORT, RULES, World, hostOf, word } from './world.js';
-import type { TestParent } from './world.js';
+import { MASTER, PORT, RULES, World, hostOf, word, type TestParent } from './world.js';
 
 const NEXT_MASTER = masterKey(sodiumCipher, new Uint8Array(256).fill(0x42));
 

@@ -2,8 +2,7 @@ import { CpgClient } from '../../core/client/cpg/client.js';
 import { Random } from '../../core/sim/random.js';
 import { SatelliteCluster } from './cluster.js';
 import { hostOf } from './world.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const SATELLITES = [1001, 1002, 1003, 1004, 1005];
 const GROUP = 'news';

@@ -1,8 +1,22 @@
-import { AisHandle, AisLibrary, B_01_01, Nothing, ReplicatedEngine } from 'chorale/sdk';
-import { definePlugin, jsonCodec, local, ordered, responseMessage } from 'chorale/sdk';
-import type { Branch, LibraryBindings, Operation, Plugin, PluginContext, ServiceEngine } from 'chorale/sdk';
-import { SessionEngine, change } from 'chorale/sdk/sessions';
-import type { PartHost } from 'chorale/sdk/sessions';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  Nothing,
+  ReplicatedEngine,
+  definePlugin,
+  jsonCodec,
+  local,
+  ordered,
+  responseMessage,
+  type Branch,
+  type LibraryBindings,
+  type Operation,
+  type Plugin,
+  type PluginContext,
+  type ServiceEngine,
+} from 'chorale/sdk';
+import { SessionEngine, change, type PartHost } from 'chorale/sdk/sessions';
 
 /* Plugins as users write them. They use only the SDK of release 0.6.0. */
 

@@ -1,8 +1,7 @@
 import { satelliteKey, masterKey } from '../../core/base/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
 import type { QuorumState } from '../../core/satellites/link/entries.js';
-import { Satellite } from '../../core/satellites/satellite/satellite.js';
-import type { SatelliteOptions } from '../../core/satellites/satellite/satellite.js';
+import { Satellite, type SatelliteOptions } from '../../core/satellites/satellite/satellite.js';
 import type { LinkName, ServerOrder, ServerReport, ServerRules } from '../../core/satellites/server/messages.js';
 import { SatelliteServer } from '../../core/satellites/server/server.js';
 import { Random } from '../../core/sim/random.js';

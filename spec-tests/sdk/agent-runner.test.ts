@@ -2,8 +2,15 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
-import { AgentRunner, OCF_ROOT, OcfCode, parseAgentMetadata, parseResourceAgent } from 'chorale/sdk/agents';
-import type { ActionResult, ResourceAction } from 'chorale/sdk/agents';
+import {
+  AgentRunner,
+  OCF_ROOT,
+  OcfCode,
+  parseAgentMetadata,
+  parseResourceAgent,
+  type ActionResult,
+  type ResourceAction,
+} from 'chorale/sdk/agents';
 import { SimulatedProcesses } from 'chorale/testing';
 import { EventPorts } from '../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../core/daemon/capabilities/local-processes.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { SaVersionError } from 'chorale/sdk';
 import {
   A_01_01,
   B_01_01,
@@ -18,6 +17,7 @@ import {
   timeoutMs,
   toDate,
   toMilliseconds,
+  type SaVersionError,
 } from 'chorale/sdk';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { inMergeOrder } from '../../core/replication/branch-order.js';
-import type { RankedBranch } from '../../core/replication/branch-order.js';
+import { inMergeOrder, type RankedBranch } from '../../core/replication/branch-order.js';
 
 const side = (nodes: number[], quorate: boolean, seq: number, members: number[], since = 1): RankedBranch => ({
   nodes,

@@ -1,12 +1,10 @@
 // @simulation
 import { expect } from 'chai';
-import { B_01_01 } from 'chorale/sdk';
-import type { Plugin, ServiceRing } from 'chorale/sdk';
+import { B_01_01, type Plugin, type ServiceRing } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { Chunk, Hello } from '../../core/replication/messages.proto.js';
 import { Random } from '../../core/sim/random.js';
-import { RegisterLibrary, registerPlugin } from './register.js';
-import type { Register, RegisterEngine } from './register.js';
+import { RegisterLibrary, registerPlugin, type Register, type RegisterEngine } from './register.js';
 import { seeds } from '../support/effort.js';
 
 const Fn = { HELLO: 3, CHUNK: 4 } as const;

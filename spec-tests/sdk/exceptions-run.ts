@@ -4,11 +4,9 @@ import { keepingStates, statesToKeep } from '../../core/host/restart-state.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { notingPlugin } from '../host/plugins.js';
-import { Tags, openHandle, tagsPlugin } from '../satellites/user-plugins.js';
-import type { Handle } from '../satellites/user-plugins.js';
+import { Tags, openHandle, tagsPlugin, type Handle } from '../satellites/user-plugins.js';
 import { range } from '../support/effort.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 /** Three nodes whose state has the tag `a`. With an even seed the engine requires quorum. */
 class ExceptionsRun extends ClusterRun {

@@ -1,14 +1,13 @@
 // @simulation
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { requestMessage } from 'chorale/sdk';
+import { requestMessage, type Operation } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import clm from '../../plugins/clm/index.js';
 import lck from '../../plugins/lck/index.js';
 import type { LockRequest, OpenRequest, ResourceRequest, UnlockRequest } from '../../plugins/lck/messages.proto.js';
 import { Operations } from '../../plugins/lck/operations.js';
 import { RequestWriter } from '../../core/protocol/operations.js';
-import type { Operation } from 'chorale/sdk';
 import { registerPlugin } from './register.js';
 
 /** Requests of every service here that are no requests, from programs that hold to nothing. */

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import { TestCluster } from '../host/cluster.js';
 import { seededRandom } from '../support/ring-fake.js';
-import { RegisterLibrary, registerPlugin } from './register.js';
-import type { Register, RegisterEngine } from './register.js';
+import { RegisterLibrary, registerPlugin, type Register, type RegisterEngine } from './register.js';
 
 const NODES = [1, 2, 3];
 /** The function on the ring that carries state. */

@@ -1,13 +1,11 @@
-import { definePlugin } from 'chorale/sdk';
-import type { MessageReceiver, Plugin, PluginContext, ServiceRing } from 'chorale/sdk';
+import { definePlugin, type MessageReceiver, type Plugin, type PluginContext, type ServiceRing } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { sameBytes } from '../../core/base/bytes.js';
 import { turnsOf } from '../../core/host/turns/scheduler.js';
 import { MAX_BACKLOG_BYTES } from '../../core/replication/backlog.js';
 import { Fn } from '../../core/replication/engine-wire.js';
 import { Random } from '../../core/sim/random.js';
-import { ClusterRun, QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 import { CellsClient, CellsEngine, SERVICE } from './join-service.js';
 
 const EQUAL = 'join: all members end with the same state';

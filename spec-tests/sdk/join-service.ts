@@ -1,5 +1,19 @@
-import { AisHandle, AisLibrary, B_01_01, ReplicatedEngine, SA_TIME_END, jsonCodec, local, ordered } from 'chorale/sdk';
-import type { Activation, Branch, Configuration, LibraryBindings, OwnerId, PluginContext } from 'chorale/sdk';
+import {
+  AisHandle,
+  AisLibrary,
+  B_01_01,
+  ReplicatedEngine,
+  SA_TIME_END,
+  jsonCodec,
+  local,
+  ordered,
+  type Activation,
+  type Branch,
+  type Configuration,
+  type LibraryBindings,
+  type OwnerId,
+  type PluginContext,
+} from 'chorale/sdk';
 import { MalformedMessage } from '../../core/base/message-view.js';
 import type { Steps } from '../../core/base/turns.js';
 import { OPERATION_BYTES, OperationField } from '../../core/replication/engine-wire.js';

@@ -5,8 +5,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END, daemonBindings } from 'chorale/sdk';
 import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
-import { Lab, namespaceOf, needsLab } from '../interop/lab.js';
-import type { Daemon } from '../interop/lab.js';
+import { Lab, namespaceOf, needsLab, type Daemon } from '../interop/lab.js';
 import { execFileSync } from '../support/commands.js';
 import { times } from './large-state/states.js';
 

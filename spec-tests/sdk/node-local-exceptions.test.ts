@@ -1,11 +1,20 @@
 // @simulation
 import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
-import { Nothing, ReplicatedEngine, definePlugin, jsonCodec, local, notice, ordered } from 'chorale/sdk';
-import type { Branch, Operation, PluginContext } from 'chorale/sdk';
+import {
+  Nothing,
+  ReplicatedEngine,
+  definePlugin,
+  jsonCodec,
+  local,
+  notice,
+  ordered,
+  type Branch,
+  type Operation,
+  type PluginContext,
+} from 'chorale/sdk';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { openHandle } from '../satellites/user-plugins.js';
-import type { Handle } from '../satellites/user-plugins.js';
+import { openHandle, type Handle } from '../satellites/user-plugins.js';
 
 const SERVICE = { id: 60, name: 'waiters' };
 const NODES = [1, 2];

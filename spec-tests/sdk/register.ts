@@ -12,17 +12,15 @@ import {
   notice,
   ordered,
   speaksFor,
-} from 'chorale/sdk';
-import type {
-  Activation,
-  Branch,
-  LibraryBindings,
-  OwnerId,
-  Plugin,
-  PluginContext,
-  ReplyTo,
-  SaTime,
-  Session,
+  type Activation,
+  type Branch,
+  type LibraryBindings,
+  type OwnerId,
+  type Plugin,
+  type PluginContext,
+  type ReplyTo,
+  type SaTime,
+  type Session,
 } from 'chorale/sdk';
 import { Changed, Entry, Get, Put } from './register.proto.js';
 

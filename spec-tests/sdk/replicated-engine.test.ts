@@ -1,10 +1,14 @@
 // @simulation
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedProgram } from 'chorale/testing';
-import { RegisterLibrary, registerPlugin } from './register.js';
-import type { Register, RegisterCallbacks, RegisterEngine } from './register.js';
+import { SimulatedCluster, type SimulatedProgram } from 'chorale/testing';
+import {
+  RegisterLibrary,
+  registerPlugin,
+  type Register,
+  type RegisterCallbacks,
+  type RegisterEngine,
+} from './register.js';
 import { seeds } from '../support/effort.js';
 
 interface Program {

@@ -2,8 +2,7 @@
 // @minutes 8
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { Lab, needsLab } from '../interop/lab.js';
-import type { Daemon, Kind } from '../interop/lab.js';
+import { Lab, needsLab, type Daemon, type Kind } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { Member, compileMember } from './paced-program.js';
 

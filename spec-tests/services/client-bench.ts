@@ -1,15 +1,13 @@
 import { CsError } from '../../core/base/errors.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import { CfgClient } from '../../core/client/cfg/client.js';
-import { CmapClient } from '../../core/client/cmap/client.js';
-import type { CmapMap } from '../../core/client/cmap/client.js';
+import { CmapClient, type CmapMap } from '../../core/client/cmap/client.js';
 import { QuorumClient } from '../../core/client/quorum/client.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { EngineConnection } from '../support/engine-connection.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { FakeCluster, seededRandom } from '../support/ring-fake.js';
-import { ServiceNode } from './service-node.js';
-import type { ServiceNodeOptions } from './service-node.js';
+import { ServiceNode, type ServiceNodeOptions } from './service-node.js';
 
 /** All the core's services on the nodes of a fake cluster, and clients of them. Time goes on while `until` waits. */
 export class ClientBench {

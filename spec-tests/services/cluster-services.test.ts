@@ -10,8 +10,7 @@ import { ValueType } from '../../core/protocol/cmap.js';
 import { FakeClient } from '../support/fake-client.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { FakeCluster, seededRandom } from '../support/ring-fake.js';
-import { ServiceNode } from './service-node.js';
-import type { ServiceNodeOptions } from './service-node.js';
+import { ServiceNode, type ServiceNodeOptions } from './service-node.js';
 import { deliver, StubRing } from './stub-ring.js';
 
 function nodes(options: (id: number) => Partial<ServiceNodeOptions> = () => ({})): [FakeCluster, ServiceNode[]] {

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { CmapClient } from '../../core/client/cmap/client.js';
-import type { CmapChange, CmapInput, CmapTypeName } from '../../core/client/cmap/client.js';
+import { CmapClient, type CmapChange, type CmapInput, type CmapTypeName } from '../../core/client/cmap/client.js';
 import { STREAM_BATCH } from '../../core/client/event-stream.js';
 import { setEntries } from '../../core/services/cmap/configuration.js';
 import { EngineConnection } from '../support/engine-connection.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { ConfdbClient } from '../../core/client/confdb/client.js';
-import type { ConfdbEvent } from '../../core/client/confdb/client.js';
+import { ConfdbClient, type ConfdbEvent } from '../../core/client/confdb/client.js';
 import { all, ClientBench, refusal } from './client-bench.js';
 
 function open(bench: ClientBench): ConfdbClient {

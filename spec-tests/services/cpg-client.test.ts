@@ -2,8 +2,7 @@
 import { expect } from 'chai';
 import { CsError } from '../../core/base/errors.js';
 import { silentLogger } from '../../core/base/logger.js';
-import { CpgClient } from '../../core/client/cpg/client.js';
-import type { CpgEvent, CpgMessageEvent } from '../../core/client/cpg/client.js';
+import { CpgClient, type CpgEvent, type CpgMessageEvent } from '../../core/client/cpg/client.js';
 import { CpgEngine } from '../../core/services/cpg/engine.js';
 import { STREAM_BATCH } from '../../core/client/event-stream.js';
 import { Reassembly } from '../../core/client/cpg/reassembly.js';

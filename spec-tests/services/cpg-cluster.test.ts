@@ -7,11 +7,9 @@ import { MessageView } from '../../core/base/message-view.js';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { RingFn } from '../../core/protocol/cpg.js';
 import { CpgEngine } from '../../core/services/cpg/engine.js';
-import { MessageReader, readEvent } from '../../core/client/cpg/events.js';
-import type { CpgEvent, CpgMessageEvent } from '../../core/client/cpg/events.js';
+import { MessageReader, readEvent, type CpgEvent, type CpgMessageEvent } from '../../core/client/cpg/events.js';
 import { FakeClient } from '../support/fake-client.js';
-import { FakeCluster, seededRandom } from '../support/ring-fake.js';
-import type { FakeNode, Random } from '../support/ring-fake.js';
+import { FakeCluster, seededRandom, type FakeNode, type Random } from '../support/ring-fake.js';
 import { joinRequest, leaveRequest, listsRequest, multicastRequest, multicastsRequest } from './cpg-requests.js';
 import { FakeClock } from '../support/fake-clock.js';
 

@@ -6,8 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { createDaemonNode } from '../../core/roles/compose.js';
-import type { Daemon } from '../../core/roles/compose.js';
+import { createDaemonNode, type Daemon } from '../../core/roles/compose.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';

@@ -1,12 +1,10 @@
 // @slow
 import { expect } from 'chai';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { createDaemonNode } from '../../core/roles/compose.js';
-import type { Daemon } from '../../core/roles/compose.js';
+import { createDaemonNode, type Daemon } from '../../core/roles/compose.js';
 import { thisHost } from '../../core/config/host.js';
 import { loadConfig } from '../../core/config/load.js';
 import { createLogging } from '../../core/log/logging.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { EvsClient } from '../../core/client/evs/client.js';
-import type { EvsConfiguration, EvsEvent } from '../../core/client/evs/client.js';
+import { EvsClient, type EvsConfiguration, type EvsEvent } from '../../core/client/evs/client.js';
 import { EvsEngine } from '../../core/services/evs/engine.js';
 import { evsPlugin } from '../../core/services/evs/index.js';
 import { EVS_SERVICE_ID } from '../../core/protocol/evs.js';

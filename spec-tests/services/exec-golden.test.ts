@@ -19,8 +19,14 @@ import {
   reconfigureBody,
 } from '../../core/protocol/votequorum.js';
 import { FakeCluster, FakeNode, seededRandom } from '../support/ring-fake.js';
-import { capturedServiceMessages, fieldsOf, swapped, wholeCaptures } from './captured-messages.js';
-import type { CapturedMessage, CapturedServiceRing } from './captured-messages.js';
+import {
+  capturedServiceMessages,
+  fieldsOf,
+  swapped,
+  wholeCaptures,
+  type CapturedMessage,
+  type CapturedServiceRing,
+} from './captured-messages.js';
 import { ServiceNode } from './service-node.js';
 
 /** What the engines of node 1 know after they heard one ring of a capture, sync phases around it. */

@@ -4,10 +4,8 @@ import type { ServiceEngine } from '../../core/host/service-engine.js';
 import { RUN_SEED, times } from '../support/effort.js';
 import { FakeClient } from '../support/fake-client.js';
 import { readIpcLog } from '../support/ipc-log.js';
-import { FakeNode, seededRandom } from '../support/ring-fake.js';
-import type { Random } from '../support/ring-fake.js';
-import { capturedServiceMessages, wholeCaptures } from './captured-messages.js';
-import type { CapturedMessage } from './captured-messages.js';
+import { FakeNode, seededRandom, type Random } from '../support/ring-fake.js';
+import { capturedServiceMessages, wholeCaptures, type CapturedMessage } from './captured-messages.js';
 import { ServiceNode } from './service-node.js';
 
 const SEED = Number(process.env['SEED'] ?? RUN_SEED);

@@ -2,10 +2,8 @@ import { expect } from 'chai';
 import { FakeClock } from '../support/fake-clock.js';
 import { FakeClient } from '../support/fake-client.js';
 import { FakeCluster, seededRandom } from '../support/ring-fake.js';
-import { readIpcLog } from '../support/ipc-log.js';
-import type { LoggedMessage } from '../support/ipc-log.js';
-import { HEADER, Replay } from './ipc-replay.js';
-import type { Field } from './ipc-replay.js';
+import { readIpcLog, type LoggedMessage } from '../support/ipc-log.js';
+import { HEADER, Replay, type Field } from './ipc-replay.js';
 import { ServiceNode } from './service-node.js';
 
 /** Nodes that came up one after another, 1 first, as those of the captures did. */

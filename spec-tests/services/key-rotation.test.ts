@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { KeyPhase } from '../../core/protocol/cfg.js';
-import type { KeyReport } from '../../core/protocol/cfg.js';
+import { KeyPhase, type KeyReport } from '../../core/protocol/cfg.js';
 import { KeyRotation } from '../../core/services/cfg/key-rotation.js';
 import { KeyIds, NO_KEY } from '../../core/services/cfg/key-store.js';
 import { Random } from '../../core/sim/random.js';

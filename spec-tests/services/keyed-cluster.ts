@@ -1,6 +1,5 @@
 import { CsErrorCode } from '../../core/base/errors.js';
-import { cfgPlugin, KeyIds } from '../../core/services/cfg/index.js';
-import type { CfgEngine, KeyId, ReloadProgress } from '../../core/services/cfg/index.js';
+import { cfgPlugin, KeyIds, type CfgEngine, type KeyId, type ReloadProgress } from '../../core/services/cfg/index.js';
 import { cmapPlugin, Icmap } from '../../core/services/cmap/index.js';
 import { StatisticsMap } from '../../core/services/cmap/statistics.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';

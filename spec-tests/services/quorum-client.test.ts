@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { ClientConnection } from '../../core/protocol/client-connection.js';
-import { QuorumClient } from '../../core/client/quorum/client.js';
-import type { QuorumEvent } from '../../core/client/quorum/client.js';
+import { QuorumClient, type QuorumEvent } from '../../core/client/quorum/client.js';
 import { FakeClock } from '../support/fake-clock.js';
 import { ClientBench, refusal } from './client-bench.js';
 

@@ -2,8 +2,7 @@ import { FAR_BEHIND_BYTES, ReaderState } from '../../core/base/reader-state.js';
 import { ClientHub } from '../../core/host/client-hub.js';
 import type { ClientGate } from '../../core/host/client-transport.js';
 import { BacklogPool } from '../../core/host/queues/client-backlog.js';
-import { cpgPlugin } from '../../core/services/cpg/index.js';
-import type { CpgEngine } from '../../core/services/cpg/index.js';
+import { cpgPlugin, type CpgEngine } from '../../core/services/cpg/index.js';
 import { widePlugin } from '../../core/rings/wide/index.js';
 import { PacedMember } from '../sim/harness/paced-member.js';
 import { Random } from '../../core/sim/random.js';
@@ -12,8 +11,7 @@ import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import { VirtualStreams } from '../../core/sim/virtual-streams.js';
 import { Satellites, TIMES } from '../satellites/cluster.js';
 import { PORT, hostOf } from '../satellites/world.js';
-import { QUICK_RING } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 /** The limits are scaled down, and so is a flood, in bytes per millisecond. */
 const LIMITS = {

@@ -1,6 +1,5 @@
 import type { Clock } from '../../core/base/clock.js';
-import type { Logger } from '../../core/base/logger.js';
-import { silentLogger } from '../../core/base/logger.js';
+import { silentLogger, type Logger } from '../../core/base/logger.js';
 import type { Store } from '../../core/base/store.js';
 import { CfgEngine } from '../../core/services/cfg/engine.js';
 import type { CfgActions, CfgNetwork } from '../../core/services/cfg/actions.js';

@@ -4,8 +4,7 @@ import { checkHistory } from './harness/checker/check.js';
 import type { Ending } from './harness/checker/history.js';
 import { generatePlan } from './harness/generate.js';
 import { runPlan } from './harness/run.js';
-import { aisProperties } from './harness/services/ais-properties.js';
-import type { AisEnd } from './harness/services/ais-properties.js';
+import { aisProperties, type AisEnd } from './harness/services/ais-properties.js';
 import type { AisWaiting } from './harness/services/ais-client.js';
 import { Story } from './story.js';
 

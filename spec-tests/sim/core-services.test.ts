@@ -1,11 +1,9 @@
 import { expect } from 'chai';
 import { openCmap } from 'chorale/cmap';
-import { openCpg } from 'chorale/cpg';
-import type { CpgEvent } from 'chorale/cpg';
+import { openCpg, type CpgEvent } from 'chorale/cpg';
 import { openQuorum } from 'chorale/quorum';
 import { definePlugin } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
-import type { SimulatedClusterOptions } from 'chorale/testing';
+import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
 import { openVotequorum } from 'chorale/votequorum';
 
 describe('the core services of a SimulatedCluster', () => {

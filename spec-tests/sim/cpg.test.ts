@@ -4,8 +4,7 @@ import type { Ending } from './harness/checker/history.js';
 import { checkHistory } from './harness/checker/check.js';
 import { generatePlan } from './harness/generate.js';
 import { runPlan } from './harness/run.js';
-import { CpgLog } from './harness/services/cpg-log.js';
-import type { GroupSession } from './harness/services/cpg-log.js';
+import { CpgLog, type GroupSession } from './harness/services/cpg-log.js';
 import { cpgProperties } from './harness/services/cpg-properties.js';
 import { Story } from './story.js';
 

@@ -2,8 +2,7 @@ import type { NetworkFault } from './harness/faulty-conditions.js';
 import { Random } from '../../core/sim/random.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { FaultyCluster } from './harness/faulty-cluster.js';
-import { ClusterRun } from './cluster-run.js';
-import type { ServiceRunResult } from './cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from './cluster-run.js';
 
 export const DiagnosisProperty = {
   NAMED: 'diagnosis: the cause is named',

@@ -4,8 +4,7 @@ import { expect } from 'chai';
 import { PacketType } from './harness/faulty-conditions.js';
 import { FAILOVER_KINDS } from './harness/failover.js';
 import { generatePlan } from './harness/generate.js';
-import { without } from './harness/plan.js';
-import type { Episode, Plan } from './harness/plan.js';
+import { without, type Episode, type Plan } from './harness/plan.js';
 import { runPlan, runSeed } from './harness/run.js';
 import { seeds } from '../support/effort.js';
 

@@ -1,8 +1,6 @@
 import { Random } from '../../core/sim/random.js';
-import { RuleCluster } from '../authority/rule-cluster.js';
-import type { RuleClusterOptions } from '../authority/rule-cluster.js';
-import { ClusterRun, QUICK_RING } from './cluster-run.js';
-import type { ServiceRunResult } from './cluster-run.js';
+import { RuleCluster, type RuleClusterOptions } from '../authority/rule-cluster.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from './cluster-run.js';
 
 export const FlappingProperty = {
   WAITS: 'flapping: the node waits, and the others keep their ring',

@@ -1,5 +1,4 @@
-import { connect } from '../../core/coordination/client/index.js';
-import type { Cluster, ClusterError } from '../../core/coordination/client/index.js';
+import { connect, type Cluster, type ClusterError } from '../../core/coordination/client/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';

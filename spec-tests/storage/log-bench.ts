@@ -1,5 +1,4 @@
-import { DurableLog } from '../../core/replication/storage/durable-log.js';
-import type { LogLimits, OpenedLog } from '../../core/replication/storage/durable-log.js';
+import { DurableLog, type LogLimits, type OpenedLog } from '../../core/replication/storage/durable-log.js';
 import { Random } from '../../core/sim/random.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { SimDisk } from '../../core/sim/sim-disk.js';

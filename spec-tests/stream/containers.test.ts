@@ -4,16 +4,14 @@ import { rejects } from 'node:assert/strict';
 import { appendFileSync, readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect } from 'chai';
-import { connect } from 'chorale';
-import type { Cluster } from 'chorale';
+import { connect, type Cluster } from 'chorale';
 import { connectStream } from '../../core/client/stream/connect.js';
 import { streamPath } from '../../core/protocol/stream.js';
 import { TestCluster } from '../cli/processes.js';
 import { SATELLITE, configureSatellite, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { Container, program } from './container.js';
-import type { ContainerOptions } from './container.js';
+import { Container, program, type ContainerOptions } from './container.js';
 import { expectOneHolderAfterCut } from './proxy.js';
 
 const userOf = (uid: number, groups = '--clear-groups'): string[] => [`--reuid=${uid}`, `--regid=${uid}`, groups];

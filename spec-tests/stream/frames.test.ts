@@ -9,8 +9,9 @@ import {
   FrameReader,
   encodeFrame,
   streamPath,
+  type Expected,
+  type Frame,
 } from '../../core/protocol/stream.js';
-import type { Expected, Frame } from '../../core/protocol/stream.js';
 import { times } from '../support/effort.js';
 
 const SMALL: Expected = new Map([

@@ -11,8 +11,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
@@ -21,8 +20,7 @@ import { concat, u32Bytes } from '../../core/base/bytes.js';
 import { CsError } from '../../core/base/errors.js';
 import { connectStream } from '../../core/client/stream/connect.js';
 import { ClientHub } from '../../core/host/client-hub.js';
-import { StreamServer } from '../../core/ipc/stream/server.js';
-import type { StreamServerOptions } from '../../core/ipc/stream/server.js';
+import { StreamServer, type StreamServerOptions } from '../../core/ipc/stream/server.js';
 import { requestMessage } from '../../core/protocol/client-message.js';
 import type { ServiceConnection } from '../../core/protocol/service-connection.js';
 import { FrameKind, encodeFrame } from '../../core/protocol/stream.js';

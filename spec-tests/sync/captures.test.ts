@@ -4,8 +4,7 @@ import { MessageView } from '../../core/base/message-view.js';
 import { decodeServiceIds, encodeBarrier, encodeServiceBuild, isForRing } from '../../core/sync/messages.js';
 import { SyncEngine } from '../../core/sync/sync-engine.js';
 import { Packing } from '../../core/totem/pg/packing.js';
-import { capturedRings } from '../totem-pg/captured-rings.js';
-import type { CapturedRing } from '../totem-pg/captured-rings.js';
+import { capturedRings, type CapturedRing } from '../totem-pg/captured-rings.js';
 import { FakePort } from '../totem-pg/fake-ring.js';
 import { TestParticipant } from './nodes.js';
 

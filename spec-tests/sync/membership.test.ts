@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { times } from '../support/effort.js';
 import { body, expectAgreement, indexOf } from '../totem-pg/nodes.js';
-import { syncRings } from './nodes.js';
-import type { SyncNode, SyncRings } from './nodes.js';
+import { syncRings, type SyncNode, type SyncRings } from './nodes.js';
 
 type Step =
   | { readonly do: 'send'; readonly node: number; readonly size: number }

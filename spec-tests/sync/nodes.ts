@@ -1,13 +1,9 @@
 import type { Clock, Timer } from '../../core/base/clock.js';
-import { silentLogger } from '../../core/base/logger.js';
-import type { Logger } from '../../core/base/logger.js';
+import { silentLogger, type Logger } from '../../core/base/logger.js';
 import type { SyncParticipant } from '../../core/sync/participant.js';
-import { SyncEngine } from '../../core/sync/sync-engine.js';
-import type { SyncOptions } from '../../core/sync/sync-engine.js';
-import { formatRingId } from '../../core/base/ring.js';
-import type { RingId } from '../../core/base/ring.js';
-import { FakePort, FakeRings } from '../totem-pg/fake-ring.js';
-import type { FakePortOptions } from '../totem-pg/fake-ring.js';
+import { SyncEngine, type SyncOptions } from '../../core/sync/sync-engine.js';
+import { formatRingId, type RingId } from '../../core/base/ring.js';
+import { FakePort, FakeRings, type FakePortOptions } from '../totem-pg/fake-ring.js';
 import { TestNode, indexOf } from '../totem-pg/nodes.js';
 
 /** A participant that writes down what it is asked for. */

@@ -4,8 +4,7 @@ import { FEATURE_LEVEL, levelOf } from '../../core/base/features.js';
 import { encodeBarrier, encodeServiceBuild } from '../../core/sync/messages.js';
 import type { SyncOptions } from '../../core/sync/sync-engine.js';
 import type { RingId } from '../../core/base/ring.js';
-import { ManualClock, TestParticipant, syncRings } from './nodes.js';
-import type { SyncNode } from './nodes.js';
+import { ManualClock, TestParticipant, syncRings, type SyncNode } from './nodes.js';
 import { body } from '../totem-pg/nodes.js';
 
 /** A `sync` message as another node would send it: one in a frame. */

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { silentLogger } from '../../core/base/logger.js';
 import { Packing } from '../../core/totem/pg/packing.js';
 import { captureFiles } from '../support/pcap.js';
-import { capturedRings, swapPacket } from './captured-rings.js';
-import type { CapturedRing } from './captured-rings.js';
+import { capturedRings, swapPacket, type CapturedRing } from './captured-rings.js';
 import { FakePort } from './fake-ring.js';
 
 interface Replayed {

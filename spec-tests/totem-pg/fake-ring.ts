@@ -1,7 +1,6 @@
 import { FrameMemory } from '../../core/net/frame-memory.js';
 import type { Guarantee, RingId } from '../../core/base/ring.js';
-import { MCAST_HEADER_BYTES } from '../../core/totem/srp/port.js';
-import type { RingPort, RingPortListener } from '../../core/totem/srp/port.js';
+import { MCAST_HEADER_BYTES, type RingPort, type RingPortListener } from '../../core/totem/srp/port.js';
 
 /** A frame's payload in the one order of its ring. */
 export interface SentFrame {

@@ -4,8 +4,7 @@ import { Guarantee } from '../../core/base/ring.js';
 import { FrameMemory } from '../../core/net/frame-memory.js';
 import { Assembly, BufferPool } from '../../core/totem/pg/assembly.js';
 import { FillingFrame } from '../../core/totem/pg/filling-frame.js';
-import { testRings } from './nodes.js';
-import type { TestNode } from './nodes.js';
+import { testRings, type TestNode } from './nodes.js';
 
 describe('totem pg: a node with corrupt state stops', () => {
   const LARGE = new Uint8Array(5000);

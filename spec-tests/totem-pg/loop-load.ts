@@ -1,8 +1,7 @@
 import { silentLogger } from '../../core/base/logger.js';
 import { FrameMemory } from '../../core/net/frame-memory.js';
 import { Packing } from '../../core/totem/pg/packing.js';
-import { MCAST_HEADER_BYTES } from '../../core/totem/srp/port.js';
-import type { RingPort, RingPortListener } from '../../core/totem/srp/port.js';
+import { MCAST_HEADER_BYTES, type RingPort, type RingPortListener } from '../../core/totem/srp/port.js';
 
 /**
  * A load of its own, for `node --expose-gc --import tsx loop-load.ts SIZE COUNT`: COUNT messages of SIZE bytes through the

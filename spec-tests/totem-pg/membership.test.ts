@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { Guarantee } from '../../core/base/ring.js';
 import type { FakeRings, SentFrame } from './fake-ring.js';
-import { body, expectAgreement, indexOf, testRings } from './nodes.js';
-import type { TestNode } from './nodes.js';
+import { body, expectAgreement, indexOf, testRings, type TestNode } from './nodes.js';
 
 /** All bytes of a frame but 15: what it has of a message, when that fills it and begins before it. */
 const FULL = 1400;

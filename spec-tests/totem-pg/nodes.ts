@@ -1,12 +1,9 @@
 import { expect } from 'chai';
-import { silentLogger } from '../../core/base/logger.js';
-import type { Logger } from '../../core/base/logger.js';
-import { formatRingId } from '../../core/base/ring.js';
-import type { Group } from '../../core/base/ring.js';
+import { silentLogger, type Logger } from '../../core/base/logger.js';
+import { formatRingId, type Group } from '../../core/base/ring.js';
 import { Packing } from '../../core/totem/pg/packing.js';
 import { CorosyncModel } from './corosync-model.js';
-import { FakePort, FakeRings } from './fake-ring.js';
-import type { FakePortOptions } from './fake-ring.js';
+import { FakePort, FakeRings, type FakePortOptions } from './fake-ring.js';
 
 export interface Received {
   readonly sender: number;

@@ -5,8 +5,7 @@ import { CsError } from '../../core/base/errors.js';
 import type { Logger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';
 import { Guarantee } from '../../core/base/ring.js';
-import { body, indexOf, modelMessages, testRings } from './nodes.js';
-import type { Received, TestNode } from './nodes.js';
+import { body, indexOf, modelMessages, testRings, type Received, type TestNode } from './nodes.js';
 
 /** The sizes that have gone wrong anywhere: around a frame's borders, and everything up to 1 MiB. */
 const sizes = fc.oneof(

@@ -3,8 +3,7 @@ import fc from 'fast-check';
 import type { Logger } from '../../core/base/logger.js';
 import { times } from '../support/effort.js';
 import type { FakePort, SentFrame } from './fake-ring.js';
-import { body, indexOf, modelMessages, testRings } from './nodes.js';
-import type { TestNode } from './nodes.js';
+import { body, indexOf, modelMessages, testRings, type TestNode } from './nodes.js';
 
 const PREFIX = [1, 0, 1, 0, 97];
 

@@ -1,7 +1,5 @@
-import { Guarantee } from '../../core/base/ring.js';
-import type { MessageReceiver } from '../../core/base/ring.js';
-import { definePlugin } from '../../core/host/plugin.js';
-import type { PluginContext } from '../../core/host/plugin.js';
+import { Guarantee, type MessageReceiver } from '../../core/base/ring.js';
+import { definePlugin, type PluginContext } from '../../core/host/plugin.js';
 import type { ServiceEngine, ServiceRing } from '../../core/host/service-engine.js';
 import { bodyOf } from '../../core/protocol/packet.js';
 import { CpgClient } from '../../core/client/cpg/client.js';

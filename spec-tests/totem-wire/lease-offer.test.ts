@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { decodeCommitToken, encodeCommitToken } from '../../core/totem/wire/membership.js';
-import type { CommitToken } from '../../core/totem/wire/membership.js';
+import { decodeCommitToken, encodeCommitToken, type CommitToken } from '../../core/totem/wire/membership.js';
 
 const ENTRY = { ringId: { representative: 1, seq: 4 }, aru: 7, highDelivered: 7, receivedFlag: 1 };
 const TOKEN: CommitToken = {

@@ -1,8 +1,7 @@
 import { Command } from 'commander';
 import { messageOf } from '../../core/base/errors.js';
 import { parseMinutes } from '../long/runner/options.js';
-import { readRecords } from '../long/runner/records.js';
-import type { Outcome } from '../long/runner/records.js';
+import { readRecords, type Outcome } from '../long/runner/records.js';
 import { withNotes } from '../long/runner/report.js';
 import { runAll, watchSignals } from '../long/runner/run.js';
 import { plan } from '../long/runner/schedule.js';

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { testFilesOf } from '../long/runner/units.js';
-import type { Unit } from '../long/runner/units.js';
+import { testFilesOf, type Unit } from '../long/runner/units.js';
 import { select } from './selection.js';
 import { SUBJECTS, hasSubject, subjectsOf } from './subjects.js';
 

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { testFilesOf } from '../long/runner/units.js';
-import type { Kind, Unit } from '../long/runner/units.js';
+import { testFilesOf, type Kind, type Unit } from '../long/runner/units.js';
 import type { Mutation } from '../sim/mutations/mutation.js';
 import { hasSubject, subjectsOf } from './subjects.js';
 

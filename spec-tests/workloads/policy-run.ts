@@ -1,9 +1,7 @@
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { ClusterRun } from '../sim/cluster-run.js';
-import type { ServiceRunResult } from '../sim/cluster-run.js';
-import { ManagedByAmf, ManagedByRgmanager } from './policy-managers.js';
-import type { Managed } from './policy-managers.js';
+import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { ManagedByAmf, ManagedByRgmanager, type Managed } from './policy-managers.js';
 import { RULES } from './supervision-rules.js';
 
 const FAULTS = ['crashes', 'carrier', 'standby', 'freeze', 'history', 'stops'] as const;

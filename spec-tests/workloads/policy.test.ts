@@ -1,7 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import amfPlugin, { AdminOperation } from '../../plugins/amf/index.js';
-import type { AmfTree } from '../../plugins/amf/index.js';
+import amfPlugin, { AdminOperation, type AmfTree } from '../../plugins/amf/index.js';
 import { recordsOf } from '../sim/harness/faulty-records.js';
 import { ManagedByAmf, ManagedByRgmanager, policyFile } from './policy-managers.js';
 import { POLICY_EPISODES, runPolicy } from './policy-run.js';

@@ -1,11 +1,9 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
-import { AgentRunner, hasSucceeded, resourceStateOf } from 'chorale/sdk/agents';
-import type { ResourceAction } from 'chorale/sdk/agents';
+import { AgentRunner, hasSucceeded, resourceStateOf, type ResourceAction } from 'chorale/sdk/agents';
 import type { Processes } from '../../core/base/processes.js';
 import { localHost } from '../../plugins/rgmanager/cli/local-host.js';
 import { execFileSync } from '../support/commands.js';

@@ -3,10 +3,8 @@
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
-import { ChoraleManager, PacemakerManager } from './web-service/managers.js';
-import type { Manager } from './web-service/managers.js';
-import { HOSTS, Site, killNginx } from './web-service/site.js';
-import type { Outage } from './web-service/site.js';
+import { ChoraleManager, PacemakerManager, type Manager } from './web-service/managers.js';
+import { HOSTS, Site, killNginx, type Outage } from './web-service/site.js';
 
 const ROUNDS = Number(process.env['WEB_ROUNDS'] ?? 3);
 const MANAGERS = { Chorale: ChoraleManager, Pacemaker: PacemakerManager };

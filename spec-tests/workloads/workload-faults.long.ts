@@ -5,8 +5,7 @@ import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
 import { NAMES } from './rack/applications.js';
 import { Cluster } from './rack/cluster.js';
-import { FAULTS, repair } from './rack/faults.js';
-import type { Fault } from './rack/faults.js';
+import { FAULTS, repair, type Fault } from './rack/faults.js';
 import { Judge } from './rack/judge.js';
 import { AMF, RESOURCE_MANAGER } from './rack/managers.js';
 

@@ -1,8 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { failed } from '../../command/context.js';
 import { isTerminal, namedFile, readStream, scratchFile } from '../../platform/named-file.js';
-import { mayBeBackup } from './backup-file.js';
-import type { BackupSource } from './backup-file.js';
+import { mayBeBackup, type BackupSource } from './backup-file.js';
 import { explainedAs, scratchFailure } from './files.js';
 
 /** Open until the command ends. The garbage collector would close them otherwise. */

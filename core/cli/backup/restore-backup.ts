@@ -2,8 +2,7 @@ import { chown, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { failed } from '../../command/context.js';
 import { printable } from '../../base/printable.js';
-import { diskDirectoryOf } from '../../base/service-disk.js';
-import type { ServiceDisk } from '../../base/service-disk.js';
+import { diskDirectoryOf, type ServiceDisk } from '../../base/service-disk.js';
 import { DURABLE_PLUGINS } from '../../base/service-table.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
@@ -16,8 +15,7 @@ import { SegmentWriter, bodiesOfEntries } from '../../replication/storage/segmen
 import { writeSnapshot } from '../../replication/storage/snapshot-file.js';
 import { REPLACED, replacedSuffix } from '../../state/owner.js';
 import { perform } from '../../state/stored-log.js';
-import { BackupReader, Section } from './backup-file.js';
-import type { BackupSource, BackupTrailer, ServiceHeader } from './backup-file.js';
+import { BackupReader, Section, type BackupSource, type BackupTrailer, type ServiceHeader } from './backup-file.js';
 import { backupSource } from './backup-source.js';
 import { explainedAs, namesIn, progressOf } from './files.js';
 

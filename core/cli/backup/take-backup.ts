@@ -1,5 +1,4 @@
-import { open, rename, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed } from '../../command/context.js';
@@ -7,8 +6,14 @@ import { diskDirectoryOf } from '../../base/service-disk.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import { syncDirectory } from '../../platform/durable-file.js';
 import { using } from '../../platform/file-system.js';
-import { isTerminal, namedFile, scratchFile, statIfPresent, writeStream } from '../../platform/named-file.js';
-import type { Stream } from '../../platform/named-file.js';
+import {
+  isTerminal,
+  namedFile,
+  scratchFile,
+  statIfPresent,
+  writeStream,
+  type Stream,
+} from '../../platform/named-file.js';
 import { packageVersion } from '../../platform/version.js';
 import type { DurableState } from '../../protocol/control.js';
 import { promisedEpochOf } from '../../replication/durable/metadata.js';

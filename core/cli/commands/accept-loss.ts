@@ -1,7 +1,6 @@
 import type { CommandFamily } from '../../command/command-io.js';
 import { withControl } from '../../command/context.js';
-import { done, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, withExamples, withJson, type JsonOption } from '../../command/options.js';
 
 export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
   const command = withJson(

@@ -9,11 +9,17 @@ import { StateDirectoryInUse, StateLock } from '../../state/lock.js';
 import { backupSource } from '../backup/backup-source.js';
 import { explainedAs, namesIn, onlyNodeOf, progressOf } from '../backup/files.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { explained, socketOf, timeoutOf, withControl, failed, usage } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import {
+  explained,
+  socketOf,
+  timeoutOf,
+  withControl,
+  failed,
+  usage,
+  type DaemonChoice,
+} from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { done, positive, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, positive, withExamples, withJson, type JsonOption } from '../../command/options.js';
 
 interface BackupFlags extends JsonOption {
   readonly stateDir?: string;

@@ -1,11 +1,8 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import { openCfg } from '../../client/cfg/index.js';
-import type { CfgClient, NodeState } from '../../client/cfg/index.js';
+import { openCfg, type CfgClient, type NodeState } from '../../client/cfg/index.js';
 import { nodeIdOf, readNodes } from '../../command/cluster-nodes.js';
-import { failed, usage, withService } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
-import { done, show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { failed, usage, withService, type DaemonChoice } from '../../command/context.js';
+import { done, show, withJson, type JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import { right, tableLines, tableOf } from '../../command/table.js';

@@ -1,17 +1,12 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
-import { openCmap } from '../../client/cmap/index.js';
-import type { OpenCmapOptions } from '../../client/cmap/index.js';
-import type { CommandError } from '../../command/context.js';
+import { Option, type Command } from 'commander';
+import { openCmap, type OpenCmapOptions } from '../../client/cmap/index.js';
 import { entryJson, entryLine, valueText } from './cmap/entries.js';
 import { loadKeys, readKeyFile } from './cmap/load.js';
 import { removeKeys } from './cmap/remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './cmap/input.js';
-import { watchKeys } from './cmap/watch.js';
-import type { WatchOptions } from './cmap/watch.js';
-import { failed, followService, usage, withService } from '../../command/context.js';
-import { countOption, done, show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { watchKeys, type WatchOptions } from './cmap/watch.js';
+import { failed, followService, usage, withService, type CommandError } from '../../command/context.js';
+import { countOption, done, show, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 
 interface MapOption {

@@ -1,15 +1,12 @@
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { openCmap } from '../../client/cmap/index.js';
 import { openCpg } from '../../client/cpg/index.js';
 import { bashCompletion } from '../completion/bash.js';
 import { fishCompletion } from '../completion/fish.js';
-import { commandTree, LIVE_NAMES } from '../completion/tree.js';
-import type { LiveName } from '../completion/tree.js';
+import { commandTree, LIVE_NAMES, type LiveName } from '../completion/tree.js';
 import { zshCompletion } from '../completion/zsh.js';
 import { readNodes } from '../../command/cluster-nodes.js';
-import { withControl, withService } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { withControl, withService, type DaemonChoice } from '../../command/context.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { keysBelow } from './cmap/remove.js';
 

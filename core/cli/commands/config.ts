@@ -1,9 +1,7 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { usage } from '../../command/context.js';
-import { withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { withJson, type JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import type { ConvertFlags } from './config/convert.js';
 

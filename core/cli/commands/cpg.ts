@@ -1,8 +1,6 @@
-import { showGroups } from './cpg/groups.js';
-import type { GroupsOptions } from './cpg/groups.js';
+import { showGroups, type GroupsOptions } from './cpg/groups.js';
 import { linesOf, listen, send } from './cpg/messages.js';
-import { countOption, show, withJson } from '../../command/options.js';
-import type { CountOption, JsonOption } from '../../command/options.js';
+import { countOption, show, withJson, type CountOption, type JsonOption } from '../../command/options.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
 /** `chorale cpg`, a superset of corosync-cpgtool. */

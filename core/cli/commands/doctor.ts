@@ -3,8 +3,7 @@ import type { Diagnosis, Finding, Status } from '../../doctor/index.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { socketOf, timeoutOf } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { show, withJson, type JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 
 const LABELS: Readonly<Record<Status, readonly [text: string, color: keyof Style]>> = {

@@ -4,8 +4,7 @@ import { ControlClient } from '../../client/control-client.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import { answerWithin, failed, followService, timeoutOf, withControl } from '../../command/context.js';
-import { done, seconds, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, seconds, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import type { MaintenanceReply } from '../../protocol/maintenance.js';
 import type { Overview } from '../../protocol/overview.js';
 

@@ -3,10 +3,8 @@ import { link, mkdir, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { messageOf } from '../../base/errors.js';
-import { parseNodeIds } from '../../base/node-ids.js';
-import type { NodeIds } from '../../base/node-ids.js';
+import { parseNodeIds, type NodeIds } from '../../base/node-ids.js';
 import { satelliteKey } from '../../base/satellite-keys.js';
-import type { CommandError } from '../../command/context.js';
 import { createFile, replaceFile } from '../../platform/durable-file.js';
 import { KeyFile } from '../../platform/key-file.js';
 import {
@@ -16,13 +14,13 @@ import {
   regularPath,
   writeStream,
   statIfPresent,
+  type NamedFile,
+  type Stream,
 } from '../../platform/named-file.js';
-import type { NamedFile, Stream } from '../../platform/named-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
 import { systemCipher } from '../../platform/system-cipher.js';
-import { failed } from '../../command/context.js';
-import { between, done, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { failed, type CommandError } from '../../command/context.js';
+import { between, done, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
 /** Corosync's default key file. */

@@ -4,8 +4,7 @@ import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { answerWithin, followService, timeoutOf } from '../../command/context.js';
-import { done } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, type JsonOption } from '../../command/options.js';
 
 const POLL_MS = 50;
 const PROGRESS_MS = 5000;

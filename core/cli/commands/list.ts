@@ -3,8 +3,7 @@ import type { ListView, ShownCell } from '../../protocol/lists.js';
 import type { NodeView } from '../../protocol/overview.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { failed, withControl } from '../../command/context.js';
-import { positive, show, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { positive, show, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import { tableLines } from '../../command/table.js';
 

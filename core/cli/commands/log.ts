@@ -1,16 +1,13 @@
 import { basename } from 'node:path';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { SEVERITIES } from '../../base/logger.js';
 import { CsError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { plainJson } from '../../base/plain-json.js';
-import { LogError, readLog } from '../../journal/index.js';
-import type { LogEntry, ReadLogOptions } from '../../journal/index.js';
+import { LogError, readLog, type LogEntry, type ReadLogOptions } from '../../journal/index.js';
 import { formatLine, rankOf } from '../../log/line.js';
 import { explained, failed, socketOf, timeoutOf } from '../../command/context.js';
-import { positive, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { positive, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
 import { timeOf } from './times.js';
 

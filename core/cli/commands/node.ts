@@ -2,14 +2,19 @@ import { Option } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import { withControl } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { countOption, done, seconds, show, withJson } from '../../command/options.js';
-import type { CountOption, JsonOption } from '../../command/options.js';
-import { statusData, statusText } from './status/status-text.js';
-import type { StatusOptions } from './status/status-text.js';
+import {
+  countOption,
+  done,
+  seconds,
+  show,
+  withJson,
+  type CountOption,
+  type JsonOption,
+} from '../../command/options.js';
+import { statusData, statusText, type StatusOptions } from './status/status-text.js';
 import { warningsOf } from '../../protocol/node-warnings.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { leave } from './leave.js';
-import type { LeaveOptions } from './leave.js';
+import { leave, type LeaveOptions } from './leave.js';
 import { top } from './top/top.js';
 
 interface StatusFlags extends JsonOption, StatusOptions {

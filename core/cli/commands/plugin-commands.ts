@@ -5,8 +5,7 @@ import { Command } from 'commander';
 import { messageOf } from '../../base/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { withControl, failed } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { withControl, failed, type DaemonChoice } from '../../command/context.js';
 import { importOnce } from '../../host/import-module.js';
 import { daemonOptions } from './program.js';
 

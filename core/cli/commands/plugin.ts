@@ -1,8 +1,6 @@
 import { Option } from 'commander';
-import { timeoutOf, withControl } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
-import { done, positive, revision, show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { timeoutOf, withControl, type DaemonChoice } from '../../command/context.js';
+import { done, positive, revision, show, withJson, type JsonOption } from '../../command/options.js';
 import { pluginTable } from './status/plugin-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
 

@@ -1,19 +1,24 @@
-import { Option } from 'commander';
+import { Option, type Command } from 'commander';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { openQuorum } from '../../client/quorum/index.js';
 import type { VotequorumClient } from '../../client/votequorum/index.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
 import { failed, followService, withService } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { countOption, done, show, votes, withJson } from '../../command/options.js';
-import type { CountOption, JsonOption } from '../../command/options.js';
+import { countOption, done, show, votes, withJson, type CountOption, type JsonOption } from '../../command/options.js';
 import { formatTime } from '../../log/line.js';
 import { decisions } from './quorum/decisions.js';
-import { NODE_ORDERS, nodeRows, openVotes, readQuorum, statusLines, statusOf } from './quorum/status.js';
-import type { QuorumStatusOptions } from './quorum/status.js';
+import {
+  NODE_ORDERS,
+  nodeRows,
+  openVotes,
+  readQuorum,
+  statusLines,
+  statusOf,
+  type QuorumStatusOptions,
+} from './quorum/status.js';
 import { removeQdevice } from './quorum/qdevice.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import type { Command } from 'commander';
 
 /** `chorale quorum`, the equivalent of corosync-quorumtool. */
 export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => {

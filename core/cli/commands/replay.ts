@@ -1,5 +1,4 @@
-import { formatRingId } from '../../base/ring.js';
-import type { Configuration } from '../../base/ring.js';
+import { formatRingId, type Configuration } from '../../base/ring.js';
 import { SEVERITIES } from '../../base/logger.js';
 import { show } from '../../command/options.js';
 import type { Recording } from '../../recorder/recording.js';
@@ -9,8 +8,7 @@ import { plainJson } from '../../base/plain-json.js';
 import type * as Replaying from '../../roles/replay/index.js';
 import { loadReplay } from '../../roles/replay/load.js';
 import { packageVersion } from '../../platform/version.js';
-import { failed, usage } from '../../command/context.js';
-import type { Output } from '../../command/context.js';
+import { failed, usage, type Output } from '../../command/context.js';
 
 export interface ReplayOptions {
   readonly json?: true;

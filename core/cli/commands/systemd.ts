@@ -1,10 +1,8 @@
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { packageFolder } from '../../platform/package-folder.js';
 import { EngineSwitch } from '../../command/systemd/switch-engine.js';
 import { UnitFiles } from '../../command/systemd/unit-files.js';
-import { UNITS, systemdUnit } from '../../command/systemd/unit-text.js';
-import type { UnitName } from '../../command/systemd/unit-text.js';
+import { UNITS, systemdUnit, type UnitName } from '../../command/systemd/unit-text.js';
 import type { CommandFamily } from '../../command/command-io.js';
 
 export { systemdUnit };

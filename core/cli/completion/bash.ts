@@ -1,5 +1,4 @@
-import { allCommands, optionWords, pathsOf } from './tree.js';
-import type { CommandNode, ValueKind } from './tree.js';
+import { allCommands, optionWords, pathsOf, type CommandNode, type ValueKind } from './tree.js';
 
 /** Generates a self-contained bash completion script. It calls the program only for values that come from the daemon. */
 export function bashCompletion(program: string, tree: CommandNode): string {

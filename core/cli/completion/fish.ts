@@ -1,5 +1,4 @@
-import { allCommands, optionWords, pathsOf } from './tree.js';
-import type { CommandNode, ValueKind } from './tree.js';
+import { allCommands, optionWords, pathsOf, type CommandNode, type ValueKind } from './tree.js';
 
 export function fishCompletion(program: string, tree: CommandNode): string {
   const nodes = allCommands(tree);

@@ -1,5 +1,4 @@
-import { allCommands } from './tree.js';
-import type { CommandNode, ValueKind } from './tree.js';
+import { allCommands, type CommandNode, type ValueKind } from './tree.js';
 
 /** Generates a zsh completion script, with one `_arguments` function per command. */
 export function zshCompletion(program: string, tree: CommandNode): string {

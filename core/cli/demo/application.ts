@@ -1,10 +1,8 @@
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { listenIpc } from '../../ipc/standalone/index.js';
-import type { IpcPeer, IpcServer } from '../../ipc/standalone/index.js';
-import { configFile, instanceOf } from '../../platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../platform/loopback-layout.js';
+import { listenIpc, type IpcPeer, type IpcServer } from '../../ipc/standalone/index.js';
+import { configFile, instanceOf, type LoopbackLayout } from '../../platform/loopback-layout.js';
 
 const EXAMPLES = new URL(
   import.meta.url.endsWith('.ts') ? '../../../dist/examples/' : '../../../examples/',

@@ -1,11 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RateLimit } from '../../base/log-limits.js';
-import { ringOf } from '../../platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../platform/loopback-layout.js';
+import { ringOf, type LoopbackLayout } from '../../platform/loopback-layout.js';
 import type { RingsView } from '../../protocol/control.proto.js';
 import { DemoApplication } from './application.js';
-import { DemoNode } from './demo-node.js';
-import type { NodeListener } from './demo-node.js';
+import { DemoNode, type NodeListener } from './demo-node.js';
 import type { DemoEvent } from './event-log.js';
 import { isClusterEvent } from './log-line.js';
 import { OrderCheck } from './order-check.js';

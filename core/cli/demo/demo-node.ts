@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcessByStdio } from 'node:child_process';
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -12,13 +11,10 @@ import type { RingsView } from '../../protocol/control.proto.js';
 import type { NodeStatus } from '../../protocol/node-status.js';
 import { connect } from '../../client/connect.js';
 import { ControlClient } from '../../client/control-client.js';
-import { CpgClient } from '../../client/cpg/client.js';
-import type { CpgEvent } from '../../client/cpg/client.js';
+import { CpgClient, type CpgEvent } from '../../client/cpg/client.js';
 import { formatRingId } from '../../base/ring.js';
-import { configFile, instanceOf } from '../../platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../platform/loopback-layout.js';
-import { readLogLine } from './log-line.js';
-import type { LogLine } from './log-line.js';
+import { configFile, instanceOf, type LoopbackLayout } from '../../platform/loopback-layout.js';
+import { readLogLine, type LogLine } from './log-line.js';
 import type { OrderCheck } from './order-check.js';
 
 const DAEMON = fileURLToPath(new URL(`../choraled${extname(import.meta.url)}`, import.meta.url));

@@ -4,8 +4,7 @@ import { addressOf, ringNameOf } from '../../platform/loopback-layout.js';
 import type { DemoCluster, Verdict } from './demo-cluster.js';
 import type { EventLog } from './event-log.js';
 import { InteractiveScreen } from '../commands/interactive.js';
-import { view } from './view.js';
-import type { DemoModel } from './view.js';
+import { view, type DemoModel } from './view.js';
 
 const FRAME_MS = 200;
 /** The time to read the screen before the demo's next step. */

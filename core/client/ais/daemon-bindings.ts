@@ -2,8 +2,7 @@ import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { LibraryBindings } from './library.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connect, type ConnectOptions } from '../connect.js';
 
 /** Options of an AIS library: the daemon to connect to, or a complete set of bindings. */
 export type LibraryOptions = ConnectOptions | LibraryBindings;

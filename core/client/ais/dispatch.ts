@@ -1,5 +1,4 @@
-import { deferred } from '../../base/deferred.js';
-import type { Deferred } from '../../base/deferred.js';
+import { deferred, type Deferred } from '../../base/deferred.js';
 import { SaError } from '../../protocol/ais/error.js';
 
 /** SaDispatchFlagsT. */

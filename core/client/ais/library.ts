@@ -7,18 +7,13 @@ import type { Entropy } from '../../base/entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../../protocol/batches.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
-import { EventReader, RequestWriter, viewed } from '../../protocol/operations.js';
-import type { Notice, Operation } from '../../protocol/operations.js';
-import { CallbackQueue } from './dispatch.js';
-import type { DispatchFlags, QueueOptions, SelectionObject } from './dispatch.js';
+import { EventReader, RequestWriter, viewed, type Notice, type Operation } from '../../protocol/operations.js';
+import { CallbackQueue, type DispatchFlags, type QueueOptions, type SelectionObject } from './dispatch.js';
 import { SaError, saErrorOf } from '../../protocol/ais/error.js';
 import { HandleDatabase, HandleType, badHandle } from './handles.js';
-import { lockHoldersOf } from './lock-holders.js';
-import type { LockHolder } from './lock-holders.js';
-import { SA_TIME_END, timeoutMs } from '../../protocol/ais/time.js';
-import type { SaTime } from '../../protocol/ais/time.js';
-import { negotiateVersion } from '../../protocol/ais/version.js';
-import type { SaVersion } from '../../protocol/ais/version.js';
+import { lockHoldersOf, type LockHolder } from './lock-holders.js';
+import { SA_TIME_END, timeoutMs, type SaTime } from '../../protocol/ais/time.js';
+import { negotiateVersion, type SaVersion } from '../../protocol/ais/version.js';
 
 /** The dependencies of an AIS library. */
 export interface LibraryBindings {

@@ -2,8 +2,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { EventStream } from '../event-stream.js';
 import { request, textAt } from '../../protocol/packet.js';
-import { ServiceClient } from '../service-client.js';
-import type { CallOptions } from '../service-client.js';
+import { ServiceClient, type CallOptions } from '../service-client.js';
 import { addressText } from './address-text.js';
 import { REASON_BYTES } from '../../protocol/cfg.js';
 

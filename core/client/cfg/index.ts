@@ -13,8 +13,7 @@
  * @packageDocumentation
  */
 import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connect, type ConnectOptions } from '../connect.js';
 import { CfgClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';

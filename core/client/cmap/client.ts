@@ -2,13 +2,18 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { EventStream } from '../event-stream.js';
-import { request, textAt } from '../../protocol/packet.js';
-import type { Packet } from '../../protocol/packet.js';
-import { ServiceClient } from '../service-client.js';
-import type { CallOptions, ServiceClientOptions } from '../service-client.js';
+import { request, textAt, type Packet } from '../../protocol/packet.js';
+import { ServiceClient, type CallOptions, type ServiceClientOptions } from '../service-client.js';
 import { cmapHints } from './hints.js';
-import { fromWire, toWire, typeNameOf } from './values.js';
-import type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from './values.js';
+import {
+  fromWire,
+  toWire,
+  typeNameOf,
+  type CmapEntry,
+  type CmapInput,
+  type CmapTypeName,
+  type CmapTypes,
+} from './values.js';
 import { ADJUST_AND_GET_BYTES, RequestId, ResponseId, TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
 
 export type * from './values.js';

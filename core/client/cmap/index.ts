@@ -12,10 +12,8 @@
  * @packageDocumentation
  */
 import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
-import { CmapClient } from './client.js';
-import type { CmapClientOptions } from './client.js';
+import { connect, type ConnectOptions } from '../connect.js';
+import { CmapClient, type CmapClientOptions } from './client.js';
 
 export { CsError } from '../../base/errors.js';
 export { CmapClient } from './client.js';

@@ -1,8 +1,14 @@
-import { toBytes, typeName } from '../../base/bytes.js';
-import type { Bytes } from '../../base/bytes.js';
+import { toBytes, typeName, type Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
-import { isNumeric, NUMERIC, numberValue, readNumber, ValueType } from '../../protocol/cmap.js';
-import type { CmapValue, NumericType } from '../../protocol/cmap.js';
+import {
+  isNumeric,
+  NUMERIC,
+  numberValue,
+  readNumber,
+  ValueType,
+  type CmapValue,
+  type NumericType,
+} from '../../protocol/cmap.js';
 
 /** The JavaScript type of each cmap type. */
 export interface CmapTypes {

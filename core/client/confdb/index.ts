@@ -14,8 +14,7 @@
  */
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connect, type ConnectOptions } from '../connect.js';
 import { CfgClient } from '../cfg/client.js';
 import { CmapClient } from '../cmap/client.js';
 import type { CallOptions } from '../service-client.js';

@@ -10,11 +10,10 @@ import {
   encodedName,
   readFields,
   writeFields,
+  type Fields,
 } from '../../protocol/confdb.js';
-import type { Fields } from '../../protocol/confdb.js';
 import { cmapHints } from '../cmap/hints.js';
-import { fromWire, toWire } from '../cmap/values.js';
-import type { CmapEntry, CmapInput, CmapTypeName } from '../cmap/values.js';
+import { fromWire, toWire, type CmapEntry, type CmapInput, type CmapTypeName } from '../cmap/values.js';
 import { ServiceClient } from '../service-client.js';
 import type { ObjectStore, StoreEvent } from './store.js';
 

@@ -1,16 +1,26 @@
-import { sameBytes, toBytes } from '../../base/bytes.js';
-import type { Bytes } from '../../base/bytes.js';
+import { sameBytes, toBytes, type Bytes } from '../../base/bytes.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { Packet, request } from '../../protocol/packet.js';
 import { reasonOf } from '../event-stream.js';
 import { SendQueue, sendUnlessBusy } from '../send-queue.js';
-import { abortable, ServiceClient } from '../service-client.js';
-import type { Awaited, CallOptions, ServiceClientOptions } from '../service-client.js';
-import { MessageReader, readEvent } from './events.js';
-import type { CpgEvent, CpgFragmentEvent, CpgMember, CpgMembershipEvent, CpgMessageEvent } from './events.js';
+import {
+  abortable,
+  ServiceClient,
+  type Awaited,
+  type CallOptions,
+  type ServiceClientOptions,
+} from '../service-client.js';
+import {
+  MessageReader,
+  readEvent,
+  type CpgEvent,
+  type CpgFragmentEvent,
+  type CpgMember,
+  type CpgMembershipEvent,
+  type CpgMessageEvent,
+} from './events.js';
 import {
   CpgGuarantee,
   DELIVER_INITIAL_TOTEM_CONFIGURATION,

@@ -12,10 +12,8 @@
  * @packageDocumentation
  */
 import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
-import { CpgClient } from './client.js';
-import type { CpgClientOptions } from './client.js';
+import { connect, type ConnectOptions } from '../connect.js';
+import { CpgClient, type CpgClientOptions } from './client.js';
 
 export { CsError } from '../../base/errors.js';
 export { CpgClient } from './client.js';

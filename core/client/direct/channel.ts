@@ -1,5 +1,4 @@
-import { toBytes } from '../../base/bytes.js';
-import type { Bytes } from '../../base/bytes.js';
+import { toBytes, type Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import {
   DIRECT_EVENT,
@@ -7,8 +6,8 @@ import {
   MAX_DIRECT_MESSAGE_BYTES,
   DIRECT_SEND_FIELDS,
   MAX_DIRECT_SENDS,
+  type NativeDirectChannel,
 } from '../../platform/native-direct.js';
-import type { NativeDirectChannel } from '../../platform/native-direct.js';
 import { EventStream } from '../event-stream.js';
 
 /** A message from the program on another node. */

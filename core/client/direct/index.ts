@@ -16,11 +16,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CsError, messageOf } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';
 import { openCfg } from '../cfg/index.js';
-import { openCmap } from '../cmap/index.js';
-import type { CmapClient } from '../cmap/index.js';
+import { openCmap, type CmapClient } from '../cmap/index.js';
 import type { ConnectOptions } from '../connect.js';
-import { openCpg } from '../cpg/index.js';
-import type { CpgClient, CpgEvent, CpgMember } from '../cpg/index.js';
+import { openCpg, type CpgClient, type CpgEvent, type CpgMember } from '../cpg/index.js';
 import { DirectChannel } from './channel.js';
 
 export { CsError } from '../../base/errors.js';

@@ -14,8 +14,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { blockThread } from '../session/daemon-bindings.js';
 import { openLogPipe } from './log-pipe.js';
-import { losesState, settingsOf } from './options.js';
-import type { EmbeddedOptions } from './options.js';
+import { losesState, settingsOf, type EmbeddedOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
 /** A thread that is blocked in the kernel cannot be ended. */

@@ -1,8 +1,7 @@
 import { createHash, hkdfSync } from 'node:crypto';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-import { SEVERITIES } from '../../base/logger.js';
-import type { Severity } from '../../base/logger.js';
+import { SEVERITIES, type Severity } from '../../base/logger.js';
 import type { EmbeddedPeer, EmbeddedSettings } from '../../protocol/embedded-settings.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 

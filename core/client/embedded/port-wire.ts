@@ -1,9 +1,7 @@
-import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
-import type { MessagePort, Worker } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } from 'node:worker_threads';
 import { CsError } from '../../base/errors.js';
 import { Fifo } from '../../base/fifo.js';
-import { ClientConnection } from '../../protocol/client-connection.js';
-import type { Wire } from '../../protocol/client-connection.js';
+import { ClientConnection, type Wire } from '../../protocol/client-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import type { PortAnswer, PortRequest, ToNode } from '../../protocol/embedded.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';

@@ -1,12 +1,10 @@
-import { toBytes } from '../../base/bytes.js';
-import type { Bytes } from '../../base/bytes.js';
+import { toBytes, type Bytes } from '../../base/bytes.js';
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import { Packet, request, ringIdAt, u32sAt } from '../../protocol/packet.js';
 import { SendQueue, sendUnlessBusy } from '../send-queue.js';
-import { abortable, ServiceClient } from '../service-client.js';
-import type { CallOptions } from '../service-client.js';
+import { abortable, ServiceClient, type CallOptions } from '../service-client.js';
 import {
   CONFIGURATION_LIST_AT,
   ConfigurationKind,

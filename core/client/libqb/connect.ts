@@ -1,16 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { ClientConnection } from '../../protocol/client-connection.js';
-import { CsError, CsErrorCode, attempt, messageOf } from '../../base/errors.js';
-import type { CsErrorName } from '../../base/errors.js';
+import { CsError, CsErrorCode, attempt, messageOf, type CsErrorName } from '../../base/errors.js';
 import { remedyForMissing } from '../../base/service-table.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import { hasHostNames, socketName } from '../../protocol/libqb/names.js';
 import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { absentDaemon, foreignDaemon, mayRunDaemon, otherNamespace } from './daemon-user.js';
-import { clientPoller, isHungUp } from './poller.js';
-import type { ClientPoller } from './poller.js';
+import { clientPoller, isHungUp, type ClientPoller } from './poller.js';
 import { ShmWire } from './shm-wire.js';
 import { SocketWire } from './socket-wire.js';
 import {
@@ -18,8 +16,8 @@ import {
   ConnectionType,
   readConnectionResponse,
   writeConnectionRequest,
+  type ConnectionResponse,
 } from '../../protocol/libqb/handshake.js';
-import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 
 export interface LibqbConnectOptions {
   /** The service's socket name, from `socketName`. */

@@ -1,8 +1,6 @@
 import { loadNative } from '../../platform/native.js';
-import { IPC_READY, READY_FIELDS } from '../../platform/native-ipc.js';
-import type { NativeIpcPoller } from '../../platform/native-ipc.js';
-import { Wakeups } from '../../protocol/libqb/wakeups.js';
-import type { WakeupTime } from '../../protocol/libqb/wakeups.js';
+import { IPC_READY, READY_FIELDS, type NativeIpcPoller } from '../../platform/native-ipc.js';
+import { Wakeups, type WakeupTime } from '../../protocol/libqb/wakeups.js';
 
 /** Receives a socket's IPC_READY bits. */
 export type SocketListener = (ready: number) => void;

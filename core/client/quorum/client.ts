@@ -2,8 +2,7 @@ import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import type { EventStream } from '../event-stream.js';
 import { request, ringIdAt, u32sAt } from '../../protocol/packet.js';
-import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
-import type { CallOptions, TrackOptions } from '../service-client.js';
+import { ServiceClient, trackFlags, trackHints, type CallOptions, type TrackOptions } from '../service-client.js';
 
 /** Quorum was gained, lost or recalculated (quorum_notification). */
 export interface QuorumChange {

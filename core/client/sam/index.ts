@@ -20,11 +20,9 @@ import { flushAndExit } from '../../platform/process-end.js';
 import { openCmap } from '../cmap/index.js';
 import type { ConnectOptions } from '../connect.js';
 import { openQuorum } from '../quorum/index.js';
-import { ENVIRONMENT } from './channel.js';
-import type { Supervised } from './channel.js';
+import { ENVIRONMENT, type Supervised } from './channel.js';
 import { SamProcess } from './process.js';
-import { Supervisor } from './supervisor.js';
-import type { RecoveryPolicy } from './supervisor.js';
+import { Supervisor, type RecoveryPolicy } from './supervisor.js';
 
 export { CsError } from '../../base/errors.js';
 export { SamProcess } from './process.js';

@@ -1,5 +1,4 @@
-import { toBytes } from '../../base/bytes.js';
-import type { Bytes } from '../../base/bytes.js';
+import { toBytes, type Bytes } from '../../base/bytes.js';
 import { CsError } from '../../base/errors.js';
 import type { Call, FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
 

@@ -1,11 +1,9 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { CmapClient } from '../cmap/client.js';
 import type { QuorumClient } from '../quorum/client.js';
-import { ENVIRONMENT } from './channel.js';
-import type { FromSupervisor, SignalName, Supervised, ToSupervisor } from './channel.js';
+import { ENVIRONMENT, type FromSupervisor, type SignalName, type Supervised, type ToSupervisor } from './channel.js';
 
 /** Time from the warning signal to SIGKILL, if there is no interval. */
 const DEFAULT_GRACE_MS = 1000;

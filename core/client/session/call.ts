@@ -1,6 +1,5 @@
 import { viewed } from '../../protocol/operations.js';
-import { ClusterError } from '../../protocol/sessions.js';
-import type { SessionOperation } from '../../protocol/sessions.js';
+import { ClusterError, type SessionOperation } from '../../protocol/sessions.js';
 import type { OutputEntry } from '../../protocol/sessions.proto.js';
 
 export interface CallOptions<R> {

@@ -1,8 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import type { SessionBindings } from './bindings.js';
-import { DaemonRoute } from './daemon-route.js';
-import type { DaemonAddress } from './daemon-route.js';
+import { DaemonRoute, type DaemonAddress } from './daemon-route.js';
 
 /** The longest delay of Node's timers. */
 const MAX_DELAY_MS = 2 ** 31 - 1;

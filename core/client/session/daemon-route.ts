@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { CsErrorCode, adviceOf } from '../../base/errors.js';
-import type { CsError } from '../../base/errors.js';
+import { CsErrorCode, adviceOf, type CsError } from '../../base/errors.js';
 import { networkId, sharedMemoryId } from '../../platform/namespaces.js';
 import { optionalNative } from '../../platform/native.js';
 import { hasHostNames, socketName } from '../../protocol/libqb/names.js';

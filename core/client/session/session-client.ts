@@ -1,8 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { requestMessage } from '../../protocol/client-message.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { Nothing, viewed } from '../../protocol/operations.js';
-import type { Notice } from '../../protocol/operations.js';
+import { Nothing, viewed, type Notice } from '../../protocol/operations.js';
 import {
   ClusterError,
   MAX_REQUEST_BYTES,
@@ -11,21 +10,26 @@ import {
   SERVICE_BY_NAME,
   SessionChange,
   change,
+  type CallKind,
+  type SessionOperation,
 } from '../../protocol/sessions.js';
-import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
-import { CallBatch, ChangeBatch, EntryKind } from '../../protocol/sessions.proto.js';
-import type { Attached, NodeState, OutputEntry } from '../../protocol/sessions.proto.js';
+import {
+  CallBatch,
+  ChangeBatch,
+  EntryKind,
+  type Attached,
+  type NodeState,
+  type OutputEntry,
+} from '../../protocol/sessions.proto.js';
 import type { SessionBindings, SessionOptions } from './bindings.js';
 import { CallQueue } from './call-queue.js';
-import { PendingCall } from './call.js';
-import type { CallOptions } from './call.js';
+import { PendingCall, type CallOptions } from './call.js';
 import { ChangeQueue } from './change-queue.js';
 import type { Channel } from './channel.js';
 import { ClusterPin } from './cluster-pin.js';
 import { Connector } from './connector.js';
 import { causeOf, closedError, connectError, serviceError } from './errors.js';
-import { OrderedOutput } from './ordered-output.js';
-import type { OutputKind } from './ordered-output.js';
+import { OrderedOutput, type OutputKind } from './ordered-output.js';
 import { PendingCalls } from './pending-calls.js';
 
 export type { SessionBindings, SessionOptions } from './bindings.js';

@@ -1,5 +1,4 @@
-import { lstatSync, statSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import { lstatSync, statSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
 import { CsError, messageOf } from '../../base/errors.js';
 import { socketAddress } from '../../platform/unix-socket.js';
@@ -7,8 +6,7 @@ import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { ownRunDirectory } from '../../protocol/socket-path.js';
 import { streamPath } from '../../protocol/stream.js';
 import { absentDaemon, foreignDaemon, mayRunDaemon } from '../libqb/daemon-user.js';
-import { StreamWire } from './wire.js';
-import type { WireOptions } from './wire.js';
+import { StreamWire, type WireOptions } from './wire.js';
 
 export interface StreamOptions extends WireOptions {
   /** The daemon's stream socket, or its control socket. */

@@ -1,15 +1,12 @@
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { deferred } from '../../base/deferred.js';
 import { CsError } from '../../base/errors.js';
 import { processId } from '../../platform/namespaces.js';
 import { readNow } from '../../platform/unix-socket.js';
-import { ClientConnection } from '../../protocol/client-connection.js';
-import type { Wire } from '../../protocol/client-connection.js';
+import { ClientConnection, type Wire } from '../../protocol/client-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
-import { EXPECTED, FrameKind, FrameReader, encodeFrame } from '../../protocol/stream.js';
-import type { Expected, Frame } from '../../protocol/stream.js';
+import { EXPECTED, FrameKind, FrameReader, encodeFrame, type Expected, type Frame } from '../../protocol/stream.js';
 import { End, Greeting, Open } from '../../protocol/stream.proto.js';
 
 /** The most reads of one poll, so that a busy node cannot hold the program in it. */

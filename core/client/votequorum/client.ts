@@ -2,10 +2,8 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import type { EventStream } from '../event-stream.js';
-import { request, ringIdAt, textAt, u32sAt } from '../../protocol/packet.js';
-import type { Packet } from '../../protocol/packet.js';
-import { ServiceClient, trackFlags, trackHints } from '../service-client.js';
-import type { CallOptions, TrackOptions } from '../service-client.js';
+import { request, ringIdAt, textAt, u32sAt, type Packet } from '../../protocol/packet.js';
+import { ServiceClient, trackFlags, trackHints, type CallOptions, type TrackOptions } from '../service-client.js';
 import { InfoFlag, QDEVICE_NAME_BYTES, QDEVICE_NODE_ID } from '../../protocol/votequorum.js';
 
 export type VotequorumNodeState = 'member' | 'dead' | 'leaving';

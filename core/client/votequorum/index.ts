@@ -11,8 +11,7 @@
  * @packageDocumentation
  */
 import { nodeClock } from '../../platform/node-clock.js';
-import { connect } from '../connect.js';
-import type { ConnectOptions } from '../connect.js';
+import { connect, type ConnectOptions } from '../connect.js';
 import { VotequorumClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';

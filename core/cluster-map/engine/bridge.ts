@@ -1,21 +1,16 @@
 import type { Timer } from '../../base/clock.js';
-import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
-import { sameValue } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
+import { sameValue, type CmapValue } from '../../protocol/cmap.js';
 import type { CmapChange } from '../../coordination/protocol/map.proto.js';
 import type { Availability } from '../../replication/durable/availability.js';
-import { cmapSize } from '../../coordination/engine/map/cluster-keys.js';
-import type { DurableKeys, DurableListener } from '../../coordination/engine/map/cluster-keys.js';
-import { DurableWrites } from './durable-writes.js';
-import type { Route } from './durable-writes.js';
+import { cmapSize, type DurableKeys, type DurableListener } from '../../coordination/engine/map/cluster-keys.js';
+import { DurableWrites, type Route } from './durable-writes.js';
 import { EarlyValues } from './early-values.js';
 import type { Agreement, ClusterMapDependencies } from './engine.js';
 import { Exporter } from './exporter.js';
 import { Importer } from './importer.js';
 import type { Order } from './messages.proto.js';
-import { MARKER } from './shared-map.js';
-import type { MapUpdate, SharedMap } from './shared-map.js';
+import { MARKER, type MapUpdate, type SharedMap } from './shared-map.js';
 
 /** The in-memory copy, as the engine offers it to the bridge. */
 export interface Copy {

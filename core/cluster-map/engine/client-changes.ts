@@ -1,13 +1,10 @@
 import { BELOW_WRAP, nextNumber } from '../../base/counters.js';
 import { isCmapKey } from '../../base/cmap-key.js';
-import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
+import { CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { Guarantee } from '../../base/ring.js';
-import type { RingId } from '../../base/ring.js';
+import { Guarantee, type RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
-import { checkValue, VALUE_LIMIT } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { checkValue, VALUE_LIMIT, type CmapValue } from '../../protocol/cmap.js';
 import type { ChangeDone, KeyUpdate } from '../../services/cmap/shared-keys.js';
 import { Refusals } from '../../services/handlers.js';
 import { Change, Order } from './messages.proto.js';

@@ -1,6 +1,5 @@
 import type { Timer } from '../../base/clock.js';
-import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
+import { CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import type { CmapChange } from '../../coordination/protocol/map.proto.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import type { ChangeDone } from '../../services/cmap/shared-keys.js';

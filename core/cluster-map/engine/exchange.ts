@@ -2,10 +2,8 @@ import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
-import { Chunk, Hello } from './messages.proto.js';
-import type { Version } from './messages.proto.js';
-import { compareVersions, NO_VERSION, sameVersion, SharedMap } from './shared-map.js';
-import type { SharedEntry } from './shared-map.js';
+import { Chunk, Hello, type Version } from './messages.proto.js';
+import { compareVersions, NO_VERSION, sameVersion, SharedMap, type SharedEntry } from './shared-map.js';
 
 /** Message function numbers. */
 export const HELLO = 1;

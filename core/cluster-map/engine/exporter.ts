@@ -1,11 +1,8 @@
 import type { Timer } from '../../base/clock.js';
-import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
-import { Guarantee } from '../../base/ring.js';
-import type { RingId } from '../../base/ring.js';
+import { CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
+import { Guarantee, type RingId } from '../../base/ring.js';
 import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
-import { numberValue, ValueType } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { numberValue, ValueType, type CmapValue } from '../../protocol/cmap.js';
 import { Refusals } from '../../services/handlers.js';
 import { CONFIRMATION, ORDER } from './client-changes.js';
 import type { ClusterMapDependencies } from './engine.js';

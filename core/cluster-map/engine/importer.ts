@@ -1,7 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { CmapKey } from '../../coordination/protocol/map.proto.js';
-import { cmapKey, cmapSize } from '../../coordination/engine/map/cluster-keys.js';
-import type { DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
+import { cmapKey, cmapSize, type DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import type { ClusterMapDependencies } from './engine.js';
 import type { SharedMap } from './shared-map.js';
 

@@ -6,8 +6,7 @@ import type { CmapEngine } from '../../services/cmap/index.js';
 import { MapPart } from '../../coordination/engine/map/part.js';
 import { corePlugin } from '../../services/core-plugin.js';
 import type { QuorumEngine } from '../../services/quorum/index.js';
-import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine } from './engine.js';
-import type { ClusterMapDependencies } from './engine.js';
+import { CLUSTER_MAP_SERVICE_ID, ClusterMapEngine, type ClusterMapDependencies } from './engine.js';
 
 export { CLUSTER_MAP_SERVICE_ID } from './engine.js';
 

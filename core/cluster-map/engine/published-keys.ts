@@ -1,6 +1,5 @@
 import type { TurnTask, Turns } from '../../base/turns.js';
-import { sameValue, ValueType } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { sameValue, ValueType, type CmapValue } from '../../protocol/cmap.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 
 const STATE = 'runtime.cluster_map.';

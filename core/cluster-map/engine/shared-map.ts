@@ -1,13 +1,18 @@
 import { isCmapKey } from '../../base/cmap-key.js';
-import { CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
+import { CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import { MAX_CMAP_BYTES, MAX_CMAP_KEYS } from '../../coordination/protocol/map.js';
-import { adjustedValue, checkValue, readNumber, sameValue, VALUE_LIMIT, ValueType } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import {
+  adjustedValue,
+  checkValue,
+  readNumber,
+  sameValue,
+  VALUE_LIMIT,
+  ValueType,
+  type CmapValue,
+} from '../../protocol/cmap.js';
 import { digestOf } from './digest.js';
-import { Change, Entry } from './messages.proto.js';
-import type { Order, Version } from './messages.proto.js';
+import { Change, Entry, type Order, type Version } from './messages.proto.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG, ERR_NO_SPACE } = CsErrorCode;
 

@@ -3,8 +3,7 @@ import { corosyncIsRunning, runningCorosync } from '../../platform/running-coros
 import { failed } from '../context.js';
 import { EngineSwitch } from './switch-engine.js';
 import { journalSince, systemctl } from './systemctl.js';
-import { CHORALED, COROSYNC, UnitFiles } from './unit-files.js';
-import type { Say } from './unit-files.js';
+import { CHORALED, COROSYNC, UnitFiles, type Say } from './unit-files.js';
 import { ownUnit } from './unit-text.js';
 
 export { isSystemdRunning } from './systemctl.js';

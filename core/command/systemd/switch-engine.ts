@@ -5,8 +5,7 @@ import { packageFolder } from '../../platform/package-folder.js';
 import { runningCorosync } from '../../platform/running-corosync.js';
 import { CommandError, failed } from '../context.js';
 import { isSystemdRunning, systemctl } from './systemctl.js';
-import { CHORALED, COROSYNC, UnitFiles } from './unit-files.js';
-import type { Say } from './unit-files.js';
+import { CHORALED, COROSYNC, UnitFiles, type Say } from './unit-files.js';
 import { ownUnit, packagedUnit } from './unit-text.js';
 
 /** Chooses the engine that corosync.service runs. It neither starts nor stops a daemon, and keeps whether one starts at boot. */

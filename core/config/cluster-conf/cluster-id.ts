@@ -2,8 +2,7 @@ import { clusterIdOf } from '../../base/cluster-id.js';
 import { familyOf, multicastAddressOf } from '../addresses.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
-import { descendant, isYes } from './element.js';
-import type { Attribute, ClusterElement } from './element.js';
+import { descendant, isYes, type Attribute, type ClusterElement } from './element.js';
 
 interface ClusterId {
   readonly number: number;

@@ -1,5 +1,4 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
 import type { Attribute, ClusterElement } from './element.js';
 
 /** Converts an element to a section whose keys are its attributes. */

@@ -1,10 +1,8 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { assignment, section, type Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { CONFIGURED_VALUE_LIMIT } from '../../services/cmap/configuration.js';
 import { effectiveClusterId, isUpgrading } from './cluster-id.js';
-import { childrenOf } from './element.js';
-import type { ClusterElement } from './element.js';
+import { childrenOf, type ClusterElement } from './element.js';
 
 /** The elements of cluster.conf that are translated into the daemon's own settings. */
 export const SETTINGS_ELEMENTS = ['cman', 'totem', 'logging', 'uidgid', 'service', 'system', 'ais'];

@@ -1,10 +1,8 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
 import type { TransportChoice } from './transport.js';
 import { multicastAddressById } from './cluster-id.js';
 import { assignmentsOf, keyed } from './copies.js';
-import { childrenOf, descendant } from './element.js';
-import type { ClusterElement } from './element.js';
+import { childrenOf, descendant, type ClusterElement } from './element.js';
 
 /** Attributes that identify a ring and are not copied as settings. */
 const IDENTITY = ['ringnumber', 'bindnetaddr'];

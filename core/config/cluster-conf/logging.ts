@@ -1,8 +1,6 @@
 import { SEVERITIES } from '../../base/logger.js';
-import { assignment, section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
-import { childrenOf } from './element.js';
-import type { Attribute, ClusterElement } from './element.js';
+import { assignment, section, type Section } from '../directive-tree.js';
+import { childrenOf, type Attribute, type ClusterElement } from './element.js';
 import { assignmentsOf, copied } from './copies.js';
 
 /** cman's log directory. */

@@ -1,9 +1,7 @@
-import { section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { section, type Section } from '../directive-tree.js';
 import type { Place, Report } from '../errors.js';
 import { keyed } from './copies.js';
-import { childrenOf } from './element.js';
-import type { ClusterElement } from './element.js';
+import { childrenOf, type ClusterElement } from './element.js';
 
 /** A node's name is also its address on the first ring. */
 export function nodelistSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {

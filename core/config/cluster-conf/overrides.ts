@@ -1,8 +1,7 @@
 import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
 import { findLocalNode, NameResolver } from '../resolve.js';
-import { clusterNodesOf, descendant } from './element.js';
-import type { ClusterElement } from './element.js';
+import { clusterNodesOf, descendant, type ClusterElement } from './element.js';
 
 /** Cluster-wide variables that cman_tool sets, and the attributes that they override. */
 const FOR_CLUSTER: Readonly<Record<string, readonly [path: readonly string[], attribute: string]>> = {

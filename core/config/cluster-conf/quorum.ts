@@ -1,9 +1,7 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { assignment, section, type Section } from '../directive-tree.js';
 import type { Report } from '../errors.js';
 import { keyed } from './copies.js';
-import { descendant } from './element.js';
-import type { ClusterElement } from './element.js';
+import { descendant, type ClusterElement } from './element.js';
 
 /** The quorum section, with cman as the provider. */
 export function quorumSection(cluster: ClusterElement, nodes: readonly ClusterElement[], report: Report): Section {

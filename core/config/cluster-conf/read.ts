@@ -1,13 +1,11 @@
 import { impliedAisServices, serviceSection } from '../ais-services.js';
-import { section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { section, type Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
 import { checkClusterId } from './cluster-id.js';
 import { assignmentsOf, copied, keyed } from './copies.js';
 import { documentSections } from './document.js';
-import { childrenOf, clusterNodesOf, descendant, withTrimmedValues } from './element.js';
-import type { ClusterElement } from './element.js';
+import { childrenOf, clusterNodesOf, descendant, withTrimmedValues, type ClusterElement } from './element.js';
 import { LOG_DIRECTORY, loggingSections } from './logging.js';
 import { nodelistSection } from './nodes.js';
 import { override } from './overrides.js';

@@ -1,9 +1,7 @@
 import type { Report } from '../errors.js';
 import { meantWord, nearest, normalizeName } from '../text/words.js';
-import { childrenOf } from './element.js';
-import type { ClusterElement } from './element.js';
-import { AGENT_RESOURCE, CLUSTER, RESOURCES, entryIn, rulesFrom } from './schema.js';
-import type { ElementRule, ValueRule } from './schema.js';
+import { childrenOf, type ClusterElement } from './element.js';
+import { AGENT_RESOURCE, CLUSTER, RESOURCES, entryIn, rulesFrom, type ElementRule, type ValueRule } from './schema.js';
 
 /** Limits the costly search for suggestions in a file full of unknown names. */
 const MAX_WARNINGS = 200;

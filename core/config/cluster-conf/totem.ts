@@ -1,12 +1,10 @@
-import { assignment, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
 import { findDirective } from '../directives/index.js';
 import type { Report } from '../errors.js';
 import { parseInteger } from '../values.js';
 import { chooseTransport } from './transport.js';
 import { keyed } from './copies.js';
-import { descendant } from './element.js';
-import type { Attribute, ClusterElement } from './element.js';
+import { descendant, type Attribute, type ClusterElement } from './element.js';
 import { interfaceSections } from './interfaces.js';
 
 /** The wire format has 16 bytes for the name, including the terminating NUL. */

@@ -1,7 +1,6 @@
 import type { Report } from '../errors.js';
 import type { TransportName } from '../model.js';
-import { childrenOf, isYes } from './element.js';
-import type { ClusterElement } from './element.js';
+import { childrenOf, isYes, type ClusterElement } from './element.js';
 
 /** The transport, and whether it uses broadcast. */
 export interface TransportChoice {

@@ -1,6 +1,5 @@
 import { SaxesParser } from 'saxes';
-import { ConfigError } from '../errors.js';
-import type { Origin, Report } from '../errors.js';
+import { ConfigError, type Origin, type Report } from '../errors.js';
 import { firstInvisible } from '../text/invisible.js';
 import type { ClusterElement } from './element.js';
 

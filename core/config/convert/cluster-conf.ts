@@ -1,7 +1,6 @@
 import { impliedAisServices } from '../ais-services.js';
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
-import { assignmentsIn, joinPath, sectionsIn } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { assignmentsIn, joinPath, sectionsIn, type Section } from '../directive-tree.js';
 import { defaultOf } from '../directives/fields.js';
 import { findDirective } from '../directives/index.js';
 import type { Report } from '../errors.js';

@@ -1,10 +1,8 @@
 import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
-import { joinPath } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
-import type { Report } from '../errors.js';
+import { joinPath, type Assignment, type Section } from '../directive-tree.js';
 import { findDirective } from '../directives/index.js';
 import { MAX_LINE_BYTES } from '../syntax/parser.js';
-import { HIDDEN } from '../errors.js';
+import { HIDDEN, type Report } from '../errors.js';
 
 /** Formats sections as corosync.conf. Values that the format cannot represent are omitted with a warning. */
 export function corosyncConfText(root: Section, report: Report): string {

@@ -1,5 +1,4 @@
-import { assignmentsIn, sectionsIn } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { assignmentsIn, sectionsIn, type Section } from '../directive-tree.js';
 import type { Origin, Report } from '../errors.js';
 
 /** Quorum keys that cman also supports. */

@@ -1,7 +1,13 @@
-import { AIS_LIMITS, limitSettingsOf, minOf, parseSize, sizeText } from '../../base/ais-limits.js';
-import type { LimitSetting, LimitedService } from '../../base/ais-limits.js';
-import { directivesOf } from './directive.js';
-import type { DirectiveAt } from './directive.js';
+import {
+  AIS_LIMITS,
+  limitSettingsOf,
+  minOf,
+  parseSize,
+  sizeText,
+  type LimitSetting,
+  type LimitedService,
+} from '../../base/ais-limits.js';
+import { directivesOf, type DirectiveAt } from './directive.js';
 
 type LimitPath = {
   [Service in LimitedService]: `${Service}.${keyof (typeof AIS_LIMITS)[Service] & string}`;

@@ -1,7 +1,7 @@
 import { ACCESS_DIRECTIVES } from './access.js';
 import { AIS_DIRECTIVES, AIS_QUORUM_DIRECTIVES } from './ais.js';
 import { BUDGET_DIRECTIVES } from './budget.js';
-import { tableOf } from './directive.js';
+import { tableOf, type Directive } from './directive.js';
 import { INTERFACE_DIRECTIVES } from './interface.js';
 import { LOGGING_DIRECTIVES } from './logging.js';
 import { FREE_SECTIONS, OTHER_DIRECTIVES } from './other.js';
@@ -10,7 +10,6 @@ import { SATELLITES_DIRECTIVES, SATELLITE_DIRECTIVES } from './satellites.js';
 import { SYSTEM_DIRECTIVES } from './system.js';
 import { TOTEM_DIRECTIVES } from './totem.js';
 import { nearest, normalizeName } from '../text/words.js';
-import type { Directive } from './directive.js';
 
 export type { Directive } from './directive.js';
 

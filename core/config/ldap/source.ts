@@ -4,14 +4,12 @@ import type { ConnectionOptions, SecureContext } from 'node:tls';
 import type { ClientOptions, Entry } from 'ldapts';
 import { messageOf } from '../../base/errors.js';
 import type { Environment } from '../environment.js';
-import { ConfigError } from '../errors.js';
-import type { Report } from '../errors.js';
+import { ConfigError, type Report } from '../errors.js';
 import { isLoopback } from '../http.js';
 import type { ConfigSource, SourceContent } from '../sources/source.js';
 import { parseInteger } from '../values.js';
 import { ldapAuthorities } from './authorities.js';
-import { clusterOfEntries } from './tree.js';
-import type { DirectoryEntry } from './tree.js';
+import { clusterOfEntries, type DirectoryEntry } from './tree.js';
 
 /** Bounds the delay that an unresponsive server adds to startup. */
 const TIMEOUT_MS = 5000;

@@ -1,6 +1,5 @@
 import type { Attribute, ClusterElement } from '../cluster-conf/element.js';
-import { partsOf, sameNameKey } from './distinguished-name.js';
-import type { NamePart } from './distinguished-name.js';
+import { partsOf, sameNameKey, type NamePart } from './distinguished-name.js';
 import { ATTRIBUTE, ELEMENT, POSITION, settingOf } from './names.js';
 
 export interface DirectoryEntry {

@@ -1,7 +1,6 @@
 import type { Section } from '../directive-tree.js';
 import { sectionsAt } from '../syntax/tree.js';
-import { lineIn, remove } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, remove, type Translation } from './translation.js';
 
 const RENAMED = { ident: 'subsys', to_file: 'to_logfile', syslog_level: 'syslog_priority' };
 

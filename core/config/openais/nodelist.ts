@@ -1,13 +1,10 @@
 import { familyOf, isOnNetworkOf, scopeOf, withoutZone } from '../addresses.js';
-import { assignment, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignment, section, type Assignment, type Section } from '../directive-tree.js';
 import { findLocalNode, NameResolver } from '../resolve.js';
 import { readBare } from '../values.js';
-import { ringsOf } from './rings.js';
-import type { ListedNode } from './rings.js';
+import { ringsOf, type ListedNode } from './rings.js';
 import { needsHostNames } from './services.js';
-import { lineIn, placeOf, remove, set, setDefault } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
 /** Gives the file a nodelist of these nodes. */
 export async function listNodes(file: Translation, nodes: readonly ListedNode[]): Promise<void> {

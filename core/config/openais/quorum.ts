@@ -1,6 +1,5 @@
 import { dropService, findService } from './services.js';
-import { lineIn, placeOf, remove, set, setDefault } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
 const VOTEQUORUM = 'corosync_votequorum';
 const PROVIDER = `"quorum { provider: ${VOTEQUORUM} }"`;

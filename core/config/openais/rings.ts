@@ -1,8 +1,6 @@
-import { assignmentsIn } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignmentsIn, type Assignment, type Section } from '../directive-tree.js';
 import { sectionsAt } from '../syntax/tree.js';
-import { lineIn, placeOf, remove, set, setDefault } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
 /** A node of the cluster, with its address on each ring. */
 export interface ListedNode {

@@ -1,11 +1,9 @@
 import { dirname, join } from 'node:path';
 import { bundledNameOf } from '../../base/service-table.js';
 import { impliedAisServices, serviceSection } from '../ais-services.js';
-import { assignment, section } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { assignment, section, type Section } from '../directive-tree.js';
 import { sectionsAt } from '../syntax/tree.js';
-import { lineIn, placeOf, remove, set, setDefault } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
 const BUILT_IN = /^(?:corosync|openais)_(?:evs|cfg|cpg|confdb|pload|quorum|votequorum)$/;
 const AMF = 'chorale/amf';

@@ -1,7 +1,6 @@
 import { dirname, join } from 'node:path';
 import { isOwnCipher } from '../encryption.js';
-import { lineIn, placeOf, remove, set, setDefault } from './translation.js';
-import type { Translation } from './translation.js';
+import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
 const TOKEN_MS = 1000;
 /** openais 0.80 has its key here, and all later versions where Corosync has it. */

@@ -1,5 +1,4 @@
-import { assignment, assignmentsIn, joinPath, section } from '../directive-tree.js';
-import type { Assignment, Section } from '../directive-tree.js';
+import { assignment, assignmentsIn, joinPath, section, type Assignment, type Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import type { Place, Report } from '../errors.js';
 import { sectionsAt } from '../syntax/tree.js';

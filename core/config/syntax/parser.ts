@@ -1,9 +1,7 @@
 import { SERVICE_SETTINGS, isSecretParameter, secretsIn } from '../../base/passwords.js';
-import { joinPath, MAX_PATH_BYTES } from '../directive-tree.js';
-import type { Section } from '../directive-tree.js';
+import { joinPath, MAX_PATH_BYTES, type Section } from '../directive-tree.js';
 import type * as directives from '../directives/index.js';
-import { HIDDEN } from '../errors.js';
-import type { ConfigProblem, Origin, Report } from '../errors.js';
+import { HIDDEN, type ConfigProblem, type Origin, type Report } from '../errors.js';
 import { trimInvisible, firstInvisible, visibleWord } from '../text/invisible.js';
 
 /** Maximum line length, excluding the newline. */

@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { decodeText } from '../../base/text-encoding.js';
-import type { DecodedText, Oddity } from '../../base/text-encoding.js';
+import { decodeText, type DecodedText, type Oddity } from '../../base/text-encoding.js';
 import type { Report } from '../errors.js';
 
 /** The configuration of the largest cluster is about 60 KB. */

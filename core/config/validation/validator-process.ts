@@ -5,8 +5,7 @@ import { deserialize, serialize } from 'node:v8';
 import { attempt } from '../../base/errors.js';
 import { packageFolder } from '../../platform/package-folder.js';
 import type { ClusterConfig } from '../model.js';
-import { Source } from './faults.js';
-import type { Fault } from './faults.js';
+import { Source, type Fault } from './faults.js';
 
 /** A configuration that need not be on the disk. */
 export interface Candidate {

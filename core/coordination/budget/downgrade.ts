@@ -1,7 +1,6 @@
 import { BUDGET_BYTES } from '../../base/budget-settings.js';
 import type { Layer } from '../store/layer.js';
-import { FIXED_LIMITS } from './budget.js';
-import type { Budget, Usage } from './budget.js';
+import { FIXED_LIMITS, type Budget, type Usage } from './budget.js';
 
 /** The files have to be marked before the first change that the fixed limits would refuse. */
 const NEAR = 0.9;

@@ -5,8 +5,7 @@ import type { PluginMetric } from '../../host/plugin-monitoring.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
 import { REPLICATION } from '../../replication/conditions.js';
 import type { AgreedBudget } from './agreed-budget.js';
-import { NEARLY_FULL, fullnessOf, usedBytes } from './budget.js';
-import type { Usage } from './budget.js';
+import { NEARLY_FULL, fullnessOf, usedBytes, type Usage } from './budget.js';
 
 export interface Budgeted extends ServiceEngine {
   readonly budget: AgreedBudget;

@@ -9,12 +9,15 @@ import type { CommandContext } from '../../command/command-io.js';
 import { confirm } from '../../command/input.js';
 import { CommandError, answerWithin, followService, timeoutOf } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { done, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
-import { CHUNK_BYTES, describeBundle } from '../../protocol/deployment.js';
-import type { ChangeResult, DeploymentReply, DeploymentRequest } from '../../protocol/deployment.js';
-import { bundleService, checkSize } from './bundle.js';
-import type { Bundle } from './bundle.js';
+import { done, withJson, type JsonOption } from '../../command/options.js';
+import {
+  CHUNK_BYTES,
+  describeBundle,
+  type ChangeResult,
+  type DeploymentReply,
+  type DeploymentRequest,
+} from '../../protocol/deployment.js';
+import { bundleService, checkSize, type Bundle } from './bundle.js';
 
 /** Without `--timeout`, a change may wait this long for one step. It is above the default limit of a migration. */
 const STEP_MS = 180_000;

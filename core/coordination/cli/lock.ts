@@ -1,14 +1,11 @@
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { printable } from '../../base/printable.js';
-import { ClusterError } from '../client/index.js';
-import type { Candidate, LockStatus } from '../client/index.js';
+import { ClusterError, type Candidate, type LockStatus } from '../client/index.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import { CommandError, usage } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
-import { between, show, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { between, show, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
 import { withCluster } from './with-cluster.js';
 

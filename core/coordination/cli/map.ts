@@ -1,13 +1,20 @@
 import { isUtf8 } from 'node:buffer';
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import type { MapEntry, Value } from '../client/index.js';
 import { MAX_VALUE_BYTES } from '../protocol/values.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
-import { countOption, done, revision, show, withExamples, withJson } from '../../command/options.js';
-import type { CountOption, JsonOption } from '../../command/options.js';
+import {
+  countOption,
+  done,
+  revision,
+  show,
+  withExamples,
+  withJson,
+  type CountOption,
+  type JsonOption,
+} from '../../command/options.js';
 import { jsonArgument } from './json-argument.js';
 import { withCluster } from './with-cluster.js';
 

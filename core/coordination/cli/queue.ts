@@ -1,15 +1,22 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import { printable } from '../../base/printable.js';
 import type { Job, QueueStats, Value } from '../client/index.js';
 import type { CommandContext, CommandFamily, CommandIo } from '../../command/command-io.js';
 import { failed } from '../../command/context.js';
 import { checkSeparator, runGuarded } from './guarded-command.js';
-import { countOption, done, positive, show, withExamples, withJson } from '../../command/options.js';
-import type { CountOption, JsonOption } from '../../command/options.js';
+import {
+  countOption,
+  done,
+  positive,
+  show,
+  withExamples,
+  withJson,
+  type CountOption,
+  type JsonOption,
+} from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
 import { jsonArgument } from './json-argument.js';
 import { withCluster } from './with-cluster.js';

@@ -2,14 +2,12 @@ import type { Command } from 'commander';
 import { plainJson } from '../../base/plain-json.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { usage } from '../../command/context.js';
-import { positive, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { positive, withJson, type JsonOption } from '../../command/options.js';
 import { contentsOf } from '../client/service-contents.js';
 import type { ContentsEntry, ContentsPage } from '../protocol/defined.proto.js';
 import { decodeValue } from '../protocol/values.js';
 import { valueText, word } from './map.js';
-import { formatTimer, selectTimers, withSelection } from './timer-selection.js';
-import type { Selection } from './timer-selection.js';
+import { formatTimer, selectTimers, withSelection, type Selection } from './timer-selection.js';
 import { withDefinedService } from './with-service.js';
 
 type ListOptions = JsonOption &

@@ -4,11 +4,9 @@ import { printable } from '../../base/printable.js';
 import { askDeployments } from '../../client/deployments.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { withControl } from '../../command/context.js';
-import { show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { show, withJson, type JsonOption } from '../../command/options.js';
 import { right, tableOf } from '../../command/table.js';
-import { describeBundle } from '../../protocol/deployment.js';
-import type { DeploymentView, MemberView } from '../../protocol/deployment.js';
+import { describeBundle, type DeploymentView, type MemberView } from '../../protocol/deployment.js';
 import { isDefined } from './with-service.js';
 
 type Listed = Pick<DeploymentView, 'service' | 'version' | 'members'> &

@@ -1,7 +1,6 @@
 import { printable } from '../../base/printable.js';
 import type { CommandFamily } from '../../command/command-io.js';
-import { show, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { show, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import { addDeployment } from './deploy.js';
 import { addCall } from './service-call.js';
 import { addContents } from './service-contents.js';

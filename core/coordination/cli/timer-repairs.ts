@@ -2,12 +2,10 @@ import type { Command } from 'commander';
 import { printable } from '../../base/printable.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
-import { done, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, withJson, type JsonOption } from '../../command/options.js';
 import type { Cluster } from '../client/index.js';
 import { repairTimers } from '../client/service-contents.js';
-import { selectTimers, stateOf, withSelection } from './timer-selection.js';
-import type { Selection } from './timer-selection.js';
+import { selectTimers, stateOf, withSelection, type Selection } from './timer-selection.js';
 import { withDefinedService } from './with-service.js';
 
 const SELECTION = 'Give a key, or select with --prefix and --state as in "chorale service timers".';

@@ -6,8 +6,7 @@ import { usage } from '../../command/context.js';
 import type { Cluster } from '../client/index.js';
 import { contentsOf } from '../client/service-contents.js';
 import { timerState } from '../protocol/defined.js';
-import { Invocation } from '../protocol/defined.proto.js';
-import type { ContentsEntry, ContentsPage } from '../protocol/defined.proto.js';
+import { Invocation, type ContentsEntry, type ContentsPage } from '../protocol/defined.proto.js';
 import { callOf } from '../protocol/timer-call.js';
 import { valueText, word } from './map.js';
 

@@ -1,7 +1,5 @@
-import { ClusterError, connect } from '../client/index.js';
-import type { Cluster } from '../client/index.js';
-import { CommandError, explained, timeoutOf } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { ClusterError, connect, type Cluster } from '../client/index.js';
+import { CommandError, explained, timeoutOf, type DaemonChoice } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 
 /** Runs `work` with a client of the cluster, whose calls have the command's timeout. Rejects with a CommandError. */

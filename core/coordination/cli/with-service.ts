@@ -1,5 +1,4 @@
-import { CommandError, usage, withControl } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { CommandError, usage, withControl, type DaemonChoice } from '../../command/context.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { Cluster } from '../client/index.js';
 import { withCluster } from './with-cluster.js';

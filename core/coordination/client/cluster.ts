@@ -4,18 +4,22 @@ import { EventEmitter } from 'node:events';
 import type { Value } from '../protocol/values.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { FailedTimers } from './failed-timers.js';
-import { Locks } from './locks.js';
-import type { Election, Lock, LockOptions, LockStatus, Work, WorkArguments } from './locks.js';
+import {
+  Locks,
+  type Election,
+  type Lock,
+  type LockOptions,
+  type LockStatus,
+  type Work,
+  type WorkArguments,
+} from './locks.js';
 import { DurableMap } from './map.js';
 import { Members } from './members.js';
-import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions, type WaitOptions } from './options.js';
 import { Subscriptions, Topic } from './topics.js';
-import type { WaitOptions } from './options.js';
-import { Queue, listQueues } from './queue.js';
-import type { QueueStats, RetryOptions } from './queue.js';
+import { Queue, listQueues, type QueueStats, type RetryOptions } from './queue.js';
 import type { Defined } from '../protocol/definition.js';
-import { Services, callByName } from './services.js';
-import type { ServiceClient } from './services.js';
+import { Services, callByName, type ServiceClient } from './services.js';
 import { Shutdown } from './shutdown.js';
 import { Workers } from './workers.js';
 

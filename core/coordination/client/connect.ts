@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import { COORDINATION_SERVICE } from '../protocol/service.js';
 import { sessionBindings } from '../../client/session/daemon-bindings.js';
-import { SessionClient } from '../../client/session/session-client.js';
-import type { SessionBindings, SessionOptions } from '../../client/session/session-client.js';
+import { SessionClient, type SessionBindings, type SessionOptions } from '../../client/session/session-client.js';
 import { invalid } from '../protocol/values.js';
 import { Cluster } from './cluster.js';
 import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';

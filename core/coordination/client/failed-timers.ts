@@ -3,8 +3,7 @@ import { DefinedOperations, decodeOptional } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { callOf } from '../protocol/timer-call.js';
 import { invalid } from '../protocol/values.js';
-import { WAIT_OPTIONS, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkOptions, type WaitOptions } from './options.js';
 
 export interface FailedTimer {
   readonly key: string;

@@ -2,15 +2,12 @@ import { typeName } from '../../base/bytes.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { LockOperations, MAX_LOCK_DELAY_MS } from '../protocol/locks.js';
 import type { Party } from '../protocol/locks.proto.js';
-import { decodeValue, encodeValue, invalid } from '../protocol/values.js';
-import type { Value } from '../protocol/values.js';
+import { decodeValue, encodeValue, invalid, type Value } from '../protocol/values.js';
 import { closedError } from '../../client/session/errors.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { currentFunction } from './callers.js';
-import { Claims } from './claims.js';
-import type { Claim, ClaimRequest } from './claims.js';
-import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { Claims, type Claim, type ClaimRequest } from './claims.js';
+import { WAIT_OPTIONS, checkName, checkOptions, type WaitOptions } from './options.js';
 import type { Shutdown } from './shutdown.js';
 import { untilStopped } from './until-stopped.js';
 

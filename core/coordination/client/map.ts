@@ -1,14 +1,11 @@
 import { typeName } from '../../base/bytes.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { exists, MapOperations, MAX_KEY_BYTES } from '../protocol/map.js';
-import { Action } from '../protocol/map.proto.js';
-import type { Item, Outcome, Step } from '../protocol/map.proto.js';
-import { decodeValue, encodeValue, invalid } from '../protocol/values.js';
-import type { Value } from '../protocol/values.js';
+import { Action, type Item, type Outcome, type Step } from '../protocol/map.proto.js';
+import { decodeValue, encodeValue, invalid, type Value } from '../protocol/values.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { readRange, watchRange } from './map-reads.js';
-import { checkName, checkOptions, WAIT_OPTIONS } from './options.js';
-import type { WaitOptions } from './options.js';
+import { checkName, checkOptions, WAIT_OPTIONS, type WaitOptions } from './options.js';
 
 export interface MapEntry<T = Value> {
   readonly key: string;

@@ -1,7 +1,6 @@
 import { NEXT_MEMBERS } from '../protocol/members.js';
 import type { SessionClient } from '../../client/session/session-client.js';
-import { WAIT_OPTIONS, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkOptions, type WaitOptions } from './options.js';
 import { untilStopped } from './until-stopped.js';
 
 /** A node of the ring. */

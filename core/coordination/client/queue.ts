@@ -1,9 +1,7 @@
 import { MAX_JOBS_PER_CHANGE, QueueOperations } from '../protocol/queues.js';
-import { decodeValue, encodeValue, invalid } from '../protocol/values.js';
-import type { Value } from '../protocol/values.js';
+import { decodeValue, encodeValue, invalid, type Value } from '../protocol/values.js';
 import type { SessionClient } from '../../client/session/session-client.js';
-import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
-import type { OptionKinds, WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions, type OptionKinds, type WaitOptions } from './options.js';
 import type { Job, Workers } from './workers.js';
 
 /** The rules for retrying a job, which the program that adds it chooses. */

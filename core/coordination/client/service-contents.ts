@@ -1,8 +1,7 @@
 import { ClusterError } from '../../protocol/sessions.js';
 import { DefinedOperations, decodeOptional } from '../protocol/defined.js';
 import type { ContentsPage, ContentsRange, TimerRepair } from '../protocol/defined.proto.js';
-import { LINKS } from './cluster.js';
-import type { Cluster } from './cluster.js';
+import { LINKS, type Cluster } from './cluster.js';
 
 /** Resolves to the number of timers that were changed. */
 export async function repairTimers(

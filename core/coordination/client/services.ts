@@ -10,13 +10,12 @@ import {
   invocationOf,
   isThenable,
   validatorsOf,
+  type Thrown,
 } from '../protocol/defined.js';
-import type { Thrown } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import type { Defined, ServiceDefinition } from '../protocol/definition.js';
 import { invalid } from '../protocol/values.js';
-import { WAIT_OPTIONS, checkName, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkName, checkOptions, type WaitOptions } from './options.js';
 import { watchRead } from './service-watch.js';
 import { untilStopped } from './until-stopped.js';
 import { WatchOrder } from './watch-order.js';

@@ -2,12 +2,10 @@ import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { TopicMessage } from '../protocol/topics.proto.js';
-import { decodeValue, encodeValue } from '../protocol/values.js';
-import type { Value } from '../protocol/values.js';
+import { decodeValue, encodeValue, type Value } from '../protocol/values.js';
 import { closedError } from '../../client/session/errors.js';
 import type { SessionClient } from '../../client/session/session-client.js';
-import { WAIT_OPTIONS, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkOptions, type WaitOptions } from './options.js';
 import { WatchOrder } from './watch-order.js';
 
 export interface Message<T = Value> {

@@ -3,14 +3,12 @@ import { messageOf } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { MAX_ERROR_LENGTH, QueueNotices, QueueOperations } from '../protocol/queues.js';
 import type { Delivery, JobData } from '../protocol/queues.proto.js';
-import { decodeValue } from '../protocol/values.js';
-import type { Value } from '../protocol/values.js';
+import { decodeValue, type Value } from '../protocol/values.js';
 import { closedError } from '../../client/session/errors.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { callersOf } from './callers.js';
 import { Isolation } from './isolation.js';
-import { WAIT_OPTIONS, checkOptions } from './options.js';
-import type { WaitOptions } from './options.js';
+import { WAIT_OPTIONS, checkOptions, type WaitOptions } from './options.js';
 import type { Shutdown } from './shutdown.js';
 import { untilStopped } from './until-stopped.js';
 

@@ -1,13 +1,10 @@
 import { ClusterError, SessionChange } from '../../protocol/sessions.js';
-import { ChangeBatch } from '../../protocol/sessions.proto.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { ChangeBatch, type Call } from '../../protocol/sessions.proto.js';
 import { DONE } from '../../replication/sessions/client-end.js';
-import { applyCall } from '../../replication/sessions/table.js';
-import type { SessionEntry } from '../../replication/sessions/table.js';
+import { applyCall, type SessionEntry } from '../../replication/sessions/table.js';
 import { HANDLER_FAILED, NO_BYTES } from '../protocol/defined.js';
 import type { CallResult, Submission } from '../protocol/defined.proto.js';
-import { GroupKind } from './jobs.proto.js';
-import type { Group } from './jobs.proto.js';
+import { GroupKind, type Group } from './jobs.proto.js';
 
 const SKIP: Call = { operation: SessionChange.SKIP, body: NO_BYTES, number: 0 };
 

@@ -2,8 +2,7 @@ import type { PartHost } from '../../replication/sessions/part.js';
 import { NO_BYTES } from '../protocol/defined.js';
 import type { ContentsPage, ContentsRange } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
-import { PAGE_BYTES } from './state.js';
-import type { DefinedState } from './state.js';
+import { PAGE_BYTES, type DefinedState } from './state.js';
 import { TIMER_PREFIX } from './timers.js';
 
 const PAGE_ENTRIES = 500;

@@ -1,7 +1,6 @@
 import { SHARED_SERVICE_ID, USER_SERVICE_IDS, USER_SERVICE_IDS_TEXT } from '../../base/service-table.js';
 import { PluginError } from '../../host/errors.js';
-import { SERVICE_NAME, describe, isRecord } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
+import { SERVICE_NAME, describe, isRecord, type Plugin } from '../../host/plugin.js';
 import { own } from '../protocol/defined.js';
 import type {
   Defined,

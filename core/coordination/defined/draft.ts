@@ -1,8 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
 import { NO_BYTES } from '../protocol/defined.js';
-import { Effects } from '../protocol/defined.proto.js';
-import type { Submission } from '../protocol/defined.proto.js';
+import { Effects, type Submission } from '../protocol/defined.proto.js';
 import type { Progress } from './batch-plan.js';
 import type { DefinedEngine } from './engine.js';
 

@@ -6,8 +6,12 @@ import { Nothing, ordered } from '../../protocol/operations.js';
 import { DEFINITION, Notices } from '../../protocol/sessions.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { nodeOfOwner } from '../../replication/owner.js';
-import { LATER } from '../../replication/replicated-engine.js';
-import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
+import {
+  LATER,
+  type Activation,
+  type EngineIdentity,
+  type OrderedContext,
+} from '../../replication/replicated-engine.js';
 import { latestGeneration, rulesOf } from '../../replication/rules.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import { FOOTPRINT } from '../../replication/sessions/footprint.js';
@@ -26,11 +30,9 @@ import type { Queues } from './due-set.js';
 import { EffectRuns } from './effects/runs.js';
 import { environmentOf } from './environment.js';
 import { Executor } from './executor.js';
-import { HandlerLog } from './handler-log.js';
-import type { HandlerLine } from './handler-log.js';
+import { HandlerLog, type HandlerLine } from './handler-log.js';
 import { Incidents } from './incidents.js';
-import { Interpreter } from './interpreter.js';
-import type { InterpreterHost } from './interpreter.js';
+import { Interpreter, type InterpreterHost } from './interpreter.js';
 import type { LocalCode } from './local-code.js';
 import { missingHandlers } from './monitoring.js';
 import { Reads } from './reads.js';
@@ -38,8 +40,15 @@ import { definedRights } from './rights.js';
 import { SINCE } from './rules.js';
 import { DefinedState } from './state.js';
 import { Submissions, uidOf } from './submissions.js';
-import { SERVICE_THREADS, inlineThread, limitsOf } from './thread.js';
-import type { Code, OpenThread, Thread, ThreadListener } from './thread.js';
+import {
+  SERVICE_THREADS,
+  inlineThread,
+  limitsOf,
+  type Code,
+  type OpenThread,
+  type Thread,
+  type ThreadListener,
+} from './thread.js';
 import type { Transaction } from './transaction.js';
 import { UsageTable } from './usage.js';
 import { candidatesOf, checkRemainingCode, failureOf, obstacleOf } from './versions.js';

@@ -2,11 +2,9 @@ import { Fifo } from '../../base/fifo.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import { DISKS_NEARLY_FULL } from '../../replication/sessions/disks-full.js';
 import { DONE, failureOf, unknownOperation } from '../../replication/sessions/client-end.js';
-import { StateFull, refusalOf, withAllFreeHeap } from '../budget/budget.js';
-import type { Budget, Usage } from '../budget/budget.js';
+import { StateFull, refusalOf, withAllFreeHeap, type Budget, type Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
-import { once } from '../idempotency/results.js';
-import type { PreparedChange } from '../idempotency/results.js';
+import { once, type PreparedChange } from '../idempotency/results.js';
 import { DefinedOperations, HANDLER_FAILED, NO_BYTES, THROWN, hashOf, own } from '../protocol/defined.js';
 import { Effects, Invocation, NodeCode, TimerRepair } from '../protocol/defined.proto.js';
 import { KeyedOperations, RESULT_PREFIX } from '../protocol/idempotency.js';
@@ -14,14 +12,22 @@ import { effectOf } from '../protocol/timer-call.js';
 import { encodeValue } from '../protocol/values.js';
 import { BaseLayer, Layer } from '../store/layer.js';
 import { completeEffect, historyOf } from './effects/completion.js';
-import { GroupKind, Job, Outcome } from './jobs.proto.js';
-import type { Caller, EffectEnd, Group, GroupResult, Task, TaskResult } from './jobs.proto.js';
+import {
+  GroupKind,
+  Job,
+  Outcome,
+  type Caller,
+  type EffectEnd,
+  type Group,
+  type GroupResult,
+  type Task,
+  type TaskResult,
+} from './jobs.proto.js';
 import { appendPages } from './key-copy.js';
 import { parseSettings } from './settings.js';
 import type { Definition } from './thread.js';
 import { TIMER_PREFIX, afterFailure, withStart } from './timers.js';
-import { KEY_COST, Transaction, errorText } from './transaction.js';
-import type { Input, TransactionHost } from './transaction.js';
+import { KEY_COST, Transaction, errorText, type Input, type TransactionHost } from './transaction.js';
 import { UsageTable } from './usage.js';
 import { checkAgreed } from './versions.js';
 

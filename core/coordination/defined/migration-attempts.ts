@@ -3,8 +3,7 @@ import { FAILED_MS, NO_BYTES, hashOf, invocationOf } from '../protocol/defined.j
 import { Invocation } from '../protocol/defined.proto.js';
 import { decodeValue, encodeValue } from '../protocol/values.js';
 import type { DefinedState } from './state.js';
-import { limitsOf } from './thread.js';
-import type { Code } from './thread.js';
+import { limitsOf, type Code } from './thread.js';
 import { MIGRATION_KEY } from './timers.js';
 
 /** Members may have different code of one version. */

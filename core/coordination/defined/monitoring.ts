@@ -1,5 +1,4 @@
-import { withWarnings } from '../../base/conditions.js';
-import type { Condition } from '../../base/conditions.js';
+import { withWarnings, type Condition } from '../../base/conditions.js';
 import { duration } from '../../base/duration.js';
 import { printable } from '../../base/printable.js';
 import { sum } from '../../base/sum.js';

@@ -1,10 +1,8 @@
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
+import { definePlugin, type Plugin } from '../../host/plugin.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import { DefinedEngine } from './engine.js';
 import { monitoringOf } from './monitoring.js';
-import { SERVICE_THREADS } from './thread.js';
-import type { Code } from './thread.js';
+import { SERVICE_THREADS, type Code } from './thread.js';
 
 /** Marks a plugin that is nothing but its definition. A copy lacks the mark, since it may have functions for the node's thread. */
 export const ONLY_DEFINITION = Symbol.for('chorale.only-definition');

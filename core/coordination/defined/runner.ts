@@ -2,16 +2,13 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { attempt } from '../../base/errors.js';
 import type { Budget } from '../budget/budget.js';
 import { NO_BYTES, own } from '../protocol/defined.js';
-import { Invocation, NodeCode } from '../protocol/defined.proto.js';
-import type { Write } from '../protocol/defined.proto.js';
+import { Invocation, NodeCode, type Write } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST, costOf } from './interpreter.js';
-import { GroupKind, Job, Outcome } from './jobs.proto.js';
-import type { Group, Task } from './jobs.proto.js';
+import { GroupKind, Job, Outcome, type Group, type Task } from './jobs.proto.js';
 import { settingsText } from './settings.js';
 import { KeyCopy, withPages } from './key-copy.js';
-import { NO_TASK, SLOW_MS } from './thread.js';
-import type { Code, Thread, ThreadEvent } from './thread.js';
+import { NO_TASK, SLOW_MS, type Code, type Thread, type ThreadEvent } from './thread.js';
 import { UpdateBuffer } from './update-buffer.js';
 
 /** After this many deaths outside of handlers, with no task done in between, the tasks that wait for the thread fail. */

@@ -1,8 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import { Entry } from '../engine/map/entry.js';
 import { NO_BYTES } from '../protocol/defined.js';
-import { Effects } from '../protocol/defined.proto.js';
-import type { Write } from '../protocol/defined.proto.js';
+import { Effects, type Write } from '../protocol/defined.proto.js';
 import type { DefinedState } from './state.js';
 import { TIMER_PREFIX } from './timers.js';
 

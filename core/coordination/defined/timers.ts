@@ -5,8 +5,7 @@ import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { EFFECT_PREFIX, effectOf } from '../protocol/timer-call.js';
 import { MAX_BACKOFF_MS, effectLimitsOf } from './effects/definition.js';
-import { limitsOf } from './thread.js';
-import type { Outline } from './thread.js';
+import { limitsOf, type Outline } from './thread.js';
 
 /** Timers are stored under keys that begin with this, so that they are part of each transaction. */
 export const TIMER_PREFIX = '\0';

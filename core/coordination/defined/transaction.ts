@@ -13,10 +13,9 @@ import {
   isThenable,
   own,
   validatorsOf,
+  type Thrown,
 } from '../protocol/defined.js';
-import type { Thrown } from '../protocol/defined.js';
-import { Invocation } from '../protocol/defined.proto.js';
-import type { NodeCode } from '../protocol/defined.proto.js';
+import { Invocation, type NodeCode } from '../protocol/defined.proto.js';
 import type {
   ServiceCaller,
   ServiceContext,

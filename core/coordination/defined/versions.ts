@@ -1,5 +1,4 @@
-import { stays } from '../../host/departure.js';
-import type { Departure, DepartureAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';

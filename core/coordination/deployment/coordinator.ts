@@ -1,6 +1,5 @@
 import { nodeList } from '../../base/node-list.js';
-import { describeBundle } from '../../protocol/deployment.js';
-import type { Change, ChangeResult, DeployedBundle } from '../../protocol/deployment.js';
+import { describeBundle, type Change, type ChangeResult, type DeployedBundle } from '../../protocol/deployment.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
 import { notDeployed, viewOf } from './state.js';

@@ -1,22 +1,19 @@
 import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { Plugin } from '../../host/plugin.js';
-import { describeBundle } from '../../protocol/deployment.js';
-import type { DeployedBundle } from '../../protocol/deployment.js';
+import { describeBundle, type DeployedBundle } from '../../protocol/deployment.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import type { LocalCharter } from '../../replication/durable/charter.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { isQuorum } from '../../replication/durable/voters.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { DefinedEngine } from '../defined/engine.js';
-import { LocalCode } from '../defined/local-code.js';
-import type { LocalBundle } from '../defined/local-code.js';
+import { LocalCode, type LocalBundle } from '../defined/local-code.js';
 import { pluginOf } from '../defined/plugin.js';
 import type { DeploymentActions, ServiceReport } from './contract.js';
 import type { DeploymentEngine } from './engine.js';
 import { Operations } from './operations.js';
-import { bundlesOf, viewOf } from './state.js';
-import type { Deployment } from './state.js';
+import { bundlesOf, viewOf, type Deployment } from './state.js';
 
 /** If a member has not loaded a new service within this time, a new ring shows who runs it. */
 const FIRST_ROUND_MS = 5000;

@@ -3,18 +3,26 @@ import type { Configuration } from '../../base/ring.js';
 import { DEPLOYMENTS_SERVICE_ID } from '../../base/service-table.js';
 import type { DepartureAnswer } from '../../host/departure.js';
 import type { PluginContext } from '../../host/plugin.js';
-import { DEPLOYMENTS } from '../../protocol/deployment.js';
-import type { DeploymentView, MemberView } from '../../protocol/deployment.js';
+import { DEPLOYMENTS, type DeploymentView, type MemberView } from '../../protocol/deployment.js';
 import type { Operation } from '../../protocol/operations.js';
 import type { Availability } from '../../replication/durable/availability.js';
 import { DurableEngine } from '../../replication/durable/durable-engine.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { DISKS_FAIL } from '../../replication/durable/requests.js';
-import { LATER } from '../../replication/replicated-engine.js';
-import type { Activation, EngineIdentity, OrderedContext } from '../../replication/replicated-engine.js';
+import {
+  LATER,
+  type Activation,
+  type EngineIdentity,
+  type OrderedContext,
+} from '../../replication/replicated-engine.js';
 import { latestGeneration, rulesOf } from '../../replication/rules.js';
-import { DEPLOYMENT_ACTIONS } from './contract.js';
-import type { DeploymentActions, DeploymentNode, Report, ServiceReport } from './contract.js';
+import {
+  DEPLOYMENT_ACTIONS,
+  type DeploymentActions,
+  type DeploymentNode,
+  type Report,
+  type ServiceReport,
+} from './contract.js';
 import { Coordinator } from './coordinator.js';
 import { Deletions } from './deletions.js';
 import { ExpectedNames } from './expected-names.js';

@@ -1,5 +1,4 @@
-import { Nothing, jsonCodec, ordered } from '../../protocol/operations.js';
-import type { Codec } from '../../protocol/operations.js';
+import { Nothing, jsonCodec, ordered, type Codec } from '../../protocol/operations.js';
 import type { Report } from './contract.js';
 import type { Proposal } from './state.js';
 

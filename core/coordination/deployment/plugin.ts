@@ -1,9 +1,7 @@
 import { DEPLOYMENTS_SERVICE_ID } from '../../base/service-table.js';
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
+import { definePlugin, type Plugin } from '../../host/plugin.js';
 import { DEPLOYMENTS } from '../../protocol/deployment.js';
-import { DEPLOYMENT_ACTIONS } from './contract.js';
-import type { DeploymentNode } from './contract.js';
+import { DEPLOYMENT_ACTIONS, type DeploymentNode } from './contract.js';
 import { DeploymentEngine } from './engine.js';
 
 export function deploymentPlugin(node: DeploymentNode): Plugin {

@@ -5,8 +5,7 @@ import { tagOf } from '../../host/router.js';
 import type { DeployedBundle, BundleView } from '../../protocol/deployment.js';
 import { jsonCodec } from '../../protocol/operations.js';
 import { encodeEach } from '../../replication/records.js';
-import { Charters } from './charters.js';
-import type { ChartersRecord } from './charters.js';
+import { Charters, type ChartersRecord } from './charters.js';
 
 export const MAX_SERVICES = 100;
 /** Of all bundles together. Every node keeps them in memory. */

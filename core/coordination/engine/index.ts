@@ -1,7 +1,6 @@
 import { BUDGET_BYTES, MAP_BUDGET } from '../../base/budget-settings.js';
 import { withWarnings } from '../../base/conditions.js';
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin, PluginContext } from '../../host/plugin.js';
+import { definePlugin, type Plugin, type PluginContext } from '../../host/plugin.js';
 import { COORDINATION_SERVICE } from '../protocol/service.js';
 import { DURABLE } from '../../replication/durable/mode.js';
 import { latestGeneration, rulesOf } from '../../replication/rules.js';
@@ -18,8 +17,7 @@ import { lockList } from './locks/list.js';
 import { LockPart } from './locks/lock-part.js';
 import { mapList } from './map/list.js';
 import { MapPart } from './map/part.js';
-import { MembersPart } from './members.js';
-import type { NodeLookup } from './members.js';
+import { MembersPart, type NodeLookup } from './members.js';
 import { coordinationRights } from './rights.js';
 import { SINCE } from './rules.js';
 import { TopicsPart } from './topics.js';

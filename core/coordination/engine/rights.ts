@@ -1,11 +1,9 @@
-import { grantable } from '../../replication/sessions/call-rights.js';
-import type { Grantable, Need } from '../../replication/sessions/call-rights.js';
+import { grantable, type Grantable, type Need } from '../../replication/sessions/call-rights.js';
 import type { PartHost } from '../../replication/sessions/part.js';
 import { CHOOSE_SPELLING, KeyedOperations } from '../protocol/idempotency.js';
 import { LockOperations } from '../protocol/locks.js';
 import { MapOperations } from '../protocol/map.js';
-import { Action } from '../protocol/map.proto.js';
-import type { Step } from '../protocol/map.proto.js';
+import { Action, type Step } from '../protocol/map.proto.js';
 import { NEXT_MEMBERS } from '../protocol/members.js';
 import { QueueOperations } from '../protocol/queues.js';
 import { Topics } from '../protocol/topics.js';

@@ -1,6 +1,5 @@
 import type { PluginContext } from '../../host/plugin.js';
-import { WideTopicMessage } from '../protocol/topics.proto.js';
-import type { TopicMessage } from '../protocol/topics.proto.js';
+import { WideTopicMessage, type TopicMessage } from '../protocol/topics.proto.js';
 import type { Nothing } from '../../protocol/operations.js';
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Connection, OpenCall } from '../../replication/sessions/part.js';

@@ -1,6 +1,14 @@
 import { ClusterError } from '../../protocol/cluster-error.js';
-import { FIXED_LIMITS, NEARLY_FULL, StateFull, TIMER_BYTES, fullnessOf, usedBytes } from '../budget/budget.js';
-import type { Budget, Growth } from '../budget/budget.js';
+import {
+  FIXED_LIMITS,
+  NEARLY_FULL,
+  StateFull,
+  TIMER_BYTES,
+  fullnessOf,
+  usedBytes,
+  type Budget,
+  type Growth,
+} from '../budget/budget.js';
 import { TOO_MANY_KEYS } from '../protocol/idempotency.js';
 import type { Layer } from '../store/layer.js';
 

@@ -1,7 +1,6 @@
 import { concat } from '../../base/bytes.js';
 import { viewed } from '../../protocol/operations.js';
-import { change, read } from '../../protocol/sessions.js';
-import type { SessionOperation } from '../../protocol/sessions.js';
+import { change, read, type SessionOperation } from '../../protocol/sessions.js';
 import { DefinedOperations } from './defined.js';
 import { Idempotency, KeySpellings, SpellingChoice } from './idempotency.proto.js';
 import { MapOperations } from './map.js';

@@ -1,6 +1,5 @@
 import { change, Nothing, query, read } from '../../protocol/sessions.js';
-import { CmapChange, Import, Outcome, Page, Poll, Range, Transaction } from './map.proto.js';
-import type { Item } from './map.proto.js';
+import { CmapChange, Import, Outcome, Page, Poll, Range, Transaction, type Item } from './map.proto.js';
 import { MAX_VALUE_BYTES, limitExceeded } from './values.js';
 
 export const MAX_KEY_BYTES = 1024;

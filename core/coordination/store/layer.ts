@@ -1,13 +1,10 @@
-import { timerBytes } from '../budget/budget.js';
-import type { Usage } from '../budget/budget.js';
-import { storedSize } from '../engine/map/entry.js';
-import type { Entry } from '../engine/map/entry.js';
+import { timerBytes, type Usage } from '../budget/budget.js';
+import { storedSize, type Entry } from '../engine/map/entry.js';
 import { TIMER_PREFIX } from '../defined/timers.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { SmallTable } from './small-table.js';
-import { PagedTable } from './table.js';
-import type { Table } from './table.js';
+import { PagedTable, type Table } from './table.js';
 
 /** The prefixes whose counts a layer remembers. */
 const MAX_COUNTS = 16;

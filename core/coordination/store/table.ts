@@ -1,7 +1,6 @@
 import { Entry } from '../engine/map/entry.js';
 import type { Item } from '../protocol/map.proto.js';
-import { Page, recordBytes } from './page.js';
-import type { EntryInfo } from './page.js';
+import { Page, recordBytes, type EntryInfo } from './page.js';
 
 /** A longer page is split, unless it has only one entry. */
 const PAGE_BYTES = 16 * 1024;

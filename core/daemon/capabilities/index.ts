@@ -3,8 +3,7 @@ import type { Power } from '../../base/power.js';
 import type { Processes } from '../../base/processes.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import type { Sockets } from '../../base/sockets.js';
-import { runTask } from '../../base/workers.js';
-import type { Workers } from '../../base/workers.js';
+import { runTask, type Workers } from '../../base/workers.js';
 import { fromWire } from '../../client/cmap/values.js';
 import type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
 import type { Icmap } from '../../services/cmap/index.js';
@@ -15,8 +14,7 @@ import { enginePower } from './engine-power.js';
 import type { EventPorts } from './event-ports.js';
 import { LocalProcesses, endListener } from './local-processes.js';
 import { LocalSockets } from './local-sockets.js';
-import { LocalWorkers } from './local-workers.js';
-import type { TaskEnd } from './local-workers.js';
+import { LocalWorkers, type TaskEnd } from './local-workers.js';
 import { recordDiskOf } from './record-disks.js';
 
 export function daemonCapabilities(

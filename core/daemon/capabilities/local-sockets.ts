@@ -1,6 +1,5 @@
 import { chmodSync, mkdirSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.js';
 import type { ListeningSocket, ListenOptions, SocketEvent, Sockets } from '../../base/sockets.js';

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { diskDirectoryOf } from '../../base/service-disk.js';
-import type { ServiceDisk } from '../../base/service-disk.js';
+import { diskDirectoryOf, type ServiceDisk } from '../../base/service-disk.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { DirectoryDisk } from '../../platform/directory-disk.js';
 import type { EventPorts } from './event-ports.js';

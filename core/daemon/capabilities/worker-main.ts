@@ -1,7 +1,6 @@
 // The thread of `LocalWorkers`.
 import { parentPort } from 'node:worker_threads';
-import { runTask } from '../../base/workers.js';
-import type { WorkerTask } from '../../base/workers.js';
+import { runTask, type WorkerTask } from '../../base/workers.js';
 
 parentPort!.on('message', async ({ module, input }: { readonly module: string; readonly input: unknown }) => {
   const { default: task } = (await import(module)) as { default: WorkerTask<unknown, unknown> };

@@ -1,9 +1,7 @@
 import type { ClientSession } from '../../host/client-session.js';
 import type { ChoraleNode } from '../../node/node.js';
-import type { NumericType } from '../../protocol/cmap.js';
-import { numberValue, stringValue } from '../../protocol/cmap.js';
-import { ValueType } from '../../services/cmap/index.js';
-import type { StatisticsMap } from '../../services/cmap/index.js';
+import { numberValue, stringValue, type NumericType } from '../../protocol/cmap.js';
+import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 
 const { I32, U32, U64 } = ValueType;
 

@@ -1,7 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import { ValueType } from '../../services/cmap/index.js';
-import type { StatisticsMap } from '../../services/cmap/index.js';
+import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 
 export interface PauseWatch {
   readonly clock: Clock;

@@ -3,8 +3,7 @@ import { durableStatusOf } from '../../monitoring/overview/durable-views.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { NumericType } from '../../protocol/cmap.js';
 import { MAX_CONTINUOUS_GATHER } from '../../protocol/node-status.js';
-import { ValueType } from '../../services/cmap/index.js';
-import type { StatisticsMap } from '../../services/cmap/index.js';
+import { ValueType, type StatisticsMap } from '../../services/cmap/index.js';
 import type { RingStatistics } from '../../totem/srp/statistics.js';
 
 /** Each Corosync counter, and the ring statistics whose sum it is. */

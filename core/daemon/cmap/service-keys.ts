@@ -1,8 +1,7 @@
 import { DEPLOYMENTS_SERVICE_ID, SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import type { HostedService } from '../../host/hosted-service.js';
-import { ValueType } from '../../services/cmap/index.js';
-import type { Icmap } from '../../services/cmap/index.js';
+import { ValueType, type Icmap } from '../../services/cmap/index.js';
 
 /** Updates `internal_configuration.service.*` and `runtime.services.*` as services are loaded and unloaded. */
 export function publishServices(map: Icmap, host: PluginHost): void {

@@ -1,5 +1,4 @@
-import { TrackEvent } from '../../services/cmap/index.js';
-import type { Icmap } from '../../services/cmap/index.js';
+import { TrackEvent, type Icmap } from '../../services/cmap/index.js';
 
 /** Actions that clients trigger by writing a key. */
 export interface Triggers {

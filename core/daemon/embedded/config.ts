@@ -1,7 +1,5 @@
-import { assignment, section } from '../../config/directive-tree.js';
-import type { Section } from '../../config/directive-tree.js';
-import { loadConfig } from '../../config/load.js';
-import type { LoadedConfig } from '../../config/load.js';
+import { assignment, section, type Section } from '../../config/directive-tree.js';
+import { loadConfig, type LoadedConfig } from '../../config/load.js';
 import type { EmbeddedSettings } from '../../protocol/embedded.js';
 import { EMBEDDED_SOURCE } from '../../protocol/embedded-settings.js';
 import { embeddedHost } from './host.js';

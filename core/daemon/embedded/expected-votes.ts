@@ -1,7 +1,6 @@
 import type { ChoraleNode } from '../../node/node.js';
 import type { VotequorumEngine } from '../../services/votequorum/index.js';
-import { definePart } from '../parts/part.js';
-import type { Part } from '../parts/part.js';
+import { definePart, type Part } from '../parts/part.js';
 
 const CHECK_MS = 250;
 

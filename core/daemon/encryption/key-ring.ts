@@ -1,11 +1,8 @@
 import type { Logger } from '../../base/logger.js';
-import { isOwnCipher } from '../../config/encryption.js';
-import type { Encryption } from '../../config/encryption.js';
+import { isOwnCipher, type Encryption } from '../../config/encryption.js';
 import type { CipherOverhead } from '../../knet/sizes.js';
-import { KEY_SLOTS, loadNative } from '../../platform/native.js';
-import type { NativeCryptor } from '../../platform/native.js';
-import { NO_KEY } from '../../services/cfg/key-store.js';
-import type { KeyId, KeyStore } from '../../services/cfg/key-store.js';
+import { KEY_SLOTS, loadNative, type NativeCryptor } from '../../platform/native.js';
+import { NO_KEY, type KeyId, type KeyStore } from '../../services/cfg/key-store.js';
 import { keyIdOf, leaseKeyOf, withSecret } from './secret.js';
 
 const DIGEST_BYTES = { none: 0, md5: 16, sha1: 20, sha256: 32, sha384: 48, sha512: 64 } as const;

@@ -3,8 +3,7 @@ import type { Logger } from '../../base/logger.js';
 import type { Encryption } from '../../config/encryption.js';
 import { KeyFile } from '../../platform/key-file.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
-import { decryptsAny } from './key-ring.js';
-import type { KeyRing } from './key-ring.js';
+import { decryptsAny, type KeyRing } from './key-ring.js';
 import { keyIdOf, withSecret } from './secret.js';
 
 /** Minimum time between two reads of the configuration, because anybody can send undecryptable packets. */

@@ -1,14 +1,12 @@
-import type { KnetDependencies, MessageCodec } from '../../knet/transport.js';
 import { FrameMemory } from '../../net/frame-memory.js';
 import { framePoolOf } from '../../net/frame-pool.js';
 import { SelfLoop } from '../../net/self-loop.js';
 import { UdpLinkSocket } from '../../net/udp-link-socket.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { KnetTransport } from '../../knet/transport.js';
+import { KnetTransport, type KnetDependencies, type MessageCodec } from '../../knet/transport.js';
 import { nodeClock } from '../../platform/node-clock.js';
-import { loadNative } from '../../platform/native.js';
-import type { FrameBuffers } from '../../platform/native.js';
+import { loadNative, type FrameBuffers } from '../../platform/native.js';
 import type { KeyRing } from '../encryption/key-ring.js';
 import type { TransportExtras } from '../node-transport.js';
 import { compressionName, knetOptionsOf } from './knet-options.js';

@@ -1,7 +1,6 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { heartbeatOf } from '../../config/links.js';
-import { RING_RELAY } from '../../knet/options.js';
-import type { KnetOptions } from '../../knet/options.js';
+import { RING_RELAY, type KnetOptions } from '../../knet/options.js';
 import type { CipherOverhead } from '../../knet/sizes.js';
 
 /** The compression method numbers used in packets. */

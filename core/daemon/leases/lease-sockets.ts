@@ -1,16 +1,17 @@
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { withScope } from '../../base/ip-address.js';
 import { messageOf } from '../../base/errors.js';
 import { LOW_DELAY, SOCKET_PRIORITY } from '../../net/options.js';
-import { canonicalAddress } from '../../net/failure-detector/options.js';
-import type { FailureDetectorLink, FailureDetectorOptions } from '../../net/failure-detector/options.js';
+import {
+  canonicalAddress,
+  type FailureDetectorLink,
+  type FailureDetectorOptions,
+} from '../../net/failure-detector/options.js';
 import type { LeaseRelay, RelayRoutes } from '../../net/lease-relay.js';
 import { loadNative } from '../../platform/native.js';
 import type { LeaseMessage } from '../../totem/failure/lease-agent.js';
-import { decodePacket, encodePacket, PACKET_BYTES } from './packet.js';
-import type { LeaseKey } from './packet.js';
+import { decodePacket, encodePacket, PACKET_BYTES, type LeaseKey } from './packet.js';
 
 /** The destinations and authentication keys of lease packets. */
 export interface LeaseNetwork extends FailureDetectorOptions {

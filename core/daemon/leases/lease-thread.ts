@@ -1,6 +1,5 @@
 import { closeSync } from 'node:fs';
-import { isMainThread } from 'node:worker_threads';
-import type { Worker } from 'node:worker_threads';
+import { isMainThread, type Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import type { LeaseBinding } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';

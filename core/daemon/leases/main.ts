@@ -5,8 +5,7 @@ import { LeaseRelay } from '../../net/lease-relay.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { LeaseAgent } from '../../totem/failure/lease-agent.js';
 import { LeaseTable } from '../../totem/failure/lease-table.js';
-import { LeaseSockets } from './lease-sockets.js';
-import type { LeaseNetwork } from './lease-sockets.js';
+import { LeaseSockets, type LeaseNetwork } from './lease-sockets.js';
 import { SharedTable } from './shared-table.js';
 
 /*

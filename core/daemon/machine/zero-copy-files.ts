@@ -1,5 +1,4 @@
-import { lstatSync, unlinkSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import { lstatSync, unlinkSync, type Stats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt } from '../../base/errors.js';

@@ -3,8 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import { nativeCalls } from '../../platform/blocking-calls.js';
 import type { NativeCallSampler } from '../../platform/native-calls.js';
 import { dependencies } from './dependencies.js';
-import { definePart } from './part.js';
-import type { Part } from './part.js';
+import { definePart, type Part } from './part.js';
 
 /** The thread that logs a service while it blocks the event loop. It inherits the daemon's priority, or it would never run then. */
 export const callSamplerPart = definePart('call sampler', (daemon): Part => {

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ClusterConfig } from '../../config/model.js';
 import type { ClusterIdentity } from '../../protocol/sessions.proto.js';
-import { definePurePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import { definePurePart, type Composition, type Part } from './part.js';
 import { actionsPart } from './services.js';
 
 type ClusterLabel = Pick<ClusterIdentity, 'name' | 'configuration'>;

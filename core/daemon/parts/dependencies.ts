@@ -9,9 +9,8 @@ import type { CfgActions } from '../../services/cfg/index.js';
 import type { StateLock } from '../../state/lock.js';
 import type { Triggers } from '../cmap/trigger-keys.js';
 import type { TransportExtras, openNodeTransport } from '../node-transport.js';
-import type { NodeAccess } from './part.js';
 import type { Role } from './role.js';
-import { defineKey } from './part.js';
+import { defineKey, type NodeAccess } from './part.js';
 
 export interface DaemonOptions {
   readonly config: ClusterConfig;

@@ -1,11 +1,9 @@
-import { withAddress } from '../../config/host-names.js';
-import type { LinkAddress } from '../../config/host-names.js';
+import { withAddress, type LinkAddress } from '../../config/host-names.js';
 import { thisHost } from '../../config/host.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NameWatch } from '../name-watch.js';
 import { failureDetectorPart, networkPart, peersPart } from './network.js';
-import { definePart } from './part.js';
-import type { Part } from './part.js';
+import { definePart, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
 

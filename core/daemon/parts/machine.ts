@@ -15,8 +15,7 @@ import { MachineStore } from '../machine/machine-store.js';
 import { ProcessHelper } from '../process-helper/helper.js';
 import { dependencies } from './dependencies.js';
 import { networkPart, peersPart } from './network.js';
-import { definePart, definePurePart } from './part.js';
-import type { Part } from './part.js';
+import { definePart, definePurePart, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
 
 /** The longest wait for pending disk writes when the daemon ends. */

@@ -3,14 +3,12 @@ import { messageOf } from '../../base/errors.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { MaintenanceReply, MaintenanceRequest } from '../../protocol/maintenance.js';
 import { Refusal } from '../../protocol/refusals.js';
-import { START_CHECK, maintenanceOf } from '../../services/maintenance/contract.js';
-import type { StartCheck } from '../../services/maintenance/contract.js';
+import { START_CHECK, maintenanceOf, type StartCheck } from '../../services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../services/maintenance/engine.js';
 import { maintenancePlugin } from '../../services/maintenance/index.js';
 import { unlessDisplaced } from './displaceable.js';
 import { portsPart } from './machine.js';
-import { definePurePart } from './part.js';
-import type { Part } from './part.js';
+import { definePurePart, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { validationPart } from './validation.js';
 

@@ -14,8 +14,7 @@ import { nodeOptionsOf, ringParametersOf, failureDetectorOptionsOf } from '../no
 import { UnlistedNodes } from '../unlisted-nodes/unlisted-nodes.js';
 import { tuningLimitsOf } from '../tuning-limits.js';
 import { ipcKey, recorderKey, dependencies } from './dependencies.js';
-import { definePart } from './part.js';
-import type { Composition } from './part.js';
+import { definePart, type Composition } from './part.js';
 
 const REPORT_REUSE_MS = 250;
 

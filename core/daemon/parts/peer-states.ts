@@ -9,8 +9,7 @@ import { readdir } from '../../platform/file-system.js';
 import { failureDetectorOptionsOf } from '../node-options.js';
 import { portsPart } from './machine.js';
 import { failureDetectorPart } from './network.js';
-import { definePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import { definePart, type Composition, type Part } from './part.js';
 
 const LOADING_POLL_MS = 20;
 

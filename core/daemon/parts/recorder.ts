@@ -1,12 +1,10 @@
-import { ChoraleNode } from '../../node/node.js';
-import type { NodeBindings } from '../../node/node.js';
+import { ChoraleNode, type NodeBindings } from '../../node/node.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { RecordedNode } from '../../recorder/recorded-node.js';
 import { openFlightRecorder } from '../flight-recorder.js';
 import { recorderKey } from './dependencies.js';
 import { networkPart } from './network.js';
-import { definePart } from './part.js';
-import type { NodeAccess, Part } from './part.js';
+import { definePart, type NodeAccess, type Part } from './part.js';
 
 export interface RecorderPart extends NodeAccess, Part {
   /** Whether the node's inputs are recorded or replayed, which excludes inputs in shared memory. */

@@ -6,14 +6,11 @@ import { reloadConfig } from '../../config/reload.js';
 import { NODE } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
-import { withoutKey } from '../flight-recorder.js';
-import type { DaemonCommands } from '../flight-recorder.js';
-import { NodePlugins } from '../node-plugins.js';
-import type { PluginChanges } from '../node-plugins.js';
+import { withoutKey, type DaemonCommands } from '../flight-recorder.js';
+import { NodePlugins, type PluginChanges } from '../node-plugins.js';
 import { dependencies } from './dependencies.js';
 import { cfgOf, networkPart } from './network.js';
-import { definePart } from './part.js';
-import type { Composition, NodeAccess, Part } from './part.js';
+import { definePart, type Composition, type NodeAccess, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
 
 /** The services that the configuration names or an operator loads. */

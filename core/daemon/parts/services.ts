@@ -2,11 +2,9 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { FlightData } from '../../monitoring/overview/flight-data.js';
 import { stateLines } from '../process/state-dump.js';
-import { dependencies } from './dependencies.js';
-import type { DaemonActions } from './dependencies.js';
+import { dependencies, type DaemonActions } from './dependencies.js';
 import { networkPart } from './network.js';
-import { definePart } from './part.js';
-import type { Part } from './part.js';
+import { definePart, type Part } from './part.js';
 import { recorderPart } from './recorder.js';
 import { reloadPart } from './reload.js';
 

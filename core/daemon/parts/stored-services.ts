@@ -1,8 +1,7 @@
 import { join, resolve } from 'node:path';
 import type { Condition } from '../../base/conditions.js';
 import { attempt } from '../../base/errors.js';
-import { diskDirectoryOf } from '../../base/service-disk.js';
-import type { StoredStates } from '../../base/service-disk.js';
+import { diskDirectoryOf, type StoredStates } from '../../base/service-disk.js';
 import { SERVICE_IDS, USER_SERVICE_IDS } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import { leftStateWarning } from '../../host/name-warnings.js';
@@ -10,8 +9,7 @@ import { readdir } from '../../platform/file-system.js';
 import { conditionFields, conditionsIn } from '../../protocol/condition-views.js';
 import { StoredFiles } from '../machine/machine-store.js';
 import { machinePart } from './machine.js';
-import { definePart, definePurePart } from './part.js';
-import type { Part } from './part.js';
+import { definePart, definePurePart, type Part } from './part.js';
 
 /** The interval at which a warning is checked against the directory. */
 const RECHECK_MS = 1000;

@@ -1,17 +1,14 @@
 import { CsError, messageOf } from '../../base/errors.js';
 import { checkResources, descriptorLimit } from '../../ipc/admission.js';
 import { authorize } from '../../ipc/authorization.js';
-import { StreamServer } from '../../ipc/stream/server.js';
-import type { StreamAccess } from '../../ipc/stream/server.js';
-import { optionalNative } from '../../platform/native.js';
-import type { NativeAddon } from '../../platform/native.js';
+import { StreamServer, type StreamAccess } from '../../ipc/stream/server.js';
+import { optionalNative, type NativeAddon } from '../../platform/native.js';
 import { SESSIONS } from '../../protocol/sessions.js';
 import { prepareDirectory } from '../../protocol/socket-path.js';
 import { streamPath } from '../../protocol/stream.js';
 import { accessRules } from './access.js';
 import { dependencies } from './dependencies.js';
-import { definePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import { definePart, type Composition, type Part } from './part.js';
 
 /** The stream socket. Without the addon it is the node's only socket, and serves everything to the node's own user. */
 export const streamPart = definePart('stream socket', (daemon): Part => {

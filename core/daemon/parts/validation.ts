@@ -1,14 +1,16 @@
 import type { Condition } from '../../base/conditions.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
-import { overlapOf } from '../../base/quorum-overlap.js';
-import type { Overlap } from '../../base/quorum-overlap.js';
+import { overlapOf, type Overlap } from '../../base/quorum-overlap.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { discoversNodes } from '../../config/nodes.js';
-import { isWarning, textsOf } from '../../config/validation/faults.js';
-import type { Fault } from '../../config/validation/faults.js';
+import { isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
 import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
-import { decodeFaults, validatorCommand } from '../../config/validation/validator-process.js';
-import type { Candidate, Restart } from '../../config/validation/validator-process.js';
+import {
+  decodeFaults,
+  validatorCommand,
+  type Candidate,
+  type Restart,
+} from '../../config/validation/validator-process.js';
 import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
 import { runsDrbd } from '../../platform/drbd.js';
 import { MEMBERSHIP, NETWORK } from '../../protocol/node-conditions.js';
@@ -17,8 +19,7 @@ import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';
 import { nodesIn } from './network.js';
-import { definePart } from './part.js';
-import type { Composition, Part } from './part.js';
+import { definePart, type Composition, type Part } from './part.js';
 import { pluginsPart } from './reload.js';
 
 const MAX_RUN_MS = 60_000;

@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import type { ProgramState } from '../../base/processes.js';
 import type { ProcessScan } from './process-scan.js';
-import { isSubreaper, processTable } from './process-table.js';
-import type { ProcessEntry } from './process-table.js';
+import { isSubreaper, processTable, type ProcessEntry } from './process-table.js';
 import type { LastExit } from './subreaper.js';
 
 /** A process that succeeds within this time was a job. Daemons usually leave the session of their start command. */

@@ -1,6 +1,5 @@
 import type { ProgramState } from '../../base/processes.js';
-import { FollowedProgram } from './followed-program.js';
-import type { StartedTree } from './followed-program.js';
+import { FollowedProgram, type StartedTree } from './followed-program.js';
 import { ProcessScan } from './process-scan.js';
 
 const POLL_MS = 250;

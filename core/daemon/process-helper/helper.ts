@@ -1,10 +1,8 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { loadNative } from '../../platform/native.js';
 import { atOrdinaryPriority } from '../../platform/ordinary-priority.js';
-import type { HelperAnswer, HelperRequest } from './messages.js';
-import { abort } from './messages.js';
+import { abort, type HelperAnswer, type HelperRequest } from './messages.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
 /** The helper keeps little state. */

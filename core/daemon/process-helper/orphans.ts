@@ -1,8 +1,6 @@
 import { killCgroup, membersOf, removeCgroup } from './cgroups.js';
-import { removeRecord } from './process-records.js';
-import type { ProcessRecords } from './process-records.js';
-import { processTable, readProcessFile } from './process-table.js';
-import type { ProcessEntry } from './process-table.js';
+import { removeRecord, type ProcessRecords } from './process-records.js';
+import { processTable, readProcessFile, type ProcessEntry } from './process-table.js';
 import { signal } from './signals.js';
 import { PROGRAM_MARK, SUBREAPER_MARK } from './subreaper.js';
 

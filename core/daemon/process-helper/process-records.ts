@@ -2,8 +2,7 @@ import { createHash, randomInt } from 'node:crypto';
 import { lstatSync, readFileSync, readdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../base/errors.js';
-import { readProcessFile } from './process-table.js';
-import type { ProcessEntry } from './process-table.js';
+import { readProcessFile, type ProcessEntry } from './process-table.js';
 
 /** It is in memory: a subreaper that waits for a disk could not kill its program. */
 const DIRECTORY = '/dev/shm';

@@ -2,8 +2,7 @@ import { createReadStream } from 'node:fs';
 import { readdir, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { processTable } from './process-table.js';
-import type { ProcessEntry } from './process-table.js';
+import { processTable, type ProcessEntry } from './process-table.js';
 
 /** The kernel lists the listening sockets first, so the connections of a busy server need not be read. */
 const MAX_BYTES = 65_536;

@@ -1,10 +1,8 @@
 import { messageOf } from '../../base/errors.js';
 import type { ProcessCommand, ProcessEnd } from '../../base/processes.js';
-import { removeCgroup } from './cgroups.js';
-import type { Cgroups } from './cgroups.js';
+import { removeCgroup, type Cgroups } from './cgroups.js';
 import type { StartedTree } from './followed-program.js';
-import type { EndEvent, ProgramEvent } from './messages.js';
-import { abort } from './messages.js';
+import { abort, type EndEvent, type ProgramEvent } from './messages.js';
 import { Orphans } from './orphans.js';
 import { ProcessRecords } from './process-records.js';
 import { processTable } from './process-table.js';

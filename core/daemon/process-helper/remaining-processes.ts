@@ -1,7 +1,6 @@
 import type { EndEvent } from './messages.js';
 import { tagOfProcess, tagPrefixOf, TAG_PREFIX_LENGTH } from './process-records.js';
-import { isSubreaper, processTable } from './process-table.js';
-import type { ProcessEntry } from './process-table.js';
+import { isSubreaper, processTable, type ProcessEntry } from './process-table.js';
 import { signal } from './signals.js';
 
 const FIRST_PAUSE_MS = 10;

@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { messageOf } from '../../base/errors.js';
 import { endOf } from '../../platform/child-end.js';
 import { DaemonExit } from './exit-codes.js';
 import { BACKGROUND_FLAG } from './options.js';
-import { reportToStderr } from './start-report.js';
-import type { StartMessage } from './start-report.js';
+import { reportToStderr, type StartMessage } from './start-report.js';
 
 const FORWARDED: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGHUP'];
 

@@ -1,13 +1,11 @@
 import { causesOf } from '../../base/errors.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { Source } from '../../config/validation/faults.js';
-import type { Fault } from '../../config/validation/faults.js';
+import { Source, type Fault } from '../../config/validation/faults.js';
 import { quorumFaults } from '../../config/validation/quorum-faults.js';
 import type { StartError } from '../../host/errors.js';
 import { KeyFileError } from '../encryption/secret.js';
 import { DaemonExit } from './exit-codes.js';
-import { hostWarnings, missingOnHost, toleratedOnHost } from './requirements.js';
-import type { Call } from './requirements.js';
+import { hostWarnings, missingOnHost, toleratedOnHost, type Call } from './requirements.js';
 
 export function fatal(source: string, errors: readonly StartError[]): Fault[] {
   return errors.map((error) => ({

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../../base/logger.js';
-import { ConfigError, formatProblem } from '../../config/errors.js';
-import type { ProcessConfig } from '../../config/errors.js';
+import { ConfigError, formatProblem, type ProcessConfig } from '../../config/errors.js';
 import { thisHost } from '../../config/host.js';
 import type { LoadedConfig } from '../../config/load.js';
 import { loadNative } from '../../platform/native.js';

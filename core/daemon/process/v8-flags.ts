@@ -1,6 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { isMainThread } from 'node:worker_threads';
-import type { Worker } from 'node:worker_threads';
+import { isMainThread, type Worker } from 'node:worker_threads';
 
 /** Target size of V8's new space in bytes, both semispaces together. */
 const NEW_SPACE = 4 * 1024 * 1024;

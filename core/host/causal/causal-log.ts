@@ -1,9 +1,7 @@
 import { Fifo } from '../../base/fifo.js';
 import type { CausalOrder } from './causal-order.js';
-import { MissingEntries } from './missing-entries.js';
-import type { ReadRoom } from './missing-entries.js';
-import { isBeyond, isLaterFrame } from './stamp.js';
-import type { LogPosition, Stamp } from './stamp.js';
+import { MissingEntries, type ReadRoom } from './missing-entries.js';
+import { isBeyond, isLaterFrame, type LogPosition, type Stamp } from './stamp.js';
 import type { WaitCause, WaitStart } from './waits.js';
 
 /** A durable service, as the causal order sees it. */

@@ -1,15 +1,21 @@
 import { viewOf } from '../../base/bytes.js';
 import type { Clock } from '../../base/clock.js';
 import type { MessageView } from '../../base/message-view.js';
-import { Guarantee } from '../../base/ring.js';
-import type { Configuration, Position, Ring, RingGroup } from '../../base/ring.js';
+import { Guarantee, type Configuration, type Position, type Ring, type RingGroup } from '../../base/ring.js';
 import type { CausalLog } from './causal-log.js';
 import { HeldMessages } from './held-messages.js';
 import { OwnMessages } from './own-messages.js';
-import { bytesOfPositions, decodePositions, encodePositions, isBeyond, isLaterFrame, merged } from './stamp.js';
-import type { LogPosition, LogPositions } from './stamp.js';
-import { Waits } from './waits.js';
-import type { WaitStart } from './waits.js';
+import {
+  bytesOfPositions,
+  decodePositions,
+  encodePositions,
+  isBeyond,
+  isLaterFrame,
+  merged,
+  type LogPosition,
+  type LogPositions,
+} from './stamp.js';
+import { Waits, type WaitStart } from './waits.js';
 
 /** A queued stamp can outlast its ring, and Corosync and earlier releases ignore a group that they do not know. */
 const STAMP_GROUP = 'seen';

@@ -1,6 +1,5 @@
 import { Fifo } from '../../base/fifo.js';
-import { isBeyond } from './stamp.js';
-import type { LogPosition } from './stamp.js';
+import { isBeyond, type LogPosition } from './stamp.js';
 import type { Waits } from './waits.js';
 
 /** The entries that a local read has to wait for. Reads that need the same entries get the same object. */

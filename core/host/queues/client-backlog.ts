@@ -1,11 +1,15 @@
-import { READER_TIMEOUTS, ReaderMonitor, ReaderState, isNearLimit } from '../../base/reader-state.js';
-import type { ReaderTimeouts } from '../../base/reader-state.js';
+import {
+  READER_TIMEOUTS,
+  ReaderMonitor,
+  ReaderState,
+  isNearLimit,
+  type ReaderTimeouts,
+} from '../../base/reader-state.js';
 import type { EventList, SharedEvent } from '../../protocol/list.js';
 import { BacklogThrottle } from './backlog-throttle.js';
 import { BlockPool, QueueBudget } from './block-pool.js';
 import { SharedLogs } from './event-log.js';
-import { EventQueue, sendList } from './event-queue.js';
-import type { EventBuffer } from './event-queue.js';
+import { EventQueue, sendList, type EventBuffer } from './event-queue.js';
 
 const ALL_QUEUES_BYTES = 256 * 1024 * 1024;
 const IN_FLIGHT_BYTES = 32 * 1024 * 1024;

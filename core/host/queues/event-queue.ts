@@ -1,10 +1,8 @@
 import { setU32, u32At } from '../../base/bytes.js';
 import { Fifo } from '../../base/fifo.js';
 import { MessageView } from '../../base/message-view.js';
-import { EventList } from '../../protocol/list.js';
-import type { SharedEvent } from '../../protocol/list.js';
-import { EventLog, RECORD_HEADER_BYTES } from './event-log.js';
-import type { LogBlock, SharedLogs } from './event-log.js';
+import { EventList, type SharedEvent } from '../../protocol/list.js';
+import { EventLog, RECORD_HEADER_BYTES, type LogBlock, type SharedLogs } from './event-log.js';
 import type { QueueBudget } from './block-pool.js';
 
 /** The u32 fields in front of a queued list's header and entries. A single event has only the first, which is then 0. */

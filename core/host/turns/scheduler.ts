@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
-import { finishSteps } from '../../base/turns.js';
-import type { Steps, TurnQueue, TurnTask, Turns } from '../../base/turns.js';
+import { finishSteps, type Steps, type TurnQueue, type TurnTask, type Turns } from '../../base/turns.js';
 import type { Guard } from '../clock-scope.js';
 import { TurnBudget } from './budget.js';
 import { StepSequence } from './step-sequence.js';

@@ -1,5 +1,4 @@
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { CsError, isStarting, messageOf } from '../../base/errors.js';
 import { RateLimit } from '../../base/log-limits.js';
 import type { Logger, Severity } from '../../base/logger.js';
@@ -8,10 +7,8 @@ import type { ClientGate, ClientPort, Credentials } from '../../host/client-tran
 import { TURN_MS } from '../../host/turns/budget.js';
 import { networkId, sharedMemoryId } from '../../platform/namespaces.js';
 import { descriptorOf } from '../../platform/unix-socket.js';
-import { Greeting } from '../../protocol/stream.proto.js';
-import type { Open } from '../../protocol/stream.proto.js';
-import { StreamConnection } from './connection.js';
-import type { StreamHost } from './connection.js';
+import { Greeting, type Open } from '../../protocol/stream.proto.js';
+import { StreamConnection, type StreamHost } from './connection.js';
 import { listenAt } from './socket-file.js';
 
 export const STREAM_LIMITS = {

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, mkdirSync, watch } from 'node:fs';
-import { connect } from 'node:net';
-import type { Server } from 'node:net';
+import { connect, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { attempt } from '../../base/errors.js';
 import { removeDeadSocket } from '../../platform/dead-socket.js';

@@ -1,11 +1,9 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { MAX_TOKENS } from '../../protocol/management.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
-import { between, seconds, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { between, seconds, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import type { InitOptions, OpenBackup } from './init.js';
 import type { JoinOptions } from './join.js';
 import type { TokenOptions } from './manage.js';

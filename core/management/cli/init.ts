@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../base/errors.js';
 import { ConfigText } from '../../config/config-text.js';
-import type { DirectivePath } from '../../config/directives/index.js';
-import { findDirective } from '../../config/directives/index.js';
+import { findDirective, type DirectivePath } from '../../config/directives/index.js';
 import { HOST_DIRECTIVES } from '../../config/managed.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage, withControl, withService } from '../../command/context.js';
@@ -11,8 +10,7 @@ import { openQuorum } from '../../client/quorum/index.js';
 import { hasDrbd } from '../../platform/drbd.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
 import { initialConfig } from './initial-config.js';
-import { LocalNode, checkName } from './local-node.js';
-import type { HostOptions, Restore } from './local-node.js';
+import { LocalNode, checkName, type HostOptions, type Restore } from './local-node.js';
 import { invitationOf, invitationText } from './manage.js';
 
 const KEY_BYTES = 256;

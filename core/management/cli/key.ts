@@ -2,8 +2,7 @@ import { Option } from 'commander';
 import type { CommandFamily } from '../../command/command-io.js';
 import { CommandError, failed, usage, withControl } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
-import { done, withExamples, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { done, withExamples, withJson, type JsonOption } from '../../command/options.js';
 import type { RotationReply } from '../../protocol/management.js';
 
 /** Longer than the daemon takes to give up. */

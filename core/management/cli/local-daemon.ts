@@ -2,8 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { ControlClient } from '../../client/control-client.js';
 import { isSystemdRunning } from '../../command/systemd/node-unit.js';
-import { socketOf } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { socketOf, type DaemonChoice } from '../../command/context.js';
 
 const STOP_MS = 15_000;
 export const POLL_MS = 100;

@@ -1,8 +1,6 @@
-import { openCmap } from '../../client/cmap/index.js';
-import type { CmapClient } from '../../client/cmap/index.js';
+import { openCmap, type CmapClient } from '../../client/cmap/index.js';
 import { nodesOf } from '../../command/cluster-nodes.js';
-import { withService } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { withService, type DaemonChoice } from '../../command/context.js';
 
 export interface NodeRow {
   readonly nodeId: number;

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { printable } from '../../base/printable.js';
 import type { ControlClient } from '../../client/control-client.js';
-import { withControl } from '../../command/context.js';
-import type { DaemonChoice } from '../../command/context.js';
+import { withControl, type DaemonChoice } from '../../command/context.js';
 import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
 
 const POLL_MS = 1000;

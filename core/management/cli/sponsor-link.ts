@@ -4,8 +4,15 @@ import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../base/errors.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
-import { DEFAULT_JOIN_PORT, connectWithToken, readLines, sendLine } from '../protocol/join-channel.js';
-import type { JoinToken, JoinerMessage, SponsorMessage } from '../protocol/join-channel.js';
+import {
+  DEFAULT_JOIN_PORT,
+  connectWithToken,
+  readLines,
+  sendLine,
+  type JoinToken,
+  type JoinerMessage,
+  type SponsorMessage,
+} from '../protocol/join-channel.js';
 import { CommandError, failed, usage } from '../../command/context.js';
 
 const NEW_TOKEN = 'run "chorale node token" on a node of the cluster, and use the command that it prints';

@@ -3,8 +3,7 @@ import type { ConfigText } from '../../config/config-text.js';
 import type { LinkNumber } from '../../config/directives/other.js';
 import type { ClusterConfig, NodeConfig } from '../../config/model.js';
 import type { NodeReferences } from '../../host/node-references.js';
-import { ChangeKind, NodeState } from '../engine/messages.proto.js';
-import type { Change, Summary } from '../engine/messages.proto.js';
+import { ChangeKind, NodeState, type Change, type Summary } from '../engine/messages.proto.js';
 import { coreReferences } from './references.js';
 
 /** The time for the reloads and the confirmation of a pushed file, beyond that for a new ring. */

@@ -2,8 +2,7 @@ import { loadConfig } from '../../config/load.js';
 import { membersLacking } from '../../daemon/members-lacking.js';
 import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
 import { Refusal } from '../../protocol/refusals.js';
-import { MANAGED_CONFIG, codeOf, refused } from '../engine/contract.js';
-import type { Outcome, Request } from '../engine/contract.js';
+import { MANAGED_CONFIG, codeOf, refused, type Outcome, type Request } from '../engine/contract.js';
 import { managementPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
 import { keyIdOf, withSecret } from '../../daemon/encryption/secret.js';
@@ -13,12 +12,10 @@ import { cfgOf, networkPart } from '../../daemon/parts/network.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
 import { reloadPart } from '../../daemon/parts/reload.js';
 import { validationPart } from '../../daemon/parts/validation.js';
-import { managedConfigOf } from './capability.js';
-import type { ConfigWork } from './capability.js';
+import { managedConfigOf, type ConfigWork } from './capability.js';
 import { type ConfigHost, localConfigHost } from './config-host.js';
 import { Invitations } from './join/invitations.js';
-import { NodeConfig } from './node-config.js';
-import type { Caller } from './node-config.js';
+import { NodeConfig, type Caller } from './node-config.js';
 import { push } from './push.js';
 
 /** The service and its capability. A replay has no `work`. */

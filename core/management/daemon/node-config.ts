@@ -18,18 +18,14 @@ import { decodeConfig } from '../../config/text/decode.js';
 import type { NodeReferences } from '../../host/node-references.js';
 import type { PushDifference } from '../../protocol/management.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
-import { ChangeKind } from '../engine/messages.proto.js';
-import type { Change } from '../engine/messages.proto.js';
+import { ChangeKind, type Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
 import type { ConfigWork } from './capability.js';
-import { ConfigFile } from './config-file.js';
-import type { HistoryStep } from './config-file.js';
+import { ConfigFile, type HistoryStep } from './config-file.js';
 import type { ConfigHost } from './config-host.js';
 import { editNodelist, isStep, sequelOf, summaryOf } from './edits.js';
-import { changesCipher, dropsLink, risksAtStart, risksNow } from './risks.js';
-import type { Connectivity } from './risks.js';
-import { judgeEdit, judgePush } from './verdict.js';
-import type { Validator, Verdict } from './verdict.js';
+import { changesCipher, dropsLink, risksAtStart, risksNow, type Connectivity } from './risks.js';
+import { judgeEdit, judgePush, type Validator, type Verdict } from './verdict.js';
 
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;

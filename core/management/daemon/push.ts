@@ -6,11 +6,9 @@ import { RECORDED_SECRET, hasInlineSecret } from '../../config/service-settings.
 import { sectionsAt } from '../../config/syntax/tree.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import { parseInteger } from '../../config/values.js';
-import { PUSH_FAILURES } from '../../protocol/management.js';
-import type { PushReply, PushRequest } from '../../protocol/management.js';
+import { PUSH_FAILURES, type PushReply, type PushRequest } from '../../protocol/management.js';
 import { Refusal } from '../../protocol/refusals.js';
-import type { Outcome, Request } from '../engine/contract.js';
-import { codeOf } from '../engine/contract.js';
+import { codeOf, type Outcome, type Request } from '../engine/contract.js';
 import { tooLarge } from './config-file.js';
 import type { NodeConfig } from './node-config.js';
 

@@ -1,5 +1,4 @@
-import { Source, isSameFault, isWarning, textsOf } from '../../config/validation/faults.js';
-import type { Fault } from '../../config/validation/faults.js';
+import { Source, isSameFault, isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
 import type { Candidate } from '../../config/validation/validator-process.js';
 import type { Validation } from '../../daemon/parts/validation.js';
 

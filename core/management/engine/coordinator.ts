@@ -1,11 +1,8 @@
 import type { Clock } from '../../base/clock.js';
-import type { ChangeRequest, Outcome, Refused } from './contract.js';
-import { refused } from './contract.js';
-import { ChangeKind, Phase, Step } from './messages.proto.js';
-import type { Change, Message } from './messages.proto.js';
+import { refused, type ChangeRequest, type Outcome, type Refused } from './contract.js';
+import { ChangeKind, Phase, Step, type Change, type Message } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
-import { objectionTo, participantsOf, planOf, sameNodes, sameVotes } from './rules.js';
-import type { Situation } from './rules.js';
+import { objectionTo, participantsOf, planOf, sameNodes, sameVotes, type Situation } from './rules.js';
 import type { Trial } from './trial.js';
 
 /** The time that members have to prepare a change, and again to install it. */

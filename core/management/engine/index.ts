@@ -1,15 +1,11 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
-import { MAINTENANCE } from '../../services/maintenance/contract.js';
-import type { Maintenance } from '../../services/maintenance/contract.js';
+import { definePlugin, type Plugin } from '../../host/plugin.js';
+import { MAINTENANCE, type Maintenance } from '../../services/maintenance/contract.js';
 import type { QuorumEngine } from '../../services/quorum/index.js';
 import type { VotequorumEngine } from '../../services/votequorum/index.js';
 import { MANAGEMENT } from './conditions.js';
-import { MANAGED_CONFIG } from './contract.js';
-import type { ManagedConfig } from './contract.js';
-import { ManagementEngine } from './engine.js';
-import type { ManagementDependencies } from './engine.js';
+import { MANAGED_CONFIG, type ManagedConfig } from './contract.js';
+import { ManagementEngine, type ManagementDependencies } from './engine.js';
 
 /** The plugin that changes the configuration file of all nodes together. */
 export function managementPlugin(node: Pick<ManagementDependencies, 'isChorale' | 'isInUse' | 'services'>): Plugin {

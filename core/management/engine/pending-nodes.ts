@@ -1,10 +1,8 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { ChangeRequest } from './contract.js';
-import { JOIN_TIMEOUT_MS } from './coordinator.js';
-import type { Coordinator } from './coordinator.js';
-import { NodeState } from './messages.proto.js';
-import type { ListedNode } from './messages.proto.js';
+import { JOIN_TIMEOUT_MS, type Coordinator } from './coordinator.js';
+import { NodeState, type ListedNode } from './messages.proto.js';
 import type { Readiness } from './readiness.js';
 import type { RingView } from './ring-view.js';
 import type { Situation } from './rules.js';

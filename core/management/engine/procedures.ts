@@ -1,7 +1,6 @@
 import type { Clock } from '../../base/clock.js';
 import type { Maintenance } from '../../services/maintenance/contract.js';
-import type { ChangeRequest, ManagedConfig, Outcome, Request } from './contract.js';
-import { refused } from './contract.js';
+import { refused, type ChangeRequest, type ManagedConfig, type Outcome, type Request } from './contract.js';
 import type { Coordinator, Limit } from './coordinator.js';
 import { NodeState } from './messages.proto.js';
 import { Readiness } from './readiness.js';

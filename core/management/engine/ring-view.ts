@@ -1,5 +1,4 @@
-import { NodeState } from './messages.proto.js';
-import type { ListedNode, Phase, Summary } from './messages.proto.js';
+import { NodeState, type ListedNode, type Phase, type Summary } from './messages.proto.js';
 
 export interface MemberState {
   readonly summary: Summary;

@@ -1,8 +1,6 @@
 import { sum } from '../../base/sum.js';
-import type { ChangeRequest, Refused } from './contract.js';
-import { refused } from './contract.js';
-import { ChangeKind, NodeState } from './messages.proto.js';
-import type { Change, ListedNode, Summary } from './messages.proto.js';
+import { refused, type ChangeRequest, type Refused } from './contract.js';
+import { ChangeKind, NodeState, type Change, type ListedNode, type Summary } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
 
 /** The next step towards a request. */

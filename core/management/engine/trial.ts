@@ -1,8 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { ManagedConfig } from './contract.js';
-import { Phase } from './messages.proto.js';
-import type { Summary } from './messages.proto.js';
+import { Phase, type Summary } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
 
 /** One quorate ring must last so long under the new file. */

@@ -24,8 +24,7 @@ import { LinkHistory } from './link-history.js';
 import { healthView, linkViews, type KnetPaths } from './link-views.js';
 import { pluginViews } from './plugin-views.js';
 import { quorumView, votesOf } from './quorum-view.js';
-import { RingHistory } from './ring-history.js';
-import type { RingChange } from './ring-history.js';
+import { RingHistory, type RingChange } from './ring-history.js';
 
 export interface OverviewDependencies {
   readonly node: ChoraleNode;

@@ -1,5 +1,4 @@
-import { bySeverity, checkCondition } from '../../base/conditions.js';
-import type { Condition } from '../../base/conditions.js';
+import { bySeverity, checkCondition, type Condition } from '../../base/conditions.js';
 import { messageOf } from '../../base/errors.js';
 import { nodeList } from '../../base/node-list.js';
 import { printable } from '../../base/printable.js';

@@ -1,6 +1,5 @@
 import type { Condition } from '../../base/conditions.js';
-import { outageCondition } from '../../host/workload.js';
-import type { Workload, WorkloadOutage } from '../../host/workload.js';
+import { outageCondition, type Workload, type WorkloadOutage } from '../../host/workload.js';
 import type { Workloads } from '../../protocol/control.proto.js';
 
 const MAX_WORKLOADS = 200;

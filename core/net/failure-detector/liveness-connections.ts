@@ -1,8 +1,6 @@
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { connectOn, mark } from './marked-sockets.js';
-import { canonicalAddress } from './options.js';
-import type { FailureDetectorLink } from './options.js';
+import { canonicalAddress, type FailureDetectorLink } from './options.js';
 
 /** The banner that a daemon sends on an accepted connection. Release 0.2 sends the old one, and never a goodbye. */
 export const OLD_BANNER = 'chorale\n';

@@ -1,5 +1,4 @@
-import { isIPv6, Socket } from 'node:net';
-import type { Server, SocketConstructorOpts } from 'node:net';
+import { isIPv6, Socket, type Server, type SocketConstructorOpts } from 'node:net';
 import { withScope } from '../../base/ip-address.js';
 import { attempt } from '../../base/errors.js';
 import { loadNative } from '../../platform/native.js';

@@ -1,7 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import type { Witness } from '../../base/witness.js';
-import { LivenessConnections } from './liveness-connections.js';
-import type { Answers } from './liveness-connections.js';
+import { LivenessConnections, type Answers } from './liveness-connections.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 
 /** Detects that other daemons have exited, through TCP connections to them on all links. */

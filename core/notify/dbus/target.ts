@@ -3,8 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { ClusterEvent, Warn, Target } from '../events.js';
 import { connectBus } from './bus.js';
-import { signal } from './message.js';
-import type { Argument } from './message.js';
+import { signal, type Argument } from './message.js';
 
 const NAME = 'org.corosync';
 const PATH = '/org/corosync';

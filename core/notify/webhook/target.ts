@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import type { ClusterEvent, Warn, Target } from '../events.js';
-import { bodyOf } from './event-body.js';
-import type { EventBody } from './event-body.js';
+import { bodyOf, type EventBody } from './event-body.js';
 import { post, signedHeaders } from './request.js';
 
 /** The limit of queued events; beyond it the oldest are dropped. */

@@ -1,6 +1,5 @@
 import { toBytes } from '../../base/bytes.js';
-import { SaError } from './error.js';
-import type { SaErrorName } from './error.js';
+import { SaError, type SaErrorName } from './error.js';
 
 /** The maximum length of an SaNameT in bytes. */
 export const SA_MAX_NAME_LENGTH = 256;

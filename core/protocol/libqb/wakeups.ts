@@ -1,5 +1,4 @@
-import { WAKEUP_FIELDS } from '../../platform/native-ipc.js';
-import type { NativeIpcPoller } from '../../platform/native-ipc.js';
+import { WAKEUP_FIELDS, type NativeIpcPoller } from '../../platform/native-ipc.js';
 
 const SETTLED = Promise.resolve();
 

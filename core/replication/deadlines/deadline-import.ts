@@ -1,5 +1,4 @@
-import { stays } from '../../host/departure.js';
-import type { Departure } from '../../host/departure.js';
+import { stays, type Departure } from '../../host/departure.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { Plan } from '../durable/election.js';
 import { Fetch, Part, SnapshotHeader } from '../durable/messages.proto.js';

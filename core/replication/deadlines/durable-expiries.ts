@@ -1,14 +1,10 @@
-import { finishSteps } from '../../base/turns.js';
-import type { Steps } from '../../base/turns.js';
+import { finishSteps, type Steps } from '../../base/turns.js';
 import { DeadlineTable } from '../deadline-table.js';
-import { Expiries } from '../expiries.js';
-import type { Deadline, ExpiriesOptions, Origin } from '../expiries.js';
+import { Expiries, type Deadline, type ExpiriesOptions, type Origin } from '../expiries.js';
 import { DeadlineRecord } from '../messages.proto.js';
 import { encodeEach } from '../records.js';
-import { TimeRecord } from './messages.proto.js';
-import type { EntryAge, TimeMark } from './messages.proto.js';
-import { Outages } from './outages.js';
-import type { Outage } from './outages.js';
+import { TimeRecord, type EntryAge, type TimeMark } from './messages.proto.js';
+import { Outages, type Outage } from './outages.js';
 import { ServiceTime } from './service-time.js';
 
 /** A smaller gain does not justify a pass over all deadlines, or an entry in the log. */

@@ -1,7 +1,6 @@
 import type { TieBreaker } from '../../host/durability.js';
 import type { Voters } from './messages.proto.js';
-import { allOf, among, equalVoters, isMajority, meetsEveryMajority, nodeOf, votersOf } from './voters.js';
-import type { Nodes } from './voters.js';
+import { allOf, among, equalVoters, isMajority, meetsEveryMajority, nodeOf, votersOf, type Nodes } from './voters.js';
 import type { Report } from './wire.js';
 
 /*

@@ -1,7 +1,6 @@
 import type { RingContact } from '../../base/ring.js';
 import { dependsOn, isUnsucceeded, trustsQuorum } from './authority.js';
-import { foreignState } from './availability.js';
-import type { Availability } from './availability.js';
+import { foreignState, type Availability } from './availability.js';
 import { Continuity } from './continuity.js';
 import type { Divergence } from './divergence.js';
 import type { Plan } from './election.js';
@@ -11,11 +10,9 @@ import type { Handover } from './handover.js';
 import type { LocalCopy } from './local-copy.js';
 import { Report } from './messages.proto.js';
 import type { Rounds } from './rounds.js';
-import { standingOf } from './standing.js';
-import type { Standing } from './standing.js';
+import { standingOf, type Standing } from './standing.js';
 import { sameVoters } from './voters.js';
-import { ELECTION_VERSION, STOPPED_RUN } from './wire.js';
-import type { Report as DecodedReport } from './wire.js';
+import { ELECTION_VERSION, STOPPED_RUN, type Report as DecodedReport } from './wire.js';
 
 interface ReportSources<S> {
   readonly rounds: Rounds;

@@ -4,8 +4,7 @@ import { TransferWindow } from '../transfer-window.js';
 import type { Plan } from './election.js';
 import type { EpochContext } from './epoch.js';
 import { PartStream } from './transfers.js';
-import { Fn, comparePositions, pair } from './wire.js';
-import type { Fetch } from './wire.js';
+import { Fn, comparePositions, pair, type Fetch } from './wire.js';
 
 /** The parts on their way to one member at first. Other messages of this node wait behind them. */
 const WINDOW = 6;

@@ -1,17 +1,12 @@
 import { nodeList } from '../../base/node-list.js';
-import { stays } from '../../host/departure.js';
-import type { Departure, DepartureAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
 import { blocksOthers, needsDevice, trustsQuorum } from './authority.js';
-import { ELECTING } from './availability.js';
-import type { Availability } from './availability.js';
+import { ELECTING, type Availability } from './availability.js';
 import { elect } from './election.js';
-import { hasBegun } from './epoch-view.js';
-import type { EpochView } from './epoch-view.js';
+import { hasBegun, type EpochView } from './epoch-view.js';
 import type { Voters } from './messages.proto.js';
-import { isMajority, nodeOf, votesOf, votingNodes, without } from './voters.js';
-import type { Nodes } from './voters.js';
-import { STOPPED_RUN, comparePositions } from './wire.js';
-import type { Report } from './wire.js';
+import { isMajority, nodeOf, votesOf, votingNodes, without, type Nodes } from './voters.js';
+import { STOPPED_RUN, comparePositions, type Report } from './wire.js';
 
 /** The result of a round. */
 export interface RoundOutcome {

@@ -6,8 +6,7 @@ import type { EngineIdentity, ReplyTo } from '../engine-types.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Availability } from './availability.js';
-import { DURABLE } from './mode.js';
-import type { DurableMode } from './mode.js';
+import { DURABLE, type DurableMode } from './mode.js';
 
 /**
  * A `ReplicatedEngine` with the option `durable`, and the methods that only this mode has. The handler of an ordered operation runs

@@ -1,16 +1,13 @@
 import { nodeList } from '../../base/node-list.js';
 import { TieRule, TieVote, knowRule, missingTieVote, requiredVoters } from './authority.js';
-import { AWAITING_DEVICE, NO_QUORUM, recovering, unavailable } from './availability.js';
-import type { Availability } from './availability.js';
+import { AWAITING_DEVICE, NO_QUORUM, recovering, unavailable, type Availability } from './availability.js';
 import { charteredHistory, mayFoundWithoutLoading } from './charter.js';
 import { foundingDelay, isDamaged } from './founding.js';
 import type { History, LogPosition, Voters } from './messages.proto.js';
-import { configuredVoters, nextVoters } from './next-voters.js';
-import type { ElectingRing, Succession } from './next-voters.js';
+import { configuredVoters, nextVoters, type ElectingRing, type Succession } from './next-voters.js';
 import { asMembersOf, haveNothingToLose } from './reused-hosts.js';
 import { allOf, among, isQuorum, meetsEveryMajority, nodeOf } from './voters.js';
-import { EPOCH_STEP, STOPPED_RUN, comparePositions, includes } from './wire.js';
-import type { EpochStart, Report } from './wire.js';
+import { EPOCH_STEP, STOPPED_RUN, comparePositions, includes, type EpochStart, type Report } from './wire.js';
 
 /** A history remembers this many of those that it replaces. */
 const MAX_REPLACED = 64;

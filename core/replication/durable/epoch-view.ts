@@ -1,6 +1,5 @@
 import type { Plan } from './election.js';
-import { informsElections, isQuorum } from './voters.js';
-import type { Nodes } from './voters.js';
+import { informsElections, isQuorum, type Nodes } from './voters.js';
 import { AckKind, EPOCH_BYTES, PAIR_BYTES, doubleAt } from './wire.js';
 
 /** The disks of an epoch's members, according to their ordered acknowledgements. */

@@ -13,14 +13,12 @@ import { CommitCollector } from './commit-collector.js';
 import type { DirectCounters } from './direct/counters.js';
 import { DirectPath } from './direct/direct-path.js';
 import type { Plan } from './election.js';
-import { EpochStart, Part, Promised } from './messages.proto.js';
-import type { Metadata } from './messages.proto.js';
+import { EpochStart, Part, Promised, type Metadata } from './messages.proto.js';
 import { Quotas, unitsOf } from './quotas.js';
 import type { DurableService } from './service.js';
 import type { StateMachine } from './state-machine.js';
 import type { Transfers } from './transfers.js';
-import { informsElections, isQuorum, quorumIndex } from './voters.js';
-import type { Nodes } from './voters.js';
+import { informsElections, isQuorum, quorumIndex, type Nodes } from './voters.js';
 import {
   AckKind,
   ENTRY_HEADER_BYTES,
@@ -32,8 +30,8 @@ import {
   doubleAt,
   entryOf,
   pair,
+  type Fetch,
 } from './wire.js';
-import type { Fetch } from './wire.js';
 
 /** The parts of a replica that outlast an epoch. */
 export interface EpochContext<S> {

@@ -10,8 +10,7 @@ import { ownerId } from '../owner.js';
 import type { Position } from '../storage/durable-log.js';
 import { CallFailure } from './call-failure.js';
 import type { Skip } from './messages.proto.js';
-import { ENTRY_HEADER_BYTES, EntryField, EntryKind, Fn, comparePositions, decodeReport } from './wire.js';
-import type { Report } from './wire.js';
+import { ENTRY_HEADER_BYTES, EntryField, EntryKind, Fn, comparePositions, decodeReport, type Report } from './wire.js';
 
 /** A snapshot follows each skip, so only members that are behind need the earlier ones. */
 const MAX_SKIPPED = 64;

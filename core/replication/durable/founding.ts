@@ -1,8 +1,7 @@
 import { nodeList } from '../../base/node-list.js';
 import type { PeerState, PeerStates } from '../../base/peer-states.js';
 import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
-import { recovering, unavailable } from './availability.js';
-import type { Availability } from './availability.js';
+import { recovering, unavailable, type Availability } from './availability.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report } from './messages.proto.js';
 import type { Rounds } from './rounds.js';

@@ -1,7 +1,6 @@
 import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
-import { durabilityOf, hasDisjointQuorums } from '../../host/durability.js';
-import type { AuthorityLease, Durability } from '../../host/durability.js';
+import { durabilityOf, hasDisjointQuorums, type AuthorityLease, type Durability } from '../../host/durability.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
 

@@ -1,17 +1,14 @@
 import { invariant } from '../../base/invariant.js';
 import type { PluginContext } from '../../host/plugin.js';
-import { DurableLog } from '../storage/durable-log.js';
-import type { LogLimits, OpenedLog } from '../storage/durable-log.js';
-import { isAbandoned } from './charter.js';
-import type { LocalCharter } from './charter.js';
+import { DurableLog, type LogLimits, type OpenedLog } from '../storage/durable-log.js';
+import { isAbandoned, type LocalCharter } from './charter.js';
 import { DOWNGRADE_MARK, DowngradeGuard } from './downgrade-guard.js';
 import { Metadata } from './messages.proto.js';
 import { promisedEpochOf } from './metadata.js';
 import { ReplayCheck } from './replay-check.js';
 import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
-import { StateMachine } from './state-machine.js';
-import type { StateMachineListener } from './state-machine.js';
+import { StateMachine, type StateMachineListener } from './state-machine.js';
 import type { Report } from './wire.js';
 
 /** A node that has diverged compacts no log below this size, so that the log can be examined, or replayed by other code. */

@@ -18,17 +18,23 @@ import { bodyOf } from '../../protocol/packet.js';
 import { DeadlineImport } from '../deadlines/deadline-import.js';
 import type { LogLimits } from '../storage/durable-log.js';
 import { TieRule, blocksOthers, needsDevice, trustsQuorum } from './authority.js';
-import { CATCHING_UP, ELECTING, LOADING, NO_QUORUM, SERVING, foreignState, unavailable } from './availability.js';
-import type { Availability } from './availability.js';
+import {
+  CATCHING_UP,
+  ELECTING,
+  LOADING,
+  NO_QUORUM,
+  SERVING,
+  foreignState,
+  unavailable,
+  type Availability,
+} from './availability.js';
 import { Candidacy } from './candidacy.js';
 import { CatchUpProgress } from './catch-up-progress.js';
-import { isAbandoned, withoutRemovedStates } from './charter.js';
-import type { LocalCharter } from './charter.js';
+import { isAbandoned, withoutRemovedStates, type LocalCharter } from './charter.js';
 import { Departures } from './departures.js';
 import { DirectCounters } from './direct/counters.js';
 import { Divergence } from './divergence.js';
-import { elect } from './election.js';
-import type { Plan } from './election.js';
+import { elect, type Plan } from './election.js';
 import { Epoch } from './epoch.js';
 import { Founding, isDamaged } from './founding.js';
 import { EpochLease } from './epoch-lease.js';
@@ -45,8 +51,18 @@ import { areConfigured } from './standing.js';
 import type { CurrentEntry } from './state-machine.js';
 import { needsOperator, statusOf } from './status.js';
 import { Transfers } from './transfers.js';
-import { COMPARISON, EPOCH_BYTES, Fn, NO_EPOCH, PAIR_BYTES, decodeFetch, decodeReport, doubleAt } from './wire.js';
-import type { EpochStart, Report } from './wire.js';
+import {
+  COMPARISON,
+  EPOCH_BYTES,
+  Fn,
+  NO_EPOCH,
+  PAIR_BYTES,
+  decodeFetch,
+  decodeReport,
+  doubleAt,
+  type EpochStart,
+  type Report,
+} from './wire.js';
 
 /** The interval at which the configuration is compared with the last report. Unanimous voters also watch for their own pauses. */
 const CHECK_MS = 1000;

@@ -1,10 +1,7 @@
-import { RequestPostponed } from '../../host/service-engine.js';
-import type { ServiceRing } from '../../host/service-engine.js';
-import { SaError } from '../../protocol/ais/error.js';
-import type { SaErrorName } from '../../protocol/ais/error.js';
+import { RequestPostponed, type ServiceRing } from '../../host/service-engine.js';
+import { SaError, type SaErrorName } from '../../protocol/ais/error.js';
 import type { ReplyTo } from '../engine-types.js';
-import { recovering } from './availability.js';
-import type { Availability, UnavailableReason } from './availability.js';
+import { recovering, type Availability, type UnavailableReason } from './availability.js';
 import { Proposals } from './proposals.js';
 import { Reads } from './reads.js';
 import type { DurableService } from './service.js';

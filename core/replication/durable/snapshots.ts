@@ -1,7 +1,6 @@
 import { StagedDeadlines } from '../deadlines/durable-expiries.js';
 import { wholeRecords } from '../snapshot-chunks.js';
-import { SnapshotHeader } from './messages.proto.js';
-import type { Part } from './messages.proto.js';
+import { SnapshotHeader, type Part } from './messages.proto.js';
 import type { DurableService } from './service.js';
 import { SnapshotUse } from './usage.js';
 

@@ -10,15 +10,13 @@ import { concatenated } from '../records.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
 import { hashOf } from './digest.js';
-import { SnapshotHeader } from './messages.proto.js';
-import type { History, Member, Voters } from './messages.proto.js';
+import { SnapshotHeader, type History, type Member, type Voters } from './messages.proto.js';
 import { absentNodes } from './operations.js';
 import type { DurableService } from './service.js';
 import type { StagedSnapshot } from './snapshots.js';
 import { isUse } from './usage.js';
 import { sameVoters } from './voters.js';
-import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf } from './wire.js';
-import type { EpochStart } from './wire.js';
+import { ENTRY_HEADER_BYTES, EntryField, EntryKind, checkedStart, includes, startOf, type EpochStart } from './wire.js';
 
 /** This many epochs are remembered, to recognize the changes of a split brain. */
 const MAX_EPOCHS = 32;

@@ -1,5 +1,4 @@
-import { withWarnings } from '../../base/conditions.js';
-import type { Condition } from '../../base/conditions.js';
+import { withWarnings, type Condition } from '../../base/conditions.js';
 import { nodeList } from '../../base/node-list.js';
 import type { DurabilityStatus } from '../../host/durability.js';
 import { REPLICATION } from '../conditions.js';

@@ -3,8 +3,7 @@ import { attempt } from '../../base/errors.js';
 import { DEPLOYMENTS } from '../../protocol/deployment.js';
 import { OPERATION_BYTES, operationOf } from '../engine-wire.js';
 import { Command, Counters } from '../sessions/messages.proto.js';
-import { ImportOutline } from './messages.proto.js';
-import type { SnapshotHeader } from './messages.proto.js';
+import { ImportOutline, type SnapshotHeader } from './messages.proto.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind } from './wire.js';
 
 /*

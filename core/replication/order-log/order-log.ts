@@ -1,8 +1,6 @@
 import { Fifo } from '../../base/fifo.js';
-import type { RingId } from '../../base/ring.js';
-import { sameRing } from '../../base/ring.js';
-import { isAfter } from './place.js';
-import type { Place } from './place.js';
+import { sameRing, type RingId } from '../../base/ring.js';
+import { isAfter, type Place } from './place.js';
 
 /** Memory overhead in bytes per entry and per chunk. */
 const ENTRY_COST = 32;

@@ -1,7 +1,6 @@
 import type { Steps } from '../../base/turns.js';
 import type { Chunk, ClientHandle, Hello, RejoinMessage } from '../messages.proto.js';
-import { nodeOfOwner } from '../owner.js';
-import type { OwnerId } from '../owner.js';
+import { nodeOfOwner, type OwnerId } from '../owner.js';
 import { includes } from './version-vector.js';
 
 const HANDLES_PER_MESSAGE = 200;

@@ -1,7 +1,6 @@
 import { messageOf } from '../../base/errors.js';
 import type { PluginContext } from '../../host/plugin.js';
-import { ServedRing } from '../messages.proto.js';
-import type { Hello } from '../messages.proto.js';
+import { ServedRing, type Hello } from '../messages.proto.js';
 
 const NO_RING: ServedRing = { seq: 0, members: [], runs: [] };
 

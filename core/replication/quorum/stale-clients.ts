@@ -2,8 +2,7 @@ import { u32At } from '../../base/bytes.js';
 import { OperationField, operationOf } from '../engine-wire.js';
 import type { Hello } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
-import { ownerId } from '../owner.js';
-import type { OwnerId } from '../owner.js';
+import { ownerId, type OwnerId } from '../owner.js';
 import type { TransferResult } from '../state-transfer.js';
 
 /**

@@ -1,11 +1,9 @@
 import { concat } from '../../base/bytes.js';
 import { FRAGMENT_BYTES, MAX_CHANGE_BYTES, SessionChange } from '../../protocol/sessions.js';
-import { ChangeBatch } from '../../protocol/sessions.proto.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { ChangeBatch, type Call } from '../../protocol/sessions.proto.js';
 import type { Replica } from '../durable/replica.js';
 import { NEAR_QUOTA_BYTES } from '../storage/disk-space.js';
-import { failureOf, unknownOperation } from './client-end.js';
-import type { ClientEnd } from './client-end.js';
+import { failureOf, unknownOperation, type ClientEnd } from './client-end.js';
 import { DISKS_NEARLY_FULL } from './disks-full.js';
 import { FOOTPRINT } from './footprint.js';
 import type { LoggedCalls } from './logged-calls.js';

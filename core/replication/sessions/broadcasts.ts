@@ -1,14 +1,11 @@
 import { concat } from '../../base/bytes.js';
-import { oneStep } from '../../base/turns.js';
-import type { Steps, TurnQueue, Turns } from '../../base/turns.js';
+import { oneStep, type Steps, type TurnQueue, type Turns } from '../../base/turns.js';
 import { MAX_INBOX_BYTES } from '../../host/turns/inbox.js';
 import { FRAGMENT_BYTES } from '../../protocol/sessions.js';
-import { CallBatch } from '../../protocol/sessions.proto.js';
-import type { Call } from '../../protocol/sessions.proto.js';
+import { CallBatch, type Call } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnd } from './client-end.js';
-import { CALL_BYTES } from './client-ends.js';
-import type { ClientEnds } from './client-ends.js';
+import { CALL_BYTES, type ClientEnds } from './client-ends.js';
 import type { Broadcast } from './messages.proto.js';
 import type { Parts } from './parts.js';
 

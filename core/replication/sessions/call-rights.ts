@@ -1,13 +1,11 @@
-import { NO_USER, allows, denial, operatorDenial } from '../../base/grant.js';
-import type { Grant, NameRight } from '../../base/grant.js';
+import { NO_USER, allows, denial, operatorDenial, type Grant, type NameRight } from '../../base/grant.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { Logger } from '../../base/logger.js';
 import { describeClient, logAdministrative } from '../../host/request-rights.js';
 import { viewed } from '../../protocol/operations.js';
 import type { SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
-import { failureOf } from './client-end.js';
-import type { ClientEnd } from './client-end.js';
+import { failureOf, type ClientEnd } from './client-end.js';
 import type { Result } from './messages.proto.js';
 
 /** A right to a name, or to all names with a prefix. */

@@ -3,8 +3,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import type { Client } from '../../host/service-engine.js';
-import { EventWriter } from '../../protocol/operations.js';
-import type { Codec, Notice } from '../../protocol/operations.js';
+import { EventWriter, type Codec, type Notice } from '../../protocol/operations.js';
 import {
   ClusterError,
   Events,
@@ -12,8 +11,7 @@ import {
   MAX_REQUEST_BYTES,
   OUTPUT_WINDOW_BYTES,
 } from '../../protocol/sessions.js';
-import { EntryKind, Output } from '../../protocol/sessions.proto.js';
-import type { Call, OutputEntry } from '../../protocol/sessions.proto.js';
+import { EntryKind, Output, type Call, type OutputEntry } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnds } from './client-ends.js';
 import type { Result } from './messages.proto.js';

@@ -1,13 +1,10 @@
 import { concat } from '../../base/bytes.js';
 import { MAX_CHANGE_BYTES, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { Call, ChangeBatch } from '../../protocol/sessions.proto.js';
-import { accessDenied } from './call-rights.js';
-import type { CallRights } from './call-rights.js';
-import { failureOf, unknownOperation } from './client-end.js';
-import type { ClientEnd } from './client-end.js';
+import { accessDenied, type CallRights } from './call-rights.js';
+import { failureOf, unknownOperation, type ClientEnd } from './client-end.js';
 import type { Result } from './messages.proto.js';
-import { lastNumber } from './table.js';
-import type { SessionEntry } from './table.js';
+import { lastNumber, type SessionEntry } from './table.js';
 
 /** Takes the place of a denied change in the log. No release serves this operation, so all record the same error as its result. */
 const DENIED: Call = { operation: 6, body: new Uint8Array(0), number: 0 };

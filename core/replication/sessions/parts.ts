@@ -1,19 +1,15 @@
 import { Slab } from '../../base/slab.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
-import { Nothing, viewed } from '../../protocol/operations.js';
-import type { Codec } from '../../protocol/operations.js';
-import { FIRST_PART_ID } from '../../protocol/sessions.js';
-import type { CallKind, SessionOperation } from '../../protocol/sessions.js';
+import { Nothing, viewed, type Codec } from '../../protocol/operations.js';
+import { FIRST_PART_ID, type CallKind, type SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { BulkRecords, concatenated, encodeEach } from '../records.js';
 import { LATER } from '../replicated-engine.js';
 import type { CallRights } from './call-rights.js';
-import { DONE, failureOf, unknownOperation } from './client-end.js';
-import type { ClientEnd } from './client-end.js';
+import { DONE, failureOf, unknownOperation, type ClientEnd } from './client-end.js';
 import { FOOTPRINT } from './footprint.js';
-import { Counters } from './messages.proto.js';
-import type { Result } from './messages.proto.js';
+import { Counters, type Result } from './messages.proto.js';
 import type { CallHandler, ChangeContext, ChangeHandler, CommandContext, Diversion, LocalPart, Part } from './part.js';
 import { Sessions } from './table.js';
 

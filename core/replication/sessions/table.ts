@@ -1,16 +1,14 @@
 import { concat } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { MalformedMessage } from '../../base/message-view.js';
-import { finishSteps } from '../../base/turns.js';
-import type { Steps } from '../../base/turns.js';
+import { finishSteps, type Steps } from '../../base/turns.js';
 import type { Notice } from '../../protocol/operations.js';
 import { ClusterError, MAX_CHANGE_BYTES, Notices, SessionChange, WINDOW_CALLS } from '../../protocol/sessions.js';
 import type { AttachRequest, Call, ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import { encodeEach } from '../records.js';
 import { DONE, failureOf } from './client-end.js';
-import { SessionRecord } from './messages.proto.js';
-import type { Result } from './messages.proto.js';
+import { SessionRecord, type Result } from './messages.proto.js';
 import type { ChangeContext, CommandContext, DetachCause, Session } from './part.js';
 
 /** The time for which the results of an ended session are kept for a client that returns. */

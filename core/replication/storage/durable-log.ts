@@ -4,12 +4,18 @@ import type { Logger } from '../../base/logger.js';
 import type { ServiceDisk } from '../../base/service-disk.js';
 import { DiskSpace, isLackOfSpace } from './disk-space.js';
 import { Entries } from './entries.js';
-import { Kind, NO_SNAPSHOT, RECORD_HEADER_BYTES, encodeSnapshotRecord, snapshotName } from './format.js';
-import type { Position, SnapshotFile } from './format.js';
+import {
+  Kind,
+  NO_SNAPSHOT,
+  RECORD_HEADER_BYTES,
+  encodeSnapshotRecord,
+  snapshotName,
+  type Position,
+  type SnapshotFile,
+} from './format.js';
 import { LogWriter } from './log-writer.js';
 import type { DiskHealth } from './monitored-disk.js';
-import { Recovery } from './recovery.js';
-import type { RankOf } from './recovery.js';
+import { Recovery, type RankOf } from './recovery.js';
 import { RetryingReader } from './retrying-reader.js';
 import { writeSnapshot } from './snapshot-file.js';
 import { runSteps } from './steps.js';

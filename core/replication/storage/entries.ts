@@ -1,7 +1,6 @@
 import { invariant } from '../../base/invariant.js';
 import { viewOf } from '../../base/bytes.js';
-import { ORIGIN, RECORD_HEADER_BYTES } from './format.js';
-import type { Position } from './format.js';
+import { ORIGIN, RECORD_HEADER_BYTES, type Position } from './format.js';
 
 /** Memory that holds encoded records, which never change. */
 export interface Slab {

@@ -1,15 +1,12 @@
 import type { Timer } from '../../base/clock.js';
 import { invariant } from '../../base/invariant.js';
 import type { DurableLogOptions } from './durable-log.js';
-import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName } from './format.js';
-import type { Checkpoint } from './format.js';
+import { NO_SNAPSHOT, ORIGIN, TEMPORARY, segmentName, snapshotName, type Checkpoint } from './format.js';
 import { MonitoredDisk } from './monitored-disk.js';
 import { ObsoleteFiles } from './obsolete-files.js';
 import type { Recovery } from './recovery.js';
-import { SegmentWriter, bodiesOfEntries } from './segment-writer.js';
-import type { Body } from './segment-writer.js';
-import { runSteps } from './steps.js';
-import type { Steps } from './steps.js';
+import { SegmentWriter, bodiesOfEntries, type Body } from './segment-writer.js';
+import { runSteps, type Steps } from './steps.js';
 import { WriteQueue } from './write-queue.js';
 
 /** An idle log stores the commit index after this time. That block also proves that the one before it was complete. */

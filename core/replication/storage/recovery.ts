@@ -1,11 +1,21 @@
 import { invariant } from '../../base/invariant.js';
 import type { DiskFile, DiskResult } from '../../base/service-disk.js';
 import { BLOCK_HEADER_BYTES, checkedBody, decodeHeader, isTornTail } from './blocks.js';
-import { Entries, slabOf } from './entries.js';
-import type { Slab } from './entries.js';
-import { FORMAT_VERSION, Kind, NO_SNAPSHOT, ORIGIN, RECORD_HEADER_BYTES } from './format.js';
-import { isLogFile, parseSegmentName, parseSnapshotName, segmentName, snapshotName } from './format.js';
-import type { SegmentId, SnapshotFile } from './format.js';
+import { Entries, slabOf, type Slab } from './entries.js';
+import {
+  FORMAT_VERSION,
+  Kind,
+  NO_SNAPSHOT,
+  ORIGIN,
+  RECORD_HEADER_BYTES,
+  isLogFile,
+  parseSegmentName,
+  parseSnapshotName,
+  segmentName,
+  snapshotName,
+  type SegmentId,
+  type SnapshotFile,
+} from './format.js';
 import { SnapshotCursor } from './snapshot-file.js';
 import type { Steps } from './steps.js';
 

@@ -1,7 +1,15 @@
 import { invariant } from '../../base/invariant.js';
 import { BLOCK_BYTES, BLOCK_HEADER_BYTES, blockSize, encodeBlock } from './blocks.js';
-import { Kind, ORIGIN, TEMPORARY, encodeCheckpoint, encodeRecord, segmentName } from './format.js';
-import type { Checkpoint, SegmentId } from './format.js';
+import {
+  Kind,
+  ORIGIN,
+  TEMPORARY,
+  encodeCheckpoint,
+  encodeRecord,
+  segmentName,
+  type Checkpoint,
+  type SegmentId,
+} from './format.js';
 import type { Segment, Tail } from './recovery.js';
 import type { Steps } from './steps.js';
 

@@ -1,8 +1,14 @@
 import { viewOf } from '../../base/bytes.js';
-import { BLOCK_BYTES, BLOCK_HEADER_BYTES, blockSize, checkedBody, decodeHeader, encodeBlock } from './blocks.js';
-import type { BlockHeader } from './blocks.js';
-import { snapshotName } from './format.js';
-import type { SnapshotFile } from './format.js';
+import {
+  BLOCK_BYTES,
+  BLOCK_HEADER_BYTES,
+  blockSize,
+  checkedBody,
+  decodeHeader,
+  encodeBlock,
+  type BlockHeader,
+} from './blocks.js';
+import { snapshotName, type SnapshotFile } from './format.js';
 import type { Steps } from './steps.js';
 
 /** Short records take longer to encode and load than their size suggests. */

@@ -1,9 +1,7 @@
 import { invariant } from '../../base/invariant.js';
 import { BLOCK_BYTES } from './blocks.js';
-import { slabOf } from './entries.js';
-import type { Slab } from './entries.js';
-import { RECORD_HEADER_BYTES, writeRecordHeader } from './format.js';
-import type { Checkpoint } from './format.js';
+import { slabOf, type Slab } from './entries.js';
+import { RECORD_HEADER_BYTES, writeRecordHeader, type Checkpoint } from './format.js';
 import type { Body } from './segment-writer.js';
 
 const MIN_SLAB_BYTES = 1024;

@@ -1,6 +1,5 @@
 import type { RingIdentity } from './announcement.proto.js';
-import { conflictOf, mismatchOf } from './identity.js';
-import type { Refusal } from './identity.js';
+import { conflictOf, mismatchOf, type Refusal } from './identity.js';
 
 export const MAX_RINGS = 32;
 

@@ -8,15 +8,13 @@ import type { KnetTransport } from '../../knet/transport.js';
 import type { Peer } from '../../net/transport.js';
 import { ChoraleNode } from '../../node/node.js';
 import type { BackboneView } from '../../protocol/control.proto.js';
-import { backbonePlugin } from '../wide/backbone-engine.js';
-import type { BackboneEngine } from '../wide/backbone-engine.js';
+import { backbonePlugin, type BackboneEngine } from '../wide/backbone-engine.js';
 import type { BackboneEvent } from '../wide/links.js';
 import type { RingParameters } from '../../totem/srp/parameters.js';
 import type { Limit, Paths } from './announcement.proto.js';
 import { PacedTransport } from './congestion/paced-transport.js';
 import type { GatewayPeer } from './findings.js';
-import { frameBytesOf, linkOptionsOf } from './timeouts.js';
-import type { BackboneEnd } from './timeouts.js';
+import { frameBytesOf, linkOptionsOf, type BackboneEnd } from './timeouts.js';
 
 const LOWER: Partial<Record<Severity, Severity>> = { warning: 'info', notice: 'debug', info: 'debug' };
 const RETRY_MS = 2000;

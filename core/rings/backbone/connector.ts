@@ -1,14 +1,10 @@
 import { RateLimit } from '../../base/log-limits.js';
 import type { BackboneEvent, Heard, RingLinks } from '../wide/links.js';
-import { BackboneNode } from './backbone-node.js';
-import type { BackboneBindings } from './backbone-node.js';
-import { Discovery } from './discovery.js';
-import type { DiscoveryBindings, DiscoverySettings } from './discovery.js';
-import { NO_FINDINGS } from './findings.js';
-import type { Findings, GatewayPeer } from './findings.js';
+import { BackboneNode, type BackboneBindings } from './backbone-node.js';
+import { Discovery, type DiscoveryBindings, type DiscoverySettings } from './discovery.js';
+import { NO_FINDINGS, type Findings, type GatewayPeer } from './findings.js';
 import { refusalText } from './refused-peers.js';
-import { RotationEstimate, backboneParameters } from './timeouts.js';
-import type { BackboneEnd } from './timeouts.js';
+import { RotationEstimate, backboneParameters, type BackboneEnd } from './timeouts.js';
 
 const REFUSALS_LOGGED = 8;
 

@@ -1,8 +1,7 @@
 import { concat } from '../../base/bytes.js';
 import type { Cipher } from '../../base/cipher.js';
 import { attempt } from '../../base/errors.js';
-import { Announcement } from './announcement.proto.js';
-import type { RingIdentity } from './announcement.proto.js';
+import { Announcement, type RingIdentity } from './announcement.proto.js';
 
 /** "CHRA" and the version. */
 const HEADER = Uint8Array.of(0x43, 0x48, 0x52, 0x41, 1);

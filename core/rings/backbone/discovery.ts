@@ -2,13 +2,10 @@ import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Entropy } from '../../base/entropy.js';
 import { refusalsOf } from './admission.js';
-import { Announcement, Kind, RingIdentity } from './announcement.proto.js';
-import type { Paths } from './announcement.proto.js';
+import { Announcement, Kind, RingIdentity, type Paths } from './announcement.proto.js';
 import { BrokenLines } from './broken-lines.js';
-import { readDatagram, writeDatagram } from './datagram.js';
-import type { Heard } from './datagram.js';
-import { NO_FINDINGS, findingsOf } from './findings.js';
-import type { Findings } from './findings.js';
+import { readDatagram, writeDatagram, type Heard } from './datagram.js';
+import { NO_FINDINGS, findingsOf, type Findings } from './findings.js';
 import { ALIVE_MS, Neighbour, ringKeyOf } from './neighbour.js';
 import { UnauthenticatedSenders } from './refused-peers.js';
 

@@ -1,8 +1,7 @@
 import type { KnetOptions } from '../../knet/options.js';
 import { payloadBytes } from '../../knet/sizes.js';
 import type { Peer } from '../../net/transport.js';
-import { DEFAULT_RING_PARAMETERS } from '../../totem/srp/parameters.js';
-import type { RingParameters } from '../../totem/srp/parameters.js';
+import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../totem/srp/parameters.js';
 import type { Findings } from './findings.js';
 
 /** The overhead of AES-256-GCM sessions. */

@@ -5,8 +5,7 @@ import { RINGS } from '../protocol/conditions.js';
 import type { WideStatus } from '../protocol/wide.js';
 import type { Findings } from './findings.js';
 import type { RingDescription } from './identity.js';
-import { refusalText } from './refused-peers.js';
-import type { RefusedPeer } from './refused-peers.js';
+import { refusalText, type RefusedPeer } from './refused-peers.js';
 
 /** Loss and congestion cause shorter pauses. */
 const STALL_WARNING_MS = 3000;

@@ -2,8 +2,7 @@ import { printedRings } from '../../protocol/condition-views.js';
 import { openRings } from '../client/index.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import { withService } from '../../command/context.js';
-import { show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { show, withJson, type JsonOption } from '../../command/options.js';
 import { ringsText } from './rings-text.js';
 
 export const ringsFamily: CommandFamily = (program, { io, daemon }) => {

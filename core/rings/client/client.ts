@@ -3,8 +3,7 @@ import { requestMessage } from '../../protocol/client-message.js';
 import { RingsView } from '../../protocol/control.proto.js';
 import { RESPONSE_HEADER } from '../../protocol/packet.js';
 import { RingsRequest } from '../protocol/rings.js';
-import { ServiceClient } from '../../client/service-client.js';
-import type { CallOptions } from '../../client/service-client.js';
+import { ServiceClient, type CallOptions } from '../../client/service-client.js';
 
 const FOLLOW_MS = 100;
 

@@ -14,8 +14,7 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { RINGS_SERVICE } from '../protocol/rings.js';
-import { connect } from '../../client/connect.js';
-import type { ConnectOptions } from '../../client/connect.js';
+import { connect, type ConnectOptions } from '../../client/connect.js';
 import { RingsClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';

@@ -7,8 +7,7 @@ import { TcpFailureDetector } from '../../net/failure-detector/tcp-failure-detec
 import { datagramPool } from '../../net/frame-pool.js';
 import type { Peer } from '../../net/transport.js';
 import { UdpLinkSocket } from '../../net/udp-link-socket.js';
-import { loadNative } from '../../platform/native.js';
-import type { NativeCryptor } from '../../platform/native.js';
+import { loadNative, type NativeCryptor } from '../../platform/native.js';
 
 /** Opens the backbone's knet link, and its failure detector. Rejects if the port cannot be bound. */
 export async function openBackboneLink(

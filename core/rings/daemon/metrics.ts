@@ -1,5 +1,4 @@
-import { counter, gauge, seconds } from '../../monitoring/http/metrics/overview-metric.js';
-import type { OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
+import { counter, gauge, seconds, type OverviewMetric } from '../../monitoring/http/metrics/overview-metric.js';
 import type { RingView } from '../../protocol/control.proto.js';
 
 function byRing(name: string, help: string, of: (ring: RingView) => number | undefined): OverviewMetric {

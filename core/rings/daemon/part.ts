@@ -1,5 +1,4 @@
-import { definePart } from '../../daemon/parts/part.js';
-import type { Part } from '../../daemon/parts/part.js';
+import { definePart, type Part } from '../../daemon/parts/part.js';
 
 const load = () => import('./rings.js');
 

@@ -5,8 +5,7 @@ import type { Cohort, Cohorts } from './cohorts.js';
 import { Admission, Welcome } from './messages.proto.js';
 import type { Sequencer } from './sequencer.js';
 import { WideState } from './state.js';
-import { Kind, decodePosition, encodePositions } from './wire.js';
-import type { WidePosition } from './wire.js';
+import { Kind, decodePosition, encodePositions, type WidePosition } from './wire.js';
 
 /**
  * The active gateway's way to bring in members whose position is not in its log: new nodes, and nodes that were cut off. It asks one of

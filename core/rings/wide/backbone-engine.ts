@@ -1,9 +1,7 @@
-import { Guarantee } from '../../base/ring.js';
-import type { Configuration, MessageReceiver } from '../../base/ring.js';
+import { Guarantee, type Configuration, type MessageReceiver } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import { Outbox } from '../../host/outbox.js';
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
+import { definePlugin, type Plugin } from '../../host/plugin.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { BackboneEvent } from './links.js';

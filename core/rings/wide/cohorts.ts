@@ -1,5 +1,4 @@
-import { samePosition } from './wire.js';
-import type { WidePosition } from './wire.js';
+import { samePosition, type WidePosition } from './wire.js';
 
 /** Members that are at the same position. */
 export interface Cohort {

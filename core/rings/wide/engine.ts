@@ -1,7 +1,6 @@
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
-import { stays } from '../../host/departure.js';
-import type { Departure, DepartureAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer } from '../../host/departure.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
@@ -17,8 +16,7 @@ import { checkGateways } from './departure.js';
 import { Gateways } from './gateways.js';
 import { RING_WINDOW_BYTES } from './limits.js';
 import type { RingLinks } from './links.js';
-import { WideList } from './list.js';
-import type { ListHost } from './list.js';
+import { WideList, type ListHost } from './list.js';
 import { Members } from './members.js';
 import { Admission, Hello, Report } from './messages.proto.js';
 import type { WideNames } from './names.js';
@@ -31,8 +29,15 @@ import { conditionsOf, reachedRings } from './status.js';
 import type { WideTopics } from './topics.js';
 import { Uplink } from './uplink.js';
 import { RingVote } from './vote.js';
-import { Kind, decodeBatch, decodePosition, encodePositions, outsidePosition, u32At } from './wire.js';
-import type { WidePosition } from './wire.js';
+import {
+  Kind,
+  decodeBatch,
+  decodePosition,
+  encodePositions,
+  outsidePosition,
+  u32At,
+  type WidePosition,
+} from './wire.js';
 
 const Fn = { PIECE: 0, HELLO: 1, REPORT: 2 } as const;
 const HELLO_VERSION = 1;

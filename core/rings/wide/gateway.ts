@@ -4,16 +4,13 @@ import { Fifo } from '../../base/fifo.js';
 import { sameRing } from '../../base/ring.js';
 import { Admissions } from './admissions.js';
 import type { Backlog } from './backlog.js';
-import { Channel } from './channel.js';
-import type { ChannelOptions, Outgoing } from './channel.js';
+import { Channel, type ChannelOptions, type Outgoing } from './channel.js';
 import type { Cohort, Cohorts } from './cohorts.js';
 import { BACKBONE_WINDOW_BYTES, SLOW_BYTES, STALLED_MS } from './limits.js';
 import type { BackboneEvent } from './links.js';
-import { Claim } from './messages.proto.js';
-import type { Admission, BackboneReport, LastBatch, NodeRun } from './messages.proto.js';
+import { Claim, type Admission, type BackboneReport, type LastBatch, type NodeRun } from './messages.proto.js';
 import { Sequencer } from './sequencer.js';
-import { Kind, encodePositions, samePosition } from './wire.js';
-import type { Batch, WidePosition } from './wire.js';
+import { Kind, encodePositions, samePosition, type Batch, type WidePosition } from './wire.js';
 
 /** A gateway's `loss` for each member whose position its log lacks. It outweighs any number of leaves. */
 const NO_POSITION = 1 << 20;

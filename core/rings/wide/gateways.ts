@@ -1,11 +1,9 @@
 import { concat } from '../../base/bytes.js';
 import type { Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
-import { sameRing } from '../../base/ring.js';
-import type { RingId } from '../../base/ring.js';
+import { sameRing, type RingId } from '../../base/ring.js';
 import type { Roles } from './election.js';
-import { Gateway } from './gateway.js';
-import type { GatewayRing } from './gateway.js';
+import { Gateway, type GatewayRing } from './gateway.js';
 import type { BackboneEvent, RingLinks } from './links.js';
 import type { NodeRun, Report } from './messages.proto.js';
 

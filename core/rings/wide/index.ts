@@ -1,13 +1,9 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
-import { definePlugin } from '../../host/plugin.js';
-import type { Plugin } from '../../host/plugin.js';
+import { definePlugin, type Plugin } from '../../host/plugin.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
-import { WideEngine } from './engine.js';
-import type { WideOptions } from './engine.js';
-import { RING_LINKS } from './links.js';
-import type { RingLinks } from './links.js';
-import { WIDE_LIST } from './list.js';
-import type { ListHost } from './list.js';
+import { WideEngine, type WideOptions } from './engine.js';
+import { RING_LINKS, type RingLinks } from './links.js';
+import { WIDE_LIST, type ListHost } from './list.js';
 
 export { WideEngine } from './engine.js';
 export type { WideOptions } from './engine.js';

@@ -1,7 +1,6 @@
 import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
-import { NO_ROLES, elect } from './election.js';
-import type { Roles } from './election.js';
+import { NO_ROLES, elect, type Roles } from './election.js';
 import type { Hello, NodeRun, Report } from './messages.proto.js';
 
 /** The members of the own ring that take part in wide groups, their latest reports, and the roles that follow from them. */

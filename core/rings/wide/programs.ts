@@ -8,10 +8,8 @@ import { RequestPostponed } from '../../host/service-engine.js';
 import { Reason, RingFn, nameAt } from '../../protocol/cpg.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
 import type { Hold } from '../../services/cpg/hold-message.js';
-import { NO_MARK } from '../../services/cpg/outside.js';
-import type { DeliveredMessage } from '../../services/cpg/outside.js';
-import { keyOf } from '../../services/cpg/processes.js';
-import type { Group } from '../../services/cpg/processes.js';
+import { NO_MARK, type DeliveredMessage } from '../../services/cpg/outside.js';
+import { keyOf, type Group } from '../../services/cpg/processes.js';
 import type { WideAccess, WideGroups } from '../../services/cpg/wide.js';
 import { Refusals } from '../../services/handlers.js';
 import { MAX_NODE_PROCESSES, RESERVE_BYTES } from './limits.js';
@@ -21,8 +19,7 @@ import type { ReplicaListener } from './replica.js';
 import { SatelliteRelay } from './satellite-relay.js';
 import type { WideTopicListener, WideTopics } from './topics.js';
 import type { Uplink } from './uplink.js';
-import { EntryKind, entryHead, partOf } from './wire.js';
-import type { Entry } from './wire.js';
+import { EntryKind, entryHead, partOf, type Entry } from './wire.js';
 
 const NO_NAME = new Uint8Array(0);
 

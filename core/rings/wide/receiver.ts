@@ -1,12 +1,18 @@
 import type { Backlog } from './backlog.js';
 import type { Cohorts } from './cohorts.js';
-import { Update, Welcome } from './messages.proto.js';
-import type { Admission } from './messages.proto.js';
+import { Update, Welcome, type Admission } from './messages.proto.js';
 import type { Replica } from './replica.js';
 import type { Resend } from './resend.js';
 import type { Uplink } from './uplink.js';
-import { POSITION_BYTES, decodeBatch, decodePosition, encodePositions, mix, outsidePosition } from './wire.js';
-import type { WidePosition } from './wire.js';
+import {
+  POSITION_BYTES,
+  decodeBatch,
+  decodePosition,
+  encodePositions,
+  mix,
+  outsidePosition,
+  type WidePosition,
+} from './wire.js';
 
 export interface ReceiverParts {
   readonly nodeId: number;

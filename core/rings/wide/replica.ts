@@ -1,7 +1,6 @@
 import type { LastBatch, NodeRecord, Update } from './messages.proto.js';
 import { WideState } from './state.js';
-import { isMessage } from './wire.js';
-import type { Batch, Entry } from './wire.js';
+import { isMessage, type Batch, type Entry } from './wire.js';
 
 export interface ReplicaListener {
   /** `sender` is the node whose batch has the entry. */

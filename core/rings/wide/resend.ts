@@ -1,8 +1,7 @@
 import { u32Bytes } from '../../base/bytes.js';
 import type { Backlog } from './backlog.js';
 import type { Channel } from './channel.js';
-import { Kind, u32At } from './wire.js';
-import type { Batch } from './wire.js';
+import { Kind, u32At, type Batch } from './wire.js';
 
 /**
  * Rebuilds the backlog on a new ring, in two rounds that each end with a barrier. After a merge, one member of each part first multicasts

@@ -8,8 +8,7 @@ import { MAX_NODE_PROCESSES, SATELLITE_BACKLOG_BYTES } from './limits.js';
 import type { NodeRun } from './messages.proto.js';
 import type { WideNames } from './names.js';
 import type { Uplink } from './uplink.js';
-import { EntryKind, entryHead } from './wire.js';
-import type { Entry } from './wire.js';
+import { EntryKind, entryHead, type Entry } from './wire.js';
 
 /** The offset of the pid in each CPG message. */
 const PID_AT: Readonly<Record<number, number>> = {

@@ -1,12 +1,9 @@
 import type { Entropy } from '../../base/entropy.js';
-import { sameRing } from '../../base/ring.js';
-import type { RingId } from '../../base/ring.js';
-import { Admission, Claim, GatewayState, Update } from './messages.proto.js';
-import type { LastBatch, NodeRecord } from './messages.proto.js';
+import { sameRing, type RingId } from '../../base/ring.js';
+import { Admission, Claim, GatewayState, Update, type LastBatch, type NodeRecord } from './messages.proto.js';
 import { WideState, claimedBy, mergeRecords, sameRecord } from './state.js';
 import { WideLog } from './wide-log.js';
-import { Kind, decodeBatch, mix, outsidePosition } from './wire.js';
-import type { WidePosition } from './wire.js';
+import { Kind, decodeBatch, mix, outsidePosition, type WidePosition } from './wire.js';
 
 /** A backbone ring. */
 export interface Backbone {

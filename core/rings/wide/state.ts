@@ -1,7 +1,6 @@
 import { sameBytes } from '../../base/bytes.js';
 import type { Claim, GatewayName, GatewayState, NodeRecord, Update } from './messages.proto.js';
-import { EntryKind, forEachEntry } from './wire.js';
-import type { Batch, Entry } from './wire.js';
+import { EntryKind, forEachEntry, type Batch, type Entry } from './wire.js';
 
 /** The state that the wide order determines. Each gateway has it at the end of its log, and each node at its own position. */
 export class WideState {

@@ -1,8 +1,7 @@
 import { Fifo } from '../../base/fifo.js';
 import { BATCH_COST, PIECE_BYTES } from './limits.js';
 import type { SendWindow } from './send-window.js';
-import { BatchWriter } from './wire.js';
-import type { Batch, EntryHead } from './wire.js';
+import { BatchWriter, type Batch, type EntryHead } from './wire.js';
 
 /** While this many batches wait for the token, further entries are collected in one. */
 const BATCHES_ON_RING = 2;

@@ -1,6 +1,5 @@
 import type { Timer } from '../../base/clock.js';
-import { hasDisjointQuorums } from '../../host/durability.js';
-import type { QuorumRules } from '../../host/durability.js';
+import { hasDisjointQuorums, type QuorumRules } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
 import type { Members } from './members.js';

@@ -1,10 +1,8 @@
 import { Fifo } from '../../base/fifo.js';
 import type { RingId } from '../../base/ring.js';
-import { OrderLog } from '../../replication/order-log/order-log.js';
-import type { OrderChunk } from '../../replication/order-log/order-log.js';
+import { OrderLog, type OrderChunk } from '../../replication/order-log/order-log.js';
 import { BATCH_COST, LOG_BYTES, PIECE_BYTES } from './limits.js';
-import { POSITION_BYTES, mix, samePosition } from './wire.js';
-import type { WidePosition } from './wire.js';
+import { POSITION_BYTES, mix, samePosition, type WidePosition } from './wire.js';
 
 const BLOCK_BYTES = 512 << 10;
 const NO_ENTRIES = new Uint32Array(0);

@@ -3,8 +3,7 @@ import { MalformedMessage } from '../../base/message-view.js';
 import { sameRing } from '../../base/ring.js';
 import type { Place } from '../../replication/order-log/place.js';
 import { Writer } from '../../base/writer.js';
-import { NO_MARK } from '../../services/cpg/outside.js';
-import type { DeliveredMessage, OutsideMark } from '../../services/cpg/outside.js';
+import { NO_MARK, type DeliveredMessage, type OutsideMark } from '../../services/cpg/outside.js';
 
 /* The fixed layouts of wide groups, all little-endian. messages.proto has the others. */
 

@@ -6,19 +6,22 @@ import type { ClusterConfig, ServiceConfig } from '../../config/model.js';
 import { deploymentPart } from '../../coordination/daemon/deployment/part.js';
 import { importContained } from '../../coordination/daemon/threads/import.js';
 import type { Plugin } from '../../host/plugin.js';
-import { RecordingError } from '../../recorder/recording.js';
-import type { Recording } from '../../recorder/recording.js';
+import { RecordingError, type Recording } from '../../recorder/recording.js';
 import { Replay } from '../../recorder/replay.js';
-import { KeyIds } from '../../services/cfg/index.js';
-import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
+import { KeyIds, type CfgActions, type ReloadProgress } from '../../services/cfg/index.js';
 import { maintenanceOf } from '../../services/maintenance/contract.js';
 import { acceptLoss } from '../../daemon/accept-loss.js';
 import type { Configuration } from '../../base/ring.js';
 import { repairState, skipEntry } from '../../daemon/durable-repair.js';
 import { currentIndices } from '../../daemon/durable-state.js';
 import type { DaemonCommands, DaemonComposition } from '../../daemon/flight-recorder.js';
-import { importAgain, importServices, markOptional, sameService } from '../../daemon/node-plugins.js';
-import type { ImportedServices } from '../../daemon/node-plugins.js';
+import {
+  importAgain,
+  importServices,
+  markOptional,
+  sameService,
+  type ImportedServices,
+} from '../../daemon/node-plugins.js';
 import { changeAccess } from '../../daemon/parts/access.js';
 import { confdbPart } from '../../daemon/parts/confdb.js';
 import { portsPart } from '../../daemon/parts/machine.js';

@@ -1,11 +1,9 @@
 import { printable } from '../../base/printable.js';
 import { right, tableOf } from '../../command/table.js';
-import { openSatellites } from '../client/index.js';
-import type { MoveSatellites, SatelliteInfo } from '../client/index.js';
+import { openSatellites, type MoveSatellites, type SatelliteInfo } from '../client/index.js';
 import { formatTime } from '../../log/line.js';
 import { withRemedy, withService } from '../../command/context.js';
-import { positive, show, withJson } from '../../command/options.js';
-import type { JsonOption } from '../../command/options.js';
+import { positive, show, withJson, type JsonOption } from '../../command/options.js';
 import type { Style } from '../../command/style.js';
 import type { CommandFamily } from '../../command/command-io.js';
 

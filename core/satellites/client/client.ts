@@ -9,11 +9,10 @@ import {
   MoveOrder,
   MoveReply,
   SatelliteChange,
+  type SatelliteRecord,
 } from '../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import type { EventStream } from '../../client/event-stream.js';
-import { ServiceClient } from '../../client/service-client.js';
-import type { CallOptions } from '../../client/service-client.js';
+import { ServiceClient, type CallOptions } from '../../client/service-client.js';
 
 /**
  * - `attached`: connected to its parent;

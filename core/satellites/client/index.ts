@@ -13,8 +13,7 @@
  */
 import { nodeClock } from '../../platform/node-clock.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
-import { connect } from '../../client/connect.js';
-import type { ConnectOptions } from '../../client/connect.js';
+import { connect, type ConnectOptions } from '../../client/connect.js';
 import { SatellitesClient } from './client.js';
 
 export { CsError } from '../../base/errors.js';

@@ -10,8 +10,7 @@ import { Tunnel, satelliteCpgPlugin, satellitePlugin } from '../engine/index.js'
 import { votequorumObserverPlugin } from '../../services/votequorum/index.js';
 import { wdPlugin } from '../../services/wd/index.js';
 import { requireKey } from '../../daemon/node-transport.js';
-import { definePurePart } from '../../daemon/parts/part.js';
-import type { Part } from '../../daemon/parts/part.js';
+import { definePurePart, type Part } from '../../daemon/parts/part.js';
 import { cmapPart } from '../../daemon/parts/cmap.js';
 import { actionsPart } from '../../daemon/parts/services.js';
 import { ParentNetwork } from './parent-network.js';

@@ -1,8 +1,7 @@
 import { formatRingId } from '../../base/ring.js';
 import type { ChoraleNode } from '../../node/node.js';
 import type { Overview } from '../../protocol/overview.js';
-import { SatelliteEngine, SatellitesEngine } from '../engine/index.js';
-import type { SatelliteStatus } from '../engine/index.js';
+import { SatelliteEngine, SatellitesEngine, type SatelliteStatus } from '../engine/index.js';
 import { flagNames } from '../../services/votequorum/index.js';
 
 /** Adds satellite information to the overview. A satellite shows its parent's ring instead of its own single-node ring. */

@@ -8,8 +8,7 @@ import { requireKey } from '../../daemon/node-transport.js';
 import { withSatellites } from './satellite-view.js';
 import { rulesOf, ServerThread } from './server-thread.js';
 import { portsPart } from '../../daemon/parts/machine.js';
-import { definePart } from '../../daemon/parts/part.js';
-import type { Composition, Part } from '../../daemon/parts/part.js';
+import { definePart, type Composition, type Part } from '../../daemon/parts/part.js';
 
 /** Serves satellites, if the configuration has a `satellites` section. */
 export const satelliteServerPart = definePart(

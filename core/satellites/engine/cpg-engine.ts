@@ -5,8 +5,7 @@ import { MessageView } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Client, ServiceRing } from '../../host/service-engine.js';
 import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
-import { EntryType, Question } from '../link/entries.js';
-import type { Entry } from '../link/entries.js';
+import { EntryType, Question, type Entry } from '../link/entries.js';
 import {
   readChange,
   readCohort,
@@ -16,12 +15,12 @@ import {
   readMessage,
   readName,
   readProcesses,
+  type ChangedProcess,
+  type GroupProcess,
 } from '../link/group-entries.js';
-import type { ChangedProcess, GroupProcess } from '../link/group-entries.js';
 import { Outgoing } from '../satellite/outgoing.js';
 import { CpgEngine } from '../../services/cpg/engine.js';
-import { ProcessTable } from '../../services/cpg/processes.js';
-import type { Group } from '../../services/cpg/processes.js';
+import { ProcessTable, type Group } from '../../services/cpg/processes.js';
 import type { FindProcesses } from '../../services/cpg/requests.js';
 import type { CpgConnection } from '../../services/cpg/connection.js';
 import { subjectOf } from './proxy-queue.js';

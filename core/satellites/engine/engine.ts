@@ -7,31 +7,28 @@ import {
   ParentAnnouncement,
   SatelliteRecords,
   ProxyLostOrder,
+  type SatelliteRecord,
 } from '../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Timer } from '../../base/clock.js';
 import type { ClientGate } from '../../host/client-transport.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client, ServiceEngine } from '../../host/service-engine.js';
-import { sameRing } from '../../base/ring.js';
-import type { Configuration, RingId } from '../../base/ring.js';
+import { sameRing, type Configuration, type RingId } from '../../base/ring.js';
 import type { TurnTask } from '../../base/turns.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
-import { Question } from '../link/entries.js';
-import type { QuorumState } from '../link/entries.js';
-import { isNewer } from '../server/messages.js';
-import type {
-  LinkName,
-  LinkTimes,
-  SatelliteLinks,
-  SatelliteLinksPort,
-  ServerOrder,
-  ServerReport,
+import { Question, type QuorumState } from '../link/entries.js';
+import {
+  isNewer,
+  type LinkName,
+  type LinkTimes,
+  type SatelliteLinks,
+  type SatelliteLinksPort,
+  type ServerOrder,
+  type ServerReport,
 } from '../server/messages.js';
-import { ReplicatedEngine } from '../../replication/replicated-engine.js';
-import type { Activation } from '../../replication/replicated-engine.js';
+import { ReplicatedEngine, type Activation } from '../../replication/replicated-engine.js';
 import type { Branch } from '../../replication/state-transfer.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
@@ -41,8 +38,7 @@ import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumEngine } from '../../services/votequorum/engine.js';
 import { announcementOf } from './forwarded-services.js';
 import { SatelliteGroups } from './groups.js';
-import { movesOf } from './moves.js';
-import type { Move } from './moves.js';
+import { movesOf, type Move } from './moves.js';
 import { GRANTED_REQUESTS, SatelliteRequests, pageOf } from './requests.js';
 import { RingNews } from './ring-news.js';
 import { ProxyHandover } from './proxy-handover.js';

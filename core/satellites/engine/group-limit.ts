@@ -1,7 +1,5 @@
-import { EVENT_MEMBERS_LIMIT, RingFn } from '../../protocol/cpg.js';
-import type { Address } from '../../protocol/cpg.js';
-import { keyOf } from '../../services/cpg/processes.js';
-import type { Group, ProcessTable } from '../../services/cpg/processes.js';
+import { EVENT_MEMBERS_LIMIT, RingFn, type Address } from '../../protocol/cpg.js';
+import { keyOf, type Group, type ProcessTable } from '../../services/cpg/processes.js';
 import { subjectOf } from './proxy-queue.js';
 
 /**

@@ -4,8 +4,7 @@ import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import { ringExtension } from '../../host/service-engine.js';
-import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
-import type { Address } from '../../protocol/cpg.js';
+import { Reason, RingFn, processBody, type Address } from '../../protocol/cpg.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { EntryType } from '../link/entries.js';
 import {
@@ -19,14 +18,17 @@ import {
   writeMessage,
   writeProcesses,
 } from '../link/group-entries.js';
-import { isNewer } from '../server/messages.js';
+import { isNewer, type LinkName, type SentMessage, type ServerOrder } from '../server/messages.js';
 import { Writer } from '../../base/writer.js';
-import type { LinkName, SentMessage, ServerOrder } from '../server/messages.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
-import { SATELLITE_HOLD_FN } from '../../services/cpg/hold-message.js';
-import type { Hold } from '../../services/cpg/hold-message.js';
-import { setMark } from '../../services/cpg/outside.js';
-import type { DeliveredMessage, OutsideMark, OutsideNodes, ProxyAccess } from '../../services/cpg/outside.js';
+import { SATELLITE_HOLD_FN, type Hold } from '../../services/cpg/hold-message.js';
+import {
+  setMark,
+  type DeliveredMessage,
+  type OutsideMark,
+  type OutsideNodes,
+  type ProxyAccess,
+} from '../../services/cpg/outside.js';
 import type { Group, Process } from '../../services/cpg/processes.js';
 import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';

@@ -3,10 +3,8 @@ import { corePlugin } from '../../services/core-plugin.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
 import { cpgMonitoring } from '../../services/cpg/index.js';
 import { SatelliteCpgEngine } from './cpg-engine.js';
-import { SATELLITE_LINKS, SatellitesEngine } from './engine.js';
-import type { SatellitesOptions } from './engine.js';
-import { SatelliteEngine } from './satellite-engine.js';
-import type { SatelliteBindings } from './satellite-engine.js';
+import { SATELLITE_LINKS, SatellitesEngine, type SatellitesOptions } from './engine.js';
+import { SatelliteEngine, type SatelliteBindings } from './satellite-engine.js';
 import type { Tunnel } from './tunnel.js';
 
 export { SATELLITE_LINKS, SatellitesEngine } from './engine.js';

@@ -1,11 +1,9 @@
 import type { Clock } from '../../base/clock.js';
 import type { Position, RingId } from '../../base/ring.js';
-import type { EntryType } from '../link/entries.js';
 import type { Writer } from '../../base/writer.js';
-import { isAfter } from '../../replication/order-log/place.js';
-import type { Place } from '../../replication/order-log/place.js';
+import { isAfter, type Place } from '../../replication/order-log/place.js';
 import type { OrderChunk, Section } from '../../replication/order-log/order-log.js';
-import { EntryWriter } from '../link/entries.js';
+import { EntryWriter, type EntryType } from '../link/entries.js';
 
 /** The frame number of an entry that precedes the first message of its ring. */
 const AT_BEGIN = -1;

@@ -1,7 +1,6 @@
 import { MessageView } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
-import { ringExtension } from '../../host/service-engine.js';
-import type { ServiceRing } from '../../host/service-engine.js';
+import { ringExtension, type ServiceRing } from '../../host/service-engine.js';
 import { FRAGMENT_LIMIT, NAME_LIMIT, RingFn, Size } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';
 

@@ -10,8 +10,8 @@ import {
   MoveOrder,
   MoveReply,
   SatelliteChange,
+  type SatelliteRecord,
 } from '../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../protocol/satellites.proto.js';
 
 /** Satellites per reply. */
 const PAGE = 1000;

@@ -1,27 +1,22 @@
 import { u32Bytes } from '../../base/bytes.js';
 import { CsErrorCode } from '../../base/errors.js';
 import { MessageView } from '../../base/message-view.js';
-import { sameRing } from '../../base/ring.js';
-import type { MessageReceiver, RingId } from '../../base/ring.js';
+import { sameRing, type MessageReceiver, type RingId } from '../../base/ring.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
 import { ValueType } from '../../protocol/cmap.js';
 import type { CmapEngine } from '../../services/cmap/engine.js';
 import { SATELLITES_SERVICE } from '../protocol/satellites.js';
-import { ListReply } from '../protocol/satellites.proto.js';
-import type { SatelliteRecord } from '../protocol/satellites.proto.js';
-import { Question } from '../link/entries.js';
-import type { KeyChange, QuorumState } from '../link/entries.js';
-import { Satellite } from '../satellite/satellite.js';
-import type { SatelliteListener, SatelliteOptions, LinkStatus } from '../satellite/satellite.js';
+import { ListReply, type SatelliteRecord } from '../protocol/satellites.proto.js';
+import { Question, type KeyChange, type QuorumState } from '../link/entries.js';
+import { Satellite, type SatelliteListener, type SatelliteOptions, type LinkStatus } from '../satellite/satellite.js';
 import type { Icmap } from '../../services/cmap/icmap.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumObserver } from '../../services/votequorum/observer.js';
 import type { SatelliteCpgEngine } from './cpg-engine.js';
 import { SERVICES_KEY } from './forwarded-services.js';
 import { GRANTED_REQUESTS, SatelliteRequests } from './requests.js';
-import { RingCopy } from './ring-copy.js';
-import type { RingNode } from './ring-copy.js';
+import { RingCopy, type RingNode } from './ring-copy.js';
 import type { Tunnel } from './tunnel.js';
 
 /** The link's dependencies that the node provides. */

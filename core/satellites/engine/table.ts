@@ -1,5 +1,4 @@
-import { isNewer } from '../server/messages.js';
-import type { LinkName } from '../server/messages.js';
+import { isNewer, type LinkName } from '../server/messages.js';
 import type { SatelliteRecord, ProxyRecord } from '../protocol/satellites.proto.js';
 import { isAfter } from '../../replication/order-log/place.js';
 import type { Branch } from '../../replication/state-transfer.js';

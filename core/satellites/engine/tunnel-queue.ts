@@ -1,6 +1,5 @@
 import { Fifo } from '../../base/fifo.js';
-import { TUNNEL_WINDOW, weightOf } from '../link/tunnel-entries.js';
-import type { TunnelEntry } from '../link/tunnel-entries.js';
+import { TUNNEL_WINDOW, weightOf, type TunnelEntry } from '../link/tunnel-entries.js';
 
 /** The weight that a stream may send in one turn, or one longer entry. */
 const TURN_WEIGHT = 64 << 10;

@@ -5,16 +5,13 @@ import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientHub } from '../../host/client-hub.js';
 import type { ClientService } from '../../host/client-service.js';
-import { RequestPostponed } from '../../host/service-engine.js';
-import type { Client } from '../../host/service-engine.js';
+import { RequestPostponed, type Client } from '../../host/service-engine.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
 import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
 import { Writer } from '../../base/writer.js';
-import { TunnelOp } from '../link/tunnel-entries.js';
-import type { TunnelEntry } from '../link/tunnel-entries.js';
+import { TunnelOp, type TunnelEntry } from '../link/tunnel-entries.js';
 import { DeniedService } from './denied-service.js';
-import { IMPLIED_SERVICES, isImplied, parseServices } from './forwarded-services.js';
-import type { ForwardedService } from './forwarded-services.js';
+import { IMPLIED_SERVICES, isImplied, parseServices, type ForwardedService } from './forwarded-services.js';
 
 /** The parent acknowledges handled requests after this many bytes. */
 export const ACK_BYTES = 32 << 10;

@@ -1,5 +1,4 @@
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Place } from '../../replication/order-log/place.js';
 import { Writer } from '../../base/writer.js';
 

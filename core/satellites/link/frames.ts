@@ -1,5 +1,4 @@
-import { TAG_BYTES } from '../../base/cipher.js';
-import type { Cipher } from '../../base/cipher.js';
+import { TAG_BYTES, type Cipher } from '../../base/cipher.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ByteQueue } from './byte-queue.js';
 import { Writer } from '../../base/writer.js';

@@ -1,5 +1,4 @@
-import { KEY_BYTES, TAG_BYTES } from '../../base/cipher.js';
-import type { Cipher, KeyPair } from '../../base/cipher.js';
+import { KEY_BYTES, TAG_BYTES, type Cipher, type KeyPair } from '../../base/cipher.js';
 import { MessageView } from '../../base/message-view.js';
 import { PLACE_BYTES, readPlace, writePlace } from './entries.js';
 import type { Place } from '../../replication/order-log/place.js';

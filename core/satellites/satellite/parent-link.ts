@@ -1,17 +1,13 @@
 import type { Cipher, KeyPair } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Stream, StreamAddress, Streams } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
-import { EntryType, EntryWriter, UNIT_HEAD, entriesOf, readUnitHead, writePlace } from '../link/entries.js';
-import type { Entry } from '../link/entries.js';
+import { EntryType, EntryWriter, UNIT_HEAD, entriesOf, readUnitHead, writePlace, type Entry } from '../link/entries.js';
 import { FrameReader, FrameEncryptor } from '../link/frames.js';
-import { isTaken, encryptHello, takeWelcome } from '../link/handshake.js';
-import type { Hello, LinkKeys, Welcome } from '../link/handshake.js';
-import { NOWHERE } from '../../replication/order-log/place.js';
-import type { Place } from '../../replication/order-log/place.js';
+import { isTaken, encryptHello, takeWelcome, type Hello, type LinkKeys, type Welcome } from '../link/handshake.js';
+import { NOWHERE, type Place } from '../../replication/order-log/place.js';
 
 const CONNECT_MS = 1000;
 const HANDSHAKE_MS = 2000;

@@ -16,21 +16,18 @@ import {
   readKeys,
   readQuorum,
   writePlace,
+  type Entry,
+  type KeyChange,
+  type QuorumState,
 } from '../link/entries.js';
-import type { Entry, KeyChange, QuorumState } from '../link/entries.js';
-import { Answer, Wish } from '../link/handshake.js';
-import type { ParentInfo, Welcome } from '../link/handshake.js';
+import { Answer, Wish, type ParentInfo, type Welcome } from '../link/handshake.js';
 import { writeName } from '../link/group-entries.js';
-import { readTunnel, writeTunnel } from '../link/tunnel-entries.js';
-import type { TunnelEntry } from '../link/tunnel-entries.js';
-import { NOWHERE } from '../../replication/order-log/place.js';
-import type { Place } from '../../replication/order-log/place.js';
+import { readTunnel, writeTunnel, type TunnelEntry } from '../link/tunnel-entries.js';
+import { NOWHERE, type Place } from '../../replication/order-log/place.js';
 import { Lease } from './lease.js';
-import { ParentLink } from './parent-link.js';
-import type { LinkOwner, LinkDependencies, ReceivedUnit } from './parent-link.js';
+import { ParentLink, type LinkOwner, type LinkDependencies, type ReceivedUnit } from './parent-link.js';
 import type { Outgoing } from './outgoing.js';
-import { Search } from './search.js';
-import type { Refusal } from './search.js';
+import { Search, type Refusal } from './search.js';
 
 /** Initial and maximum backoff between failed search rounds. */
 const INITIAL_BACKOFF_MS = 200;

@@ -1,7 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { StreamAddress } from '../../base/streams.js';
-import { Answer, isTaken } from '../link/handshake.js';
-import type { Welcome } from '../link/handshake.js';
+import { Answer, isTaken, type Welcome } from '../link/handshake.js';
 import type { LinkOwner, ParentLink } from './parent-link.js';
 
 /** If a parent has not answered after this time, the next one is tried in parallel. */

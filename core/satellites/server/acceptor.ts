@@ -7,8 +7,16 @@ import { isPowerOfTwo } from '../../base/log-limits.js';
 import { satelliteKey } from '../../base/satellite-keys.js';
 import type { Stream, StreamListener } from '../../base/streams.js';
 import { ByteQueue } from '../link/byte-queue.js';
-import { Answer, isTaken, decryptHello, encryptWelcome, takeHello } from '../link/handshake.js';
-import type { Hello, EncryptedHello, Welcome } from '../link/handshake.js';
+import {
+  Answer,
+  isTaken,
+  decryptHello,
+  encryptWelcome,
+  takeHello,
+  type Hello,
+  type EncryptedHello,
+  type Welcome,
+} from '../link/handshake.js';
 import { Admission } from './admission.js';
 import type { ServerRules } from './messages.js';
 import { SatelliteLink } from './satellite-link.js';

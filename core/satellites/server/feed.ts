@@ -1,5 +1,4 @@
-import type { Cipher } from '../../base/cipher.js';
-import { KEY_BYTES } from '../../base/cipher.js';
+import { KEY_BYTES, type Cipher } from '../../base/cipher.js';
 import { FrameEncryptor } from '../link/frames.js';
 import type { SatelliteLink } from './satellite-link.js';
 import type { Unit } from './news.js';

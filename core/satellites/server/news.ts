@@ -1,8 +1,17 @@
 import { u32Bytes } from '../../base/bytes.js';
 import type { Writer } from '../../base/writer.js';
 import { ValueType } from '../../protocol/cmap.js';
-import { EntryType, EntryWriter, FRAME_BYTES, KEYS_FULL, UNIT_HEAD, writeKey, writeQuorum } from '../link/entries.js';
-import type { KeyChange, MoveReason } from '../link/entries.js';
+import {
+  EntryType,
+  EntryWriter,
+  FRAME_BYTES,
+  KEYS_FULL,
+  UNIT_HEAD,
+  writeKey,
+  writeQuorum,
+  type KeyChange,
+  type MoveReason,
+} from '../link/entries.js';
 import { beginOf } from '../../replication/order-log/place.js';
 import type { ClusterStatus, LinkTimes } from './messages.js';
 

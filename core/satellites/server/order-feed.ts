@@ -5,8 +5,7 @@ import { PLACE_BYTES, readPlace } from '../link/entries.js';
 import { Batches } from './batches.js';
 import type { Feed } from './feed.js';
 import { OrderLog } from '../../replication/order-log/order-log.js';
-import { OrderReader } from './order-reader.js';
-import type { LoggedChunk } from './order-reader.js';
+import { OrderReader, type LoggedChunk } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';
 
 /** Sends each satellite the entries of its groups at its own pace. Nothing is queued for a satellite beyond its socket buffer. */

@@ -1,10 +1,8 @@
 import { MessageView } from '../../base/message-view.js';
 import { formatRingId, sameRing } from '../../base/ring.js';
 import { ENTRY_HEAD, EntryType, EntryWriter, FRAME_BYTES } from '../link/entries.js';
-import { isAfter, isNowhere } from '../../replication/order-log/place.js';
-import type { Place } from '../../replication/order-log/place.js';
-import { firstAfter } from '../../replication/order-log/order-log.js';
-import type { OrderChunk, OrderLog } from '../../replication/order-log/order-log.js';
+import { isAfter, isNowhere, type Place } from '../../replication/order-log/place.js';
+import { firstAfter, type OrderChunk, type OrderLog } from '../../replication/order-log/order-log.js';
 import { audienceOf } from '../link/group-entries.js';
 
 /** A chunk with the index by which readers filter its entries. */

@@ -2,25 +2,37 @@ import { sameBytes } from '../../base/bytes.js';
 import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import { CsErrorCode } from '../../base/errors.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { isAmong } from '../../base/node-ids.js';
 import type { StreamAddress, StreamListener, Streams, StreamServer } from '../../base/streams.js';
 import type { Writer } from '../../base/writer.js';
-import { EntryType, EntryWriter, MOVING_MS, MoveReason, UNIT_HEAD, entriesOf } from '../link/entries.js';
-import type { Entry, KeyChange } from '../link/entries.js';
-import { Answer, Wish } from '../link/handshake.js';
-import type { Hello, ParentInfo } from '../link/handshake.js';
-import { TUNNEL_WINDOW, readTunnel, weightOf, writeTunnel } from '../link/tunnel-entries.js';
-import type { TunnelEntry } from '../link/tunnel-entries.js';
+import {
+  EntryType,
+  EntryWriter,
+  MOVING_MS,
+  MoveReason,
+  UNIT_HEAD,
+  entriesOf,
+  type Entry,
+  type KeyChange,
+} from '../link/entries.js';
+import { Answer, Wish, type Hello, type ParentInfo } from '../link/handshake.js';
+import { TUNNEL_WINDOW, readTunnel, weightOf, writeTunnel, type TunnelEntry } from '../link/tunnel-entries.js';
 import { beginOf, isNowhere } from '../../replication/order-log/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Acceptor } from './acceptor.js';
 import { LinkBacklogs } from './link-backlogs.js';
 import { OrderFeed } from './order-feed.js';
-import { isNewer } from './messages.js';
-import type { ClusterStatus, LinkName, LinkTimes, ServerOrder, ServerReport, ServerRules } from './messages.js';
+import {
+  isNewer,
+  type ClusterStatus,
+  type LinkName,
+  type LinkTimes,
+  type ServerOrder,
+  type ServerReport,
+  type ServerRules,
+} from './messages.js';
 import { Unit, timeKeys, writeMove } from './news.js';
 import { indexed } from './order-reader.js';
 import type { SatelliteLink } from './satellite-link.js';

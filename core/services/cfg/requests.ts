@@ -1,8 +1,7 @@
 import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
-import { requestHandlers } from '../handlers.js';
-import type { Refusals } from '../handlers.js';
+import { requestHandlers, type Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
 import { response, textAt } from '../../protocol/packet.js';
 import type { CfgDependencies } from './engine.js';

@@ -1,7 +1,6 @@
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Logger } from '../../base/logger.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { Configuration, MessageReceiver } from '../../base/ring.js';

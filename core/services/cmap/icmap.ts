@@ -1,9 +1,8 @@
 import { MIN_KEY_BYTES, isDocumentKey, maskedSetting } from '../../base/passwords.js';
 import { isCmapKey } from '../../base/cmap-key.js';
-import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
+import { CsError, CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import { printableName } from '../../base/printable.js';
-import { KeyTrackers } from './key-trackers.js';
+import { KeyTrackers, type KeyListener, type Tracker } from './key-trackers.js';
 import {
   adjustedValue,
   checkValue,
@@ -16,10 +15,10 @@ import {
   TrackEvent,
   VALUE_LIMIT,
   ValueType,
+  type CmapValue,
+  type NumericType,
 } from '../../protocol/cmap.js';
-import type { KeyListener, Tracker } from './key-trackers.js';
 import { keyAfter } from './sorted-keys.js';
-import type { CmapValue, NumericType } from '../../protocol/cmap.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM, ERR_NAME_TOO_LONG } = CsErrorCode;
 const ALL_EVENTS = TrackEvent.ADD | TrackEvent.DELETE | TrackEvent.MODIFY | TrackEvent.PREFIX;

@@ -1,9 +1,7 @@
 import type { Plugin, PluginContext } from '../../host/plugin.js';
 import { corePlugin } from '../core-plugin.js';
-import { markReadOnlyKeys, setEntries } from './configuration.js';
-import type { ConfigurationEntry } from './configuration.js';
-import { CmapEngine } from './engine.js';
-import type { CmapDependencies } from './engine.js';
+import { markReadOnlyKeys, setEntries, type ConfigurationEntry } from './configuration.js';
+import { CmapEngine, type CmapDependencies } from './engine.js';
 
 export { CmapEngine } from './engine.js';
 export { SATELLITE_PREFIXES, entryOf, replaceEntries, requireTypes, setEntries } from './configuration.js';

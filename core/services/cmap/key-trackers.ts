@@ -1,5 +1,4 @@
-import { TrackEvent } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { TrackEvent, type CmapValue } from '../../protocol/cmap.js';
 
 /** A value that does not exist is undefined. */
 export interface KeyChange {

@@ -1,10 +1,8 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { isMaskedKey } from '../../base/passwords.js';
 import type { Client, RequestHandler } from '../../host/service-engine.js';
-import { requestHandlers } from '../handlers.js';
-import type { Refusals } from '../handlers.js';
+import { requestHandlers, type Refusals } from '../handlers.js';
 import { event, response, RESPONSE_HEADER, textAt } from '../../protocol/packet.js';
 import { ADJUST_AND_GET_BYTES, ResponseId, VALUE_LIMIT, ValueType, textOf } from '../../protocol/cmap.js';
 import type { ClientWrites } from './client-writes.js';

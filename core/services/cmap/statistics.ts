@@ -1,12 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.js';
-import { CsError, CsErrorCode } from '../../base/errors.js';
-import type { CsErrorNumber } from '../../base/errors.js';
+import { CsError, CsErrorCode, type CsErrorNumber } from '../../base/errors.js';
 import type { KeyMap } from './icmap.js';
-import { KeyTrackers } from './key-trackers.js';
-import { numberValue, sameValue, TrackEvent } from '../../protocol/cmap.js';
-import type { KeyListener, Tracker } from './key-trackers.js';
+import { KeyTrackers, type KeyListener, type Tracker } from './key-trackers.js';
+import { numberValue, sameValue, TrackEvent, type CmapValue, type NumericType } from '../../protocol/cmap.js';
 import { keyAfter } from './sorted-keys.js';
-import type { CmapValue, NumericType } from '../../protocol/cmap.js';
 
 const CLEAR = 'stats.clear.';
 const PAUSES = 'stats.schedmiss';

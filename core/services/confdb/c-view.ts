@@ -1,8 +1,15 @@
 import { CLUSTER_LINES_KEY } from '../../base/cluster-document.js';
 import { CsError } from '../../base/errors.js';
 import { isDocumentKey } from '../../base/passwords.js';
-import { ValueType, isNumeric, numberValue, readNumber, stringValue } from '../../protocol/cmap.js';
-import type { CmapValue, NumericType } from '../../protocol/cmap.js';
+import {
+  ValueType,
+  isNumeric,
+  numberValue,
+  readNumber,
+  stringValue,
+  type CmapValue,
+  type NumericType,
+} from '../../protocol/cmap.js';
 import { nameOf } from '../../protocol/confdb.js';
 import type { Tree, TreeObject } from './tree.js';
 

@@ -2,16 +2,14 @@ import { isCmapKey } from '../../base/cmap-key.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Turns } from '../../base/turns.js';
 import type { Client } from '../../host/service-engine.js';
-import { ValueType, adjustedValue, checkValue, sameValue } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { ValueType, adjustedValue, checkValue, sameValue, type CmapValue } from '../../protocol/cmap.js';
 import { MAX_PATH_LENGTH } from '../../protocol/confdb.js';
 import type { ClientWrites } from '../cmap/client-writes.js';
 import type { Icmap } from '../cmap/icmap.js';
 import { mayRead, shownValue } from '../cmap/rights.js';
 import type { ChangeDone } from '../cmap/shared-keys.js';
 import { Documents, isStored, withoutPassword } from './documents.js';
-import { Tree } from './tree.js';
-import type { TreeObject } from './tree.js';
+import { Tree, type TreeObject } from './tree.js';
 
 const { OK, ERR_NOT_EXIST, ERR_INVALID_PARAM } = CsErrorCode;
 

@@ -1,9 +1,7 @@
-import { parseClusterDocument } from '../../base/cluster-document.js';
-import type { ClusterElement } from '../../base/cluster-document.js';
+import { parseClusterDocument, type ClusterElement } from '../../base/cluster-document.js';
 import { CsError, CsErrorCode, attempt } from '../../base/errors.js';
 import { MASK, isDocumentKey, maskedAttribute } from '../../base/passwords.js';
-import { sameValue, stringValue, textOf } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { sameValue, stringValue, textOf, type CmapValue } from '../../protocol/cmap.js';
 import { decodedName, encodedName, numbered, segmentOf } from '../../protocol/confdb.js';
 import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
 import type { Icmap } from '../cmap/icmap.js';

@@ -1,7 +1,6 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Steps, Turns } from '../../base/turns.js';
 import type { Client, RequestHandler, ServiceEngine } from '../../host/service-engine.js';
@@ -14,18 +13,17 @@ import {
   PathRequest,
   readFields,
   writeFields,
+  type EventKind,
+  type Fields,
 } from '../../protocol/confdb.js';
-import type { EventKind, Fields } from '../../protocol/confdb.js';
 import type { ClientWrites } from '../cmap/client-writes.js';
 import type { Icmap, KeyMap } from '../cmap/icmap.js';
 import { Refusals, requestHandlers } from '../handlers.js';
 import { Database } from './database.js';
-import { HandleSession } from './handle-session.js';
-import type { Reload } from './handle-session.js';
+import { HandleSession, type Reload } from './handle-session.js';
 import { PathSession } from './path-session.js';
 import type { Reply } from './session.js';
-import { Sources } from './sources.js';
-import type { ConfdbDefaults } from './sources.js';
+import { Sources, type ConfdbDefaults } from './sources.js';
 import type { TreeObject } from './tree.js';
 
 export interface ConfdbDependencies {

@@ -1,12 +1,10 @@
 import type { ClusterElement } from '../../base/cluster-document.js';
 import { isDocumentKey } from '../../base/passwords.js';
 import type { Steps } from '../../base/turns.js';
-import { ValueType, numberValue, sameValue, stringValue } from '../../protocol/cmap.js';
-import type { CmapValue } from '../../protocol/cmap.js';
+import { ValueType, numberValue, sameValue, stringValue, type CmapValue } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from '../cmap/icmap.js';
 import type { Documents } from './documents.js';
-import { splitPath } from './tree.js';
-import type { ReadValue, Tree } from './tree.js';
+import { splitPath, type ReadValue, type Tree } from './tree.js';
 
 /** The content that programs of Corosync 1 expect in the tree, although cmap does not have it. */
 export interface ConfdbDefaults {

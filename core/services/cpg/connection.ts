@@ -1,5 +1,4 @@
-import { RequestPostponed } from '../../host/service-engine.js';
-import type { Client } from '../../host/service-engine.js';
+import { RequestPostponed, type Client } from '../../host/service-engine.js';
 import type { Iteration } from './iteration.js';
 import { multicastHead } from '../../protocol/cpg.js';
 import { REQUEST_HEADER } from '../../protocol/packet.js';

@@ -1,6 +1,5 @@
 import { concat } from '../../base/bytes.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Guarantee } from '../../base/ring.js';
 import type { ServiceRing } from '../../host/service-engine.js';
 import { RingFn, Size } from '../../protocol/cpg.js';

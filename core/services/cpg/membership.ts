@@ -1,10 +1,14 @@
 import type { Client } from '../../host/service-engine.js';
 import type { RingId } from '../../base/ring.js';
-import { confchgEvents, DELIVER_INITIAL_TOTEM_CONFIGURATION, Reason, totemConfchgEvent } from '../../protocol/cpg.js';
-import type { Address } from '../../protocol/cpg.js';
+import {
+  confchgEvents,
+  DELIVER_INITIAL_TOTEM_CONFIGURATION,
+  Reason,
+  totemConfchgEvent,
+  type Address,
+} from '../../protocol/cpg.js';
 import type { OutsideNodes } from './outside.js';
-import { ProcessTable } from './processes.js';
-import type { Group, Process } from './processes.js';
+import { ProcessTable, type Group, type Process } from './processes.js';
 import type { WideGroups } from './wide.js';
 import { CpgConnection } from './connection.js';
 

@@ -1,6 +1,5 @@
 import { sameBytes } from '../../base/bytes.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import { printableName } from '../../base/printable.js';
 import { event } from '../../protocol/packet.js';
 import { NAME_BYTES, NAME_LIMIT, nameField, ResponseId, Size } from '../../protocol/cpg.js';

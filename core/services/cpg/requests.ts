@@ -1,13 +1,10 @@
 import { CsErrorCode } from '../../base/errors.js';
-import { allows, denial } from '../../base/grant.js';
-import type { NameRight } from '../../base/grant.js';
+import { allows, denial, type NameRight } from '../../base/grant.js';
 import type { MessageView } from '../../base/message-view.js';
 import { describeClient } from '../../host/request-rights.js';
-import { RequestPostponed } from '../../host/service-engine.js';
-import type { Client, RequestHandler, ServiceRing } from '../../host/service-engine.js';
+import { RequestPostponed, type Client, type RequestHandler, type ServiceRing } from '../../host/service-engine.js';
 import { Guarantee } from '../../base/ring.js';
-import { requestHandlers } from '../handlers.js';
-import type { Refusals } from '../handlers.js';
+import { requestHandlers, type Refusals } from '../handlers.js';
 import type { Outbox } from '../../host/outbox.js';
 import { response, RESPONSE_HEADER } from '../../protocol/packet.js';
 import { isCarrierGroup } from './hold-message.js';
@@ -35,8 +32,7 @@ import {
 import { MERGED_AT, entryData, nextEntry } from '../../protocol/list.js';
 import type { Membership } from './membership.js';
 import type { DeliveredMessage } from './outside.js';
-import { keyOf } from './processes.js';
-import type { Group, ProcessTable } from './processes.js';
+import { keyOf, type Group, type ProcessTable } from './processes.js';
 import type { CpgConnection } from './connection.js';
 import type { WideGroups } from './wide.js';
 import type { ZeroCopyBuffers } from './zero-copy.js';

@@ -1,7 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { ReaderState } from '../../base/reader-state.js';
-import { NO_PROCESS, holdKey } from './hold-message.js';
-import type { Hold } from './hold-message.js';
+import { NO_PROCESS, holdKey, type Hold } from './hold-message.js';
 import type { Membership } from './membership.js';
 import type { Group } from './processes.js';
 import type { CpgConnection } from './connection.js';

@@ -1,15 +1,12 @@
 import type { Logger } from '../../base/logger.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
-import { ringExtension } from '../../host/service-engine.js';
-import type { ServiceRing } from '../../host/service-engine.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
+import { ringExtension, type ServiceRing } from '../../host/service-engine.js';
 import type { SyncParticipant } from '../../sync/participant.js';
 import type { RingId } from '../../base/ring.js';
 import { downlistBody, joinlistBody, LISTS, nameAt, Reason, RingFn, Size } from '../../protocol/cpg.js';
-import { keyOf } from './processes.js';
+import { keyOf, type Group, type Process } from './processes.js';
 import type { Membership } from './membership.js';
 import type { OutsideNodes } from './outside.js';
-import type { Group, Process } from './processes.js';
 
 /** Processes in one JOINLIST message: it stays well below the largest message. A node with more sends several. */
 export const JOINLIST_LIMIT = 4096;

@@ -1,12 +1,10 @@
 import type { Clock } from '../../base/clock.js';
 import { nodeList } from '../../base/node-list.js';
 import { CatchUpWatch } from '../../host/catch-up-watch.js';
-import { describeObstacles } from '../../host/departure.js';
-import type { ServiceAnswer } from '../../host/departure.js';
+import { describeObstacles, type ServiceAnswer } from '../../host/departure.js';
 import type { StartCheck } from './contract.js';
 import type { Members } from './members.js';
-import { DrainPhase } from './messages.proto.js';
-import type { DrainState } from './messages.proto.js';
+import { DrainPhase, type DrainState } from './messages.proto.js';
 import type { Queries } from './queries.js';
 import type { Workloads } from './workloads.js';
 

@@ -1,8 +1,7 @@
 import type { Timer } from '../../base/clock.js';
 import type { MessageReceiver, RingId } from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
-import { stays } from '../../host/departure.js';
-import type { Departure, DepartureAnswer, ServiceAnswer } from '../../host/departure.js';
+import { stays, type Departure, type DepartureAnswer, type ServiceAnswer } from '../../host/departure.js';
 import { Outbox } from '../../host/outbox.js';
 import { STOP_PEERS } from '../../host/planned-stop.js';
 import type { PluginContext } from '../../host/plugin.js';
@@ -10,12 +9,19 @@ import type { PluginHost } from '../../host/plugin-host.js';
 import type { ServiceEngine } from '../../host/service-engine.js';
 import { bodyOf } from '../../protocol/packet.js';
 import type { SyncParticipant } from '../../sync/participant.js';
-import { MAINTENANCE } from './contract.js';
-import type { DrainObserver, Maintenance, StartCheck } from './contract.js';
+import { MAINTENANCE, type DrainObserver, type Maintenance, type StartCheck } from './contract.js';
 import { Drain } from './drain.js';
 import { Members } from './members.js';
-import { DrainPhase, MemberState, Outcome, Query, Reply, Resume, StopPhase } from './messages.proto.js';
-import type { DrainRequest } from './messages.proto.js';
+import {
+  DrainPhase,
+  MemberState,
+  Outcome,
+  Query,
+  Reply,
+  Resume,
+  StopPhase,
+  type DrainRequest,
+} from './messages.proto.js';
 import { Queries, RING_CHANGES, answersWithout } from './queries.js';
 import { Stopping } from './stopping.js';
 import { checkStoredStates } from './stored-states.js';

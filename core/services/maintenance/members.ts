@@ -1,5 +1,4 @@
-import { DrainPhase, StopPhase } from './messages.proto.js';
-import type { DrainRequest, DrainState, MemberState } from './messages.proto.js';
+import { DrainPhase, StopPhase, type DrainRequest, type DrainState, type MemberState } from './messages.proto.js';
 
 /** The ring, and what its members have announced. */
 export class Members {

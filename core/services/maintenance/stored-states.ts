@@ -1,5 +1,4 @@
-import { stays } from '../../host/departure.js';
-import type { Departure, ServiceAnswer } from '../../host/departure.js';
+import { stays, type Departure, type ServiceAnswer } from '../../host/departure.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import { MAINTENANCE } from './contract.js';
 import type { Answer, Reply } from './messages.proto.js';

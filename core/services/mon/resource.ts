@@ -1,6 +1,5 @@
 import type { Timer } from '../../base/clock.js';
-import { ValueType } from '../../protocol/cmap.js';
-import type { NumericType } from '../../protocol/cmap.js';
+import { ValueType, type NumericType } from '../../protocol/cmap.js';
 import type { MonDependencies } from './engine.js';
 import { periodIn } from './period.js';
 

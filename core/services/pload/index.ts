@@ -1,8 +1,7 @@
 import type { Plugin } from '../../host/plugin.js';
 import type { CmapEngine } from '../cmap/engine.js';
 import { corePlugin } from '../core-plugin.js';
-import { PloadEngine } from './engine.js';
-import type { PloadDependencies } from './engine.js';
+import { PloadEngine, type PloadDependencies } from './engine.js';
 
 export function ploadPlugin(finished: PloadDependencies['finished']): Plugin {
   return corePlugin(4, 'pload', {

@@ -1,10 +1,16 @@
-import { sameRing } from '../../base/ring.js';
+import {
+  sameRing,
+  type Configuration,
+  type MessageReceiver,
+  type RingId,
+  type RingTuning,
+  type TuningLimits,
+} from '../../base/ring.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { ServiceEngine, ServiceRing } from '../../host/service-engine.js';
-import type { Configuration, MessageReceiver, RingId, RingTuning, TuningLimits } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { ANNOUNCEMENT_BYTES, decodeAnnouncement, encodeAnnouncement } from './announcement.js';

@@ -2,8 +2,7 @@ import type { Plugin } from '../../host/plugin.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import type { RingId, RingTuning } from '../../base/ring.js';
 import { corePlugin } from '../core-plugin.js';
-import { TUNING_SERVICE_ID, TuningEngine } from './engine.js';
-import type { TunedNode } from './engine.js';
+import { TUNING_SERVICE_ID, TuningEngine, type TunedNode } from './engine.js';
 
 /** Whether a member of the current ring runs Chorale, of any version, and not Corosync. */
 export function isChorale(host: PluginHost, member: number): boolean {

@@ -2,8 +2,7 @@ import type { Clock, Timer } from '../../base/clock.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Ballot } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
-import { MalformedMessage } from '../../base/message-view.js';
-import type { MessageView } from '../../base/message-view.js';
+import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { Store } from '../../base/store.js';
 import type { LiveVoting } from '../../base/voting.js';
 import type { Client, RequestHandler, ServiceEngine, ServiceRing } from '../../host/service-engine.js';
@@ -20,8 +19,7 @@ import { response, textAt } from '../../protocol/packet.js';
 import type { QuorumReport } from '../quorum/engine.js';
 import { Counting } from './counting.js';
 import { checkVotes } from './departure.js';
-import { Electorate } from './electorate.js';
-import type { NodeRecord } from './electorate.js';
+import { Electorate, type NodeRecord } from './electorate.js';
 import {
   NodeFlag,
   nodeInfoBody,
@@ -44,14 +42,14 @@ import {
   tieBreakerFor,
   tieRank,
   withoutNode,
+  type FixedOptions,
+  type VotequorumOptions,
 } from './options.js';
-import type { FixedOptions, VotequorumOptions } from './options.js';
 import { PollHistory } from './poll-history.js';
 import { DEVICE_FLAGS, Qdevice } from './qdevice.js';
 import { ADMINISTRATIVE, GRANTED, ResponseId, VotequorumRequests } from './requests.js';
 import { Trackers } from './trackers.js';
-import { readDeviceSettings, votingOf } from './voting.js';
-import type { DeviceSettings } from './voting.js';
+import { readDeviceSettings, votingOf, type DeviceSettings } from './voting.js';
 
 export interface VotequorumDependencies {
   readonly ring: ServiceRing;

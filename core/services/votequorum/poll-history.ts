@@ -1,6 +1,5 @@
 import type { Clock } from '../../base/clock.js';
-import { recheckMsOf } from './voting.js';
-import type { DeviceSettings } from './voting.js';
+import { recheckMsOf, type DeviceSettings } from './voting.js';
 
 /** Tells from the polls of corosync-qdevice whether its vote may be one that another ring has had for long. Quorum ignores this. */
 export class PollHistory {

@@ -2,8 +2,7 @@ import { CLUSTER_DOCUMENT_KEY, childrenOf, parseClusterDocument } from '../../ba
 import type { ConfigurationView } from '../../base/configuration.js';
 import type { Voting, VotingDevice } from '../../base/voting.js';
 import type { KeyIn } from '../../config/directives/index.js';
-import { readOptions } from './options.js';
-import type { QuorumKeys, VotequorumOptions } from './options.js';
+import { readOptions, type QuorumKeys, type VotequorumOptions } from './options.js';
 
 /** The settings of corosync-qdevice. It reads its algorithm and its timeout only when it starts. */
 export interface DeviceSettings {

@@ -1,8 +1,6 @@
 import { messageOf } from '../../base/errors.js';
-import { agentName } from './agent.js';
-import type { ResourceAgent } from './agent.js';
-import { parseAgentMetadata } from './metadata.js';
-import type { AdvisedAction, AgentMetadata } from './metadata.js';
+import { agentName, type ResourceAgent } from './agent.js';
+import { parseAgentMetadata, type AdvisedAction, type AgentMetadata } from './metadata.js';
 import type { AgentRunner } from './runner.js';
 
 const METADATA_TIMEOUT_MS = 30_000;

@@ -1,7 +1,6 @@
 import type { Processes } from '../../base/processes.js';
 import type { ResourceAction } from './agent.js';
-import { inspectionOf } from './inspections.js';
-import type { Inspection } from './inspections.js';
+import { inspectionOf, type Inspection } from './inspections.js';
 import { stepsOf } from './scripts.js';
 import type { Step } from './steps.js';
 import { unitInspection } from './systemd.js';

@@ -1,6 +1,5 @@
 import { SaxesParser } from 'saxes';
-import { childrenOf } from '../../base/cluster-document.js';
-import type { ClusterElement } from '../../base/cluster-document.js';
+import { childrenOf, type ClusterElement } from '../../base/cluster-document.js';
 
 export interface AgentParameter {
   readonly name: string;

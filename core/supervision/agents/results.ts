@@ -1,5 +1,4 @@
-import { OcfCode } from './agent.js';
-import type { ActionResult } from './agent.js';
+import { OcfCode, type ActionResult } from './agent.js';
 
 /** The state of a resource on this node, according to a `monitor`. */
 export type ResourceState =

@@ -3,13 +3,10 @@ import { secretsIn, withoutSecrets } from '../../base/passwords.js';
 import type { ProcessEnd, Processes, RunningProcess } from '../../base/processes.js';
 import type { Store } from '../../base/store.js';
 import { OutputLines } from '../output-lines.js';
-import { OcfCode, actionNameOf, agentName } from './agent.js';
-import type { ActionResult, ResourceAction } from './agent.js';
+import { OcfCode, actionNameOf, agentName, type ActionResult, type ResourceAction } from './agent.js';
 import { CheckHistory } from './check-history.js';
-import { startGuard } from './guard.js';
-import type { GuardEvents, StopGuard } from './guard.js';
-import { reasonIn } from './steps.js';
-import type { Outcome, Step, StepResult, Steps, Wait } from './steps.js';
+import { startGuard, type GuardEvents, type StopGuard } from './guard.js';
+import { reasonIn, type Outcome, type Step, type StepResult, type Steps, type Wait } from './steps.js';
 import { verifiedStepsOf } from './verification.js';
 
 const MAX_OUTPUT_LENGTH = 256 * 1024;

@@ -1,8 +1,6 @@
-import { actionNameOf, agentName, ocfCodeText } from './agent.js';
-import type { ResourceAction, ResourceAgent } from './agent.js';
+import { actionNameOf, agentName, ocfCodeText, type ResourceAction, type ResourceAgent } from './agent.js';
 import { fromLsbStatus, fromSuiteStatus } from './results.js';
-import { EXIT_REASON_PREFIX, reasonIn } from './steps.js';
-import type { Steps } from './steps.js';
+import { EXIT_REASON_PREFIX, reasonIn, type Steps } from './steps.js';
 import { systemdSteps } from './systemd.js';
 
 export function* stepsOf(call: ResourceAction, isQuery = false): Steps {

@@ -1,9 +1,7 @@
 import { WORKLOADS_UNIT, transientUnit } from '../../base/systemd-units.js';
-import { OcfCode } from './agent.js';
-import type { ResourceAgent } from './agent.js';
+import { OcfCode, type ResourceAgent } from './agent.js';
 import type { StepResult, Steps } from './steps.js';
-import { hasJob, query, queryFrom, systemctl, unitsIn } from './unit-state.js';
-import type { Report } from './unit-state.js';
+import { hasJob, query, queryFrom, systemctl, unitsIn, type Report } from './unit-state.js';
 
 const ORDERING_PREFIX = 'chorale-order-';
 const AT_ONCE = '--job-mode=ignore-dependencies';

@@ -1,11 +1,8 @@
-import { OcfCode } from './agent.js';
-import type { ResourceAction } from './agent.js';
+import { OcfCode, type ResourceAction } from './agent.js';
 import type { Inspection } from './inspections.js';
 import { isOrderingUnit, orderAtShutdown, stopAheadOfQueue } from './shutdown-order.js';
-import { SETTLE_MS, reasonIn, repeated } from './steps.js';
-import type { Outcome, Steps } from './steps.js';
-import { hasJob, isGone, isRestarting, query, queryFrom, systemctl, unitsIn } from './unit-state.js';
-import type { Report } from './unit-state.js';
+import { SETTLE_MS, reasonIn, repeated, type Outcome, type Steps } from './steps.js';
+import { hasJob, isGone, isRestarting, query, queryFrom, systemctl, unitsIn, type Report } from './unit-state.js';
 
 /** A unit, followed by its parts. */
 type Group = readonly Report[];

@@ -1,7 +1,6 @@
 import { OcfCode } from './agent.js';
 import { fromActiveState } from './results.js';
-import { reasonIn } from './steps.js';
-import type { Outcome, Step, Steps } from './steps.js';
+import { reasonIn, type Outcome, type Step, type Steps } from './steps.js';
 
 const PROPERTIES = [
   ...['LoadState', 'ActiveState', 'SubState', 'Result', 'MainPID', 'ControlGroup', 'Job', 'ConsistsOf'],

@@ -1,13 +1,10 @@
-import { OcfCode } from './agent.js';
-import type { ResourceAction } from './agent.js';
+import { OcfCode, type ResourceAction } from './agent.js';
 import type { LastCheck } from './check-history.js';
-import { FOUND, inspectionOf } from './inspections.js';
-import type { Inspection } from './inspections.js';
+import { FOUND, inspectionOf, type Inspection } from './inspections.js';
 import { hasSucceeded, resourceStateOf } from './results.js';
 import { stepsOf } from './scripts.js';
 import { unblockStopOf } from './shutdown-order.js';
-import { SETTLE_MS, reasonIn, repeated } from './steps.js';
-import type { Outcome, Step, Steps } from './steps.js';
+import { SETTLE_MS, reasonIn, repeated, type Outcome, type Step, type Steps } from './steps.js';
 
 /** The steps of an action, with those that verify a stop or a probe. */
 export function verifiedStepsOf(call: ResourceAction, lastCheck: LastCheck | undefined): Steps {

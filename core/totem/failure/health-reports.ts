@@ -1,7 +1,12 @@
 import type { Timer } from '../../base/clock.js';
 import type { RingState } from '../srp/ring-state.js';
-import { encodeReport, reportBytes } from '../wire/health-report.js';
-import type { HealthReport, Reception, ServingState } from '../wire/health-report.js';
+import {
+  encodeReport,
+  reportBytes,
+  type HealthReport,
+  type Reception,
+  type ServingState,
+} from '../wire/health-report.js';
 import { isSlow, LOSSY, pathFaults, type PathFault } from './diagnosis.js';
 import type { FlapDamping } from './flap-damping.js';
 

@@ -1,5 +1,4 @@
-import { allocate } from '../../base/bytes.js';
-import type { ViewedBytes } from '../../base/bytes.js';
+import { allocate, type ViewedBytes } from '../../base/bytes.js';
 import { invariant } from '../../base/invariant.js';
 import { ASSEMBLY_BYTES } from './packet.js';
 

@@ -1,8 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import type { Configuration, Group, Guarantee, MessageReceiver, OrderedMulticast, Position } from '../../base/ring.js';
 import type { RingPort, RingPortListener } from '../srp/port.js';
-import { newPackingCounters } from './counters.js';
-import type { PackingCounters } from './counters.js';
+import { newPackingCounters, type PackingCounters } from './counters.js';
 import { GroupTable } from './groups.js';
 import { Receiver } from './receiver.js';
 import { Sender } from './sender.js';

@@ -1,5 +1,4 @@
-import type { BufferPool } from './assembly.js';
-import { Assembly } from './assembly.js';
+import { Assembly, type BufferPool } from './assembly.js';
 
 /** A partly received message that a member sends on behalf of node `name`, which is not on the ring. */
 export interface ProxiedMessage {

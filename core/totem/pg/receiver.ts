@@ -5,8 +5,7 @@ import { Assembly, BufferPool } from './assembly.js';
 import { MCAST_HEADER_BYTES, mcastOriginator } from '../wire/mcast.js';
 import type { PackingCounters } from './counters.js';
 import type { GroupTable } from './groups.js';
-import { ProxiedStreams } from './proxied-streams.js';
-import type { ProxiedMessage } from './proxied-streams.js';
+import { ProxiedStreams, type ProxiedMessage } from './proxied-streams.js';
 import { CONTINUATION_AT, COUNT_AT, FRAGMENTED_AT, LENGTH_BYTES, PACKET_HEADER_BYTES } from './packet.js';
 
 const BAD_LENGTHS = 'its length table does not match its size';

@@ -1,8 +1,7 @@
 import { invariant } from '../../base/invariant.js';
 import { CsError } from '../../base/errors.js';
 import { Guarantee } from '../../base/ring.js';
-import { MCAST_HEADER_BYTES } from '../srp/port.js';
-import type { RingPort } from '../srp/port.js';
+import { MCAST_HEADER_BYTES, type RingPort } from '../srp/port.js';
 import type { Assembly } from './assembly.js';
 import type { PackingCounters } from './counters.js';
 import { FillingFrame } from './filling-frame.js';

@@ -1,7 +1,13 @@
 import type { FrameMemory } from '../../net/frame-memory.js';
 import type { FrameBatch, FrameReceiver } from '../../net/transport.js';
-import { sameRing } from '../../base/ring.js';
-import type { Guarantee, Position, ReadBarrier, RingId, RingTuning } from '../../base/ring.js';
+import {
+  sameRing,
+  type Guarantee,
+  type Position,
+  type ReadBarrier,
+  type RingId,
+  type RingTuning,
+} from '../../base/ring.js';
 import type { Contact } from '../failure/contact.js';
 import type { LeaseStatus } from '../failure/leases.js';
 import { senderOf } from '../wire/header.js';

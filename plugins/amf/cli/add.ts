@@ -1,17 +1,14 @@
-import { done, printable } from 'chorale/sdk/cli';
-import type { CommandContext } from 'chorale/sdk/cli';
+import { done, printable, type CommandContext } from 'chorale/sdk/cli';
 import { ALL_NODES } from '../configuration/short-forms.js';
 import type { GroupConfiguration } from '../configuration/types.js';
 import { isSameJson } from '../reconfiguration.js';
-import { editConfiguration, groupsIn, reviewIn } from './edit.js';
-import type { Current, Edit, EditOptions } from './edit.js';
+import { editConfiguration, groupsIn, reviewIn, type Current, type Edit, type EditOptions } from './edit.js';
 import { NO_FENCING } from './hazards.js';
 import { withShortNames } from './identity.js';
 import { untilRunning } from './outcome.js';
 import { review } from './review.js';
 import { isLoaded, loadForGood } from './service.js';
-import { failed, resourcesOf, stackOf, timingIn, usage } from './stack.js';
-import type { NewResource } from './stack.js';
+import { failed, resourcesOf, stackOf, timingIn, usage, type NewResource } from './stack.js';
 import { THIS_NODE, thisHost } from './this-host.js';
 
 export interface AddOptions extends EditOptions {

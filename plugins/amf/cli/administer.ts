@@ -1,16 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandError, done, withJson, withService } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  done,
+  withJson,
+  withService,
+  type Command,
+  type CommandContext,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { SaError } from 'chorale/sdk/library';
-import { AdminOperation } from '../index.js';
-import type { AmfTree } from '../index.js';
+import { AdminOperation, type AmfTree } from '../index.js';
 import { Operations } from '../operations.js';
 import { notStored } from './edit.js';
 import { entityOf, shortOf } from './names.js';
-import { openAmf, retried } from './open.js';
-import type { OpenAmf } from './open.js';
-import { assertStopped, stateOf, unitsOf } from './outcome.js';
-import type { Application } from './outcome.js';
+import { openAmf, retried, type OpenAmf } from './open.js';
+import { assertStopped, stateOf, unitsOf, type Application } from './outcome.js';
 import { isPlain, summaryLines } from './summary-lines.js';
 
 const POLL_MS = 50;

@@ -1,18 +1,21 @@
-import { done, followService, printable, withJson, withService } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
+import {
+  done,
+  followService,
+  printable,
+  withJson,
+  withService,
+  type Command,
+  type CommandContext,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { Document } from '../configuration/document.js';
 import { Operations } from '../operations.js';
-import { add } from './add.js';
-import type { AddOptions } from './add.js';
-import { editConfiguration, groupsIn } from './edit.js';
-import type { Current, Edit, EditOptions } from './edit.js';
+import { add, type AddOptions } from './add.js';
+import { editConfiguration, groupsIn, type Current, type Edit, type EditOptions } from './edit.js';
 import { shortOf } from './names.js';
-import { openAmf, retried } from './open.js';
-import type { OpenAmf } from './open.js';
-import { applicationIn, nodesOf, reasonOf, unitsOf, untilGone, untilRunning } from './outcome.js';
-import type { Application } from './outcome.js';
-import { set } from './set.js';
-import type { SetOptions } from './set.js';
+import { openAmf, retried, type OpenAmf } from './open.js';
+import { applicationIn, nodesOf, reasonOf, unitsOf, untilGone, untilRunning, type Application } from './outcome.js';
+import { set, type SetOptions } from './set.js';
 import { failed, noApplication } from './stack.js';
 
 const TAKE_OVER = "stop the copies that are active on the application's nodes already";

@@ -3,8 +3,7 @@ import type { ClusterConfiguration } from '../configuration/types.js';
 import { MAX_AGENTS } from '../inspection.js';
 import type { Check, NodeFindings } from '../messages.proto.js';
 import { sharedIdentity } from './identity.js';
-import { byNodes, resourceOf } from './stack.js';
-import type { Resource } from './stack.js';
+import { byNodes, resourceOf, type Resource } from './stack.js';
 
 /** Has every member run at most `MAX_AGENTS` checks. */
 export type RunChecks = (checks: Check[]) => Promise<NodeFindings[]>;

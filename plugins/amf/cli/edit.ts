@@ -1,5 +1,4 @@
-import { done, followService, printable } from 'chorale/sdk/cli';
-import type { CommandContext, JsonOption } from 'chorale/sdk/cli';
+import { done, followService, printable, type CommandContext, type JsonOption } from 'chorale/sdk/cli';
 import { secretsIn } from 'chorale/sdk/engine';
 import { Document } from '../configuration/document.js';
 import { readForNodes } from '../configuration/index.js';
@@ -7,15 +6,11 @@ import type { ClusterConfiguration, GroupConfiguration } from '../configuration/
 import type { AmfTree } from '../index.js';
 import type { Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
 import { Operations } from '../operations.js';
-import { activeElsewhere } from './checks.js';
-import type { RunChecks } from './checks.js';
-import { openAmf, retried } from './open.js';
-import type { OpenAmf } from './open.js';
+import { activeElsewhere, type RunChecks } from './checks.js';
+import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, assertPassed, assertStopped, nodesOf, untilGone, untilTried } from './outcome.js';
-import { review } from './review.js';
-import type { Change, Members, Review, ReviewOptions } from './review.js';
-import { failed, noApplication, refuse, resourcesOf } from './stack.js';
-import type { Resource } from './stack.js';
+import { review, type Change, type Members, type Review, type ReviewOptions } from './review.js';
+import { failed, noApplication, refuse, resourcesOf, type Resource } from './stack.js';
 
 /** The name of a configuration that a command has edited, in messages. */
 const FILE = 'the stored configuration';

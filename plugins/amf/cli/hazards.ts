@@ -1,5 +1,4 @@
-import { withControl } from 'chorale/sdk/cli';
-import type { CommandContext } from 'chorale/sdk/cli';
+import { withControl, type CommandContext } from 'chorale/sdk/cli';
 import { usesAgents } from '../configuration/agents.js';
 import { applicationsWithPasswords } from '../configuration/masks.js';
 import type { ClusterConfiguration } from '../configuration/types.js';

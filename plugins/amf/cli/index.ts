@@ -1,6 +1,18 @@
 import { readFile } from 'node:fs/promises';
-import { countOption, decodeConfig, done, show, withExamples, withJson, withService } from 'chorale/sdk/cli';
-import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
+import {
+  countOption,
+  decodeConfig,
+  done,
+  show,
+  withExamples,
+  withJson,
+  withService,
+  type Command,
+  type CommandContext,
+  type CommandFamily,
+  type CountOption,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { SaError } from 'chorale/sdk/library';
 import { usesAgents } from '../configuration/agents.js';
 import { Document } from '../configuration/document.js';
@@ -14,8 +26,7 @@ import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
 import { assertInactiveElsewhere, notStored } from './edit.js';
 import { recordingHazard, takeoverHazard } from './hazards.js';
-import { openAmf, retried } from './open.js';
-import type { OpenAmf } from './open.js';
+import { openAmf, retried, type OpenAmf } from './open.js';
 import { addSupervisionCommands } from './supervision.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';

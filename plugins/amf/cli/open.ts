@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AisLibrary, B_01_01, SaError, daemonBindings } from 'chorale/sdk/library';
-import type { ConnectOptions, Operation } from 'chorale/sdk/library';
-import { Amf } from '../client.js';
-import type { AmfCallbacks } from '../client.js';
+import { AisLibrary, B_01_01, SaError, daemonBindings, type ConnectOptions, type Operation } from 'chorale/sdk/library';
+import { Amf, type AmfCallbacks } from '../client.js';
 import { Operations, SERVICE } from '../operations.js';
 
 const RETRY_MS = 100;

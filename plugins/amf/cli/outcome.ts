@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandError, printable } from 'chorale/sdk/cli';
-import type { CommandContext } from 'chorale/sdk/cli';
+import { CommandError, printable, type CommandContext } from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import type { TrialRequest } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { shortOf } from './names.js';
-import { retried } from './open.js';
-import type { OpenAmf } from './open.js';
+import { retried, type OpenAmf } from './open.js';
 import { failed } from './stack.js';
 
 export type Application = AmfTree['applications'][number];

@@ -1,11 +1,9 @@
 // The members' checks before `add` or `set` changes anything.
 import type { NodeFindings } from '../messages.proto.js';
-import { checkOf } from './checks.js';
-import type { RunChecks } from './checks.js';
+import { checkOf, type RunChecks } from './checks.js';
 import { REPLICATION, agentDoubts, missingProgram, parameterDoubts } from './doubts.js';
 import { claimOf, sharedIdentity, typeOf } from './identity.js';
-import { byNodes, refuse } from './stack.js';
-import type { Resource } from './stack.js';
+import { byNodes, refuse, type Resource } from './stack.js';
 
 export interface Members {
   /** Asks every member about these agents. */

@@ -1,5 +1,4 @@
-import { CommandError, editClusterConfig, withControl } from 'chorale/sdk/cli';
-import type { CommandContext, ConfigText } from 'chorale/sdk/cli';
+import { CommandError, editClusterConfig, withControl, type CommandContext, type ConfigText } from 'chorale/sdk/cli';
 import { sectionsAt, valueIn } from 'chorale/sdk/engine';
 import { SERVICE } from '../operations.js';
 

@@ -2,12 +2,10 @@ import { maskedValue } from 'chorale/sdk/engine';
 import type { NodeFindings } from '../messages.proto.js';
 import { without } from '../model/records.js';
 import { isSameJson } from '../reconfiguration.js';
-import { groupsIn, reviewIn } from './edit.js';
-import type { Current, Edit, EditOptions } from './edit.js';
+import { groupsIn, reviewIn, type Current, type Edit, type EditOptions } from './edit.js';
 import { withShortNames } from './identity.js';
 import { timingsOf } from './op-clauses.js';
-import { clausesOf, failed, resourcesOf, timingIn, usage } from './stack.js';
-import type { NewResource, Resource } from './stack.js';
+import { clausesOf, failed, resourcesOf, timingIn, usage, type NewResource, type Resource } from './stack.js';
 
 export interface SetOptions extends EditOptions {
   readonly shortNames?: true;

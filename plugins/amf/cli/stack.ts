@@ -4,8 +4,7 @@ import { timeoutIn } from '../configuration/agents.js';
 import type { ClusterConfiguration, ComponentConfiguration } from '../configuration/types.js';
 import { REPLICATION } from './doubts.js';
 import { typeOf } from './identity.js';
-import { ACTIONS, timingsOf } from './op-clauses.js';
-import type { OpClause, Timing, Timings } from './op-clauses.js';
+import { ACTIONS, timingsOf, type OpClause, type Timing, type Timings } from './op-clauses.js';
 
 /** An agent with its parameters, as one component of an application. */
 export interface Resource {

@@ -1,5 +1,4 @@
-import { printable, tableLines } from 'chorale/sdk/cli';
-import type { Style } from 'chorale/sdk/cli';
+import { printable, tableLines, type Style } from 'chorale/sdk/cli';
 import { shortOf } from './names.js';
 import type { Application } from './outcome.js';
 

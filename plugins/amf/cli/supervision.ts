@@ -1,12 +1,21 @@
-import { done, followService, printable, show, withJson, withService } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption, Style } from 'chorale/sdk/cli';
+import {
+  done,
+  followService,
+  printable,
+  show,
+  withJson,
+  withService,
+  type Command,
+  type CommandContext,
+  type JsonOption,
+  type Style,
+} from 'chorale/sdk/cli';
 import type { AmfTree } from '../index.js';
 import { Operations } from '../operations.js';
 import type { ApplicationEvent } from '../supervision/history.js';
 import { notStored } from './edit.js';
 import { entityOf, shortOf } from './names.js';
-import { openAmf, retried } from './open.js';
-import type { OpenAmf } from './open.js';
+import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, reasonOf, unitsOf, until } from './outcome.js';
 import { failed } from './stack.js';
 

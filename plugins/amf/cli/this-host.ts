@@ -2,8 +2,7 @@ import { spawn } from 'node:child_process';
 import { AgentRunner, parseResourceAgent } from 'chorale/sdk/agents';
 import { nodeClock } from 'chorale/sdk/cli';
 import type { Processes } from 'chorale/sdk/engine';
-import { columnsOf, inspectAgent, runCheck } from '../inspection.js';
-import type { CheckResult } from '../inspection.js';
+import { columnsOf, inspectAgent, runCheck, type CheckResult } from '../inspection.js';
 import type { AgentFindings, Check } from '../messages.proto.js';
 import type { Members } from './review.js';
 

@@ -1,6 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Screen, followService, plainJson } from 'chorale/sdk/cli';
-import type { CommandIo, CountOption, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
+import {
+  Screen,
+  followService,
+  plainJson,
+  type CommandIo,
+  type CountOption,
+  type DaemonChoice,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { openAmf } from './open.js';
 import { treeLines } from './tree-lines.js';
 

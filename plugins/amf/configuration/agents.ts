@@ -2,14 +2,14 @@ import { parseResourceAgent } from 'chorale/sdk/agents';
 import type { AdvisedTimeouts } from 'chorale/sdk/internal';
 import { digestOf } from './text.js';
 import type { Entry } from './tree.js';
-import { AGENT_TIMEOUTS } from './types.js';
-import type {
-  AgentConfiguration,
-  AgentTimeout,
-  ClusterConfiguration,
-  ComponentConfiguration,
-  GroupConfiguration,
-  UnitConfiguration,
+import {
+  AGENT_TIMEOUTS,
+  type AgentConfiguration,
+  type AgentTimeout,
+  type ClusterConfiguration,
+  type ComponentConfiguration,
+  type GroupConfiguration,
+  type UnitConfiguration,
 } from './types.js';
 
 /** The settings that make up a component's `agent`. */

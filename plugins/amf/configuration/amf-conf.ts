@@ -1,7 +1,5 @@
-import { ARGUMENTS, CLUSTER } from './directives.js';
-import type { EntityClass } from './directives.js';
-import { AmfConfigurationError } from './tree.js';
-import type { Entry } from './tree.js';
+import { ARGUMENTS, CLUSTER, type EntityClass } from './directives.js';
+import { AmfConfigurationError, type Entry } from './tree.js';
 
 /** openais splits a longer line in two. */
 const MAX_LINE_LENGTH = 254;

@@ -1,9 +1,7 @@
 import { AGENT_KEYS, agentSettings } from './agents.js';
-import { ARGUMENTS, CLUSTER } from './directives.js';
-import type { Directive, EntityClass } from './directives.js';
+import { ARGUMENTS, CLUSTER, type Directive, type EntityClass } from './directives.js';
 import { ESCALATION_KEYS } from './escalation.js';
-import { AmfConfigurationError, quotedWordsOf, wordsOf } from './tree.js';
-import type { Entry, Value } from './tree.js';
+import { AmfConfigurationError, quotedWordsOf, wordsOf, type Entry, type Value } from './tree.js';
 import type { AgentConfiguration, ClusterConfiguration } from './types.js';
 
 type Entity = Record<string, unknown>;

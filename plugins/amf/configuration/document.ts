@@ -2,15 +2,13 @@ import { maskedValue } from 'chorale/sdk/engine';
 import type { Node } from 'jsonc-parser';
 import { isSameJson } from '../reconfiguration.js';
 import { readAmfConf } from './amf-conf.js';
-import { CLUSTER } from './directives.js';
-import type { EntityClass } from './directives.js';
+import { CLUSTER, type EntityClass } from './directives.js';
 import { readConfiguration } from './index.js';
 import { applyEdits, findNodeAtLocation, getNodePath, modify, parseTree } from './jsonc.js';
 import { isMasked } from './masks.js';
 import { readSections } from './sections.js';
 import { formatOf } from './text.js';
-import { AmfConfigurationError, wordsOf } from './tree.js';
-import type { Entry, Value } from './tree.js';
+import { AmfConfigurationError, wordsOf, type Entry, type Value } from './tree.js';
 
 type Path = readonly (string | number)[];
 

@@ -1,14 +1,12 @@
 import { readAmfConf } from './amf-conf.js';
 import { Builder } from './build.js';
-import { checkProxies, checked } from './check.js';
-import type { Reject } from './check.js';
+import { checkProxies, checked, type Reject } from './check.js';
 import { readJson } from './json.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { checkSingleSection, readSections } from './sections.js';
 import { ALL_NODES, expandShorthands } from './short-forms.js';
 import { formatOf } from './text.js';
-import { AmfConfigurationError } from './tree.js';
-import type { Entry } from './tree.js';
+import { AmfConfigurationError, type Entry } from './tree.js';
 import type { ClusterConfiguration } from './types.js';
 
 export { AmfConfigurationError } from './tree.js';

@@ -1,7 +1,6 @@
 import type { Node, ParseError } from 'jsonc-parser';
 import { parseTree, printParseErrorCode } from './jsonc.js';
-import { AmfConfigurationError } from './tree.js';
-import type { Entry, Value } from './tree.js';
+import { AmfConfigurationError, type Entry, type Value } from './tree.js';
 
 /** Reads the plain format: JSON with comments. */
 export function readJson(text: string, file: string): Entry[] {

@@ -1,5 +1,10 @@
-import { sectionsAt } from 'chorale/sdk/engine';
-import type { ConfigLine, ConfigSection, NodeReference, NodeReferences } from 'chorale/sdk/engine';
+import {
+  sectionsAt,
+  type ConfigLine,
+  type ConfigSection,
+  type NodeReference,
+  type NodeReferences,
+} from 'chorale/sdk/engine';
 
 interface Entity {
   readonly name: string;

@@ -1,6 +1,5 @@
-import { CLUSTER } from './directives.js';
+import { CLUSTER, type Directive, type EntityClass } from './directives.js';
 import { UNLIMITED } from './types.js';
-import type { Directive, EntityClass } from './directives.js';
 
 type Schema = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,12 @@
-import { itemsBelow, parseConfig, sectionsAt } from 'chorale/sdk/engine';
-import type { ParsedConfig, ParsedLine, ParsedSection } from 'chorale/sdk/engine';
-import { AmfConfigurationError } from './tree.js';
-import type { Entry } from './tree.js';
+import {
+  itemsBelow,
+  parseConfig,
+  sectionsAt,
+  type ParsedConfig,
+  type ParsedLine,
+  type ParsedSection,
+} from 'chorale/sdk/engine';
+import { AmfConfigurationError, type Entry } from './tree.js';
 
 const MAY_BE_MISREAD = /(?![\t ])[\p{Cc}\p{Cf}\p{Z}]|:\s*\{/u;
 /** Much faster, and matches those lines too. */

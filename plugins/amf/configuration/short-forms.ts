@@ -1,8 +1,6 @@
-import { CLUSTER } from './directives.js';
-import type { EntityClass } from './directives.js';
+import { CLUSTER, type EntityClass } from './directives.js';
 import { MAX_COMPONENTS, tooManyComponents } from './limits.js';
-import type { Entry, Value } from './tree.js';
-import { AmfConfigurationError, wordsOf } from './tree.js';
+import { AmfConfigurationError, wordsOf, type Entry, type Value } from './tree.js';
 
 /** As the only value of `nodes`: the nodes that the file declares, or else the cluster's. */
 export const ALL_NODES = '*';

@@ -1,9 +1,8 @@
 import { forgetFault } from 'chorale/sdk/internal';
 import { SaError } from 'chorale/sdk/library';
 import { AdminOperation, AdminState, HaState, Presence } from '../states.js';
-import { AmfNode, Application, Cluster, Component, Group, Instance, Unit } from './entities.js';
+import { AmfNode, Application, Cluster, Component, Group, Instance, Unit, type Entity } from './entities.js';
 import type { ModelListener } from './listener.js';
-import type { Entity } from './entities.js';
 import { assertUnfrozen } from './freeze.js';
 import { faultOf } from './policy.js';
 import type { LifeCycle } from './life-cycle.js';

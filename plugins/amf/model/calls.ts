@@ -1,8 +1,7 @@
 import { CsiFlags, HaState, Presence, Transition } from '../states.js';
 import type { ModelListener } from './listener.js';
 import type { Component, Duty, Unit, Work } from './entities.js';
-import { without } from './records.js';
-import type { AssignmentRecord, Call } from './records.js';
+import { without, type AssignmentRecord, type Call } from './records.js';
 import { awaitsHigherLevel } from './stop-order.js';
 import { isAt, isDue, left } from './work-state.js';
 

@@ -4,8 +4,7 @@ import type { Recovery as Reaction } from '../configuration/types.js';
 import { HaState, Presence } from '../states.js';
 import type { ModelListener } from './listener.js';
 import type { AmfNode, Cluster, Component, Unit } from './entities.js';
-import type { LifeCycle } from './life-cycle.js';
-import { hasFailedToStop, isFailed, noteError } from './life-cycle.js';
+import { hasFailedToStop, isFailed, noteError, type LifeCycle } from './life-cycle.js';
 import { hasFailedTooOften } from './policy.js';
 
 /** Error recovery: applies the recommended recovery, and escalates when that has not helped before. */

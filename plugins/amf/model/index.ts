@@ -1,17 +1,21 @@
 import type { AdvisedTimeouts } from 'chorale/sdk/internal';
-import { finishSteps } from 'chorale/sdk/engine';
-import type { Steps } from 'chorale/sdk/engine';
+import { finishSteps, type Steps } from 'chorale/sdk/engine';
 import { forEachInBatches } from '../batches.js';
-import { RECOVERIES } from '../configuration/types.js';
-import type { ClusterConfiguration, Recovery as Reaction } from '../configuration/types.js';
-import { AssignmentState, HaState, Presence } from '../states.js';
+import { RECOVERIES, type ClusterConfiguration, type Recovery as Reaction } from '../configuration/types.js';
+import { AssignmentState, HaState, Presence, type AdminOperation } from '../states.js';
 import { Administration } from './administration.js';
-import type { AdminOperation } from '../states.js';
 import { applicationsKeptApart } from './apart.js';
 import { Calls } from './calls.js';
 import type { ModelListener } from './listener.js';
-import { Cluster } from './entities.js';
-import type { AmfNode, Application, Component, Group, Instance, Unit } from './entities.js';
+import {
+  Cluster,
+  type AmfNode,
+  type Application,
+  type Component,
+  type Group,
+  type Instance,
+  type Unit,
+} from './entities.js';
 import { finishUnfreeze } from './freeze.js';
 import { GroupPlan } from './group-plan.js';
 import { LifeCycle, noteError } from './life-cycle.js';

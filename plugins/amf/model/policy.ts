@@ -1,5 +1,4 @@
-import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf } from 'chorale/sdk/internal';
-import type { Failure } from 'chorale/sdk/internal';
+import { countFailure, faultOn, noteInability, noteSuccess, penaltyOf, type Failure } from 'chorale/sdk/internal';
 import { Presence } from '../states.js';
 import { keptApart } from './apart.js';
 import type { ModelListener } from './listener.js';

@@ -1,7 +1,13 @@
 import type { Steps } from 'chorale/sdk/engine';
 import type { FailedLeftovers } from '../leftovers.js';
-import { AdminState, AssignmentState, HaState, Presence, nameOf } from '../states.js';
-import type { AssignmentState as Assignment } from '../states.js';
+import {
+  AdminState,
+  AssignmentState,
+  HaState,
+  Presence,
+  nameOf,
+  type AssignmentState as Assignment,
+} from '../states.js';
 import type { AmfNode, Application, Cluster, Group, Instance, Unit } from './entities.js';
 import { waitsForProxy } from './proxies.js';
 

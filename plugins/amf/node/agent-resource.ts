@@ -1,12 +1,18 @@
-import { hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
-import { doubtOf } from 'chorale/sdk/internal';
-import type { ActionResult, AgentRunner, ResourceAction, RunningAction, StopGuard } from 'chorale/sdk/agents';
-import type { AgentAdvice, ProgramDoubt, ProgramState } from 'chorale/sdk/internal';
+import {
+  hasSucceeded,
+  parseResourceAgent,
+  resourceStateOf,
+  type ActionResult,
+  type AgentRunner,
+  type ResourceAction,
+  type RunningAction,
+  type StopGuard,
+} from 'chorale/sdk/agents';
+import { doubtOf, type AgentAdvice, type ProgramDoubt, type ProgramState } from 'chorale/sdk/internal';
 import type { ActionDone, Clock, Logger, Processes } from 'chorale/sdk/engine';
 import { timeoutIn } from '../configuration/agents.js';
 import type { AgentTimeout } from '../configuration/types.js';
-import { Resource } from './resource.js';
-import type { Definition } from './resource.js';
+import { Resource, type Definition } from './resource.js';
 
 /** The least time that the process helper gets, which may have to start first. */
 const HELPER_TIMEOUT_MS = 10_000;

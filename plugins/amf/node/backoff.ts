@@ -3,8 +3,7 @@ import type { Report } from '../messages.proto.js';
 import type { Component } from '../model/entities.js';
 import { mayStart } from '../model/life-cycle.js';
 import { Presence } from '../states.js';
-import { MAX_DELAY_MS } from './crash-loops.js';
-import type { CrashLoops } from './crash-loops.js';
+import { MAX_DELAY_MS, type CrashLoops } from './crash-loops.js';
 import type { AmfRules } from '../rules.js';
 
 export interface BackoffDependencies {

@@ -1,17 +1,18 @@
 import { TakeoverGate } from 'chorale/sdk/internal';
 import type { RecordDisk } from 'chorale/sdk/agents';
-import { QuorumGate, turnsOf } from 'chorale/sdk/engine';
-import type {
-  Fencing,
-  LeasedQuorum,
-  OwnerId,
-  PluginContext,
-  Power,
-  Processes,
-  ServiceEngine,
-  Timer,
-  TurnTask,
-  Turns,
+import {
+  QuorumGate,
+  turnsOf,
+  type Fencing,
+  type LeasedQuorum,
+  type OwnerId,
+  type PluginContext,
+  type Power,
+  type Processes,
+  type ServiceEngine,
+  type Timer,
+  type TurnTask,
+  type Turns,
 } from 'chorale/sdk/engine';
 import type { Operation } from 'chorale/sdk/library';
 import type { NodeLeftovers } from '../leftovers.js';

@@ -1,5 +1,4 @@
-import { finishSteps } from 'chorale/sdk/engine';
-import type { Logger, OwnerId } from 'chorale/sdk/engine';
+import { finishSteps, type Logger, type OwnerId } from 'chorale/sdk/engine';
 import { AmfModel } from '../model/index.js';
 import { FIRST_OWN_INVOCATION } from '../operations.js';
 import { ALL_RULES } from '../rules.js';

@@ -1,7 +1,6 @@
 import type { ActionDone, Clock, Processes, ProgramSupervisor, SupervisedProgram } from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';
-import { Resource } from './resource.js';
-import type { Definition } from './resource.js';
+import { Resource, type Definition } from './resource.js';
 
 interface Dependencies {
   readonly programs: ProgramSupervisor;

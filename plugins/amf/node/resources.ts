@@ -1,17 +1,21 @@
-import { AgentRunner, StartRecords } from 'chorale/sdk/agents';
-import { AgentAdvice } from 'chorale/sdk/internal';
-import type { RecordDisk } from 'chorale/sdk/agents';
-import type { AdvisedTimeouts, ProgramDoubt } from 'chorale/sdk/internal';
-import { ProgramSupervisor } from 'chorale/sdk/engine';
-import type { ActionDone, Clock, LocalWork, Logger, Processes, Store } from 'chorale/sdk/engine';
+import { AgentRunner, StartRecords, type RecordDisk } from 'chorale/sdk/agents';
+import { AgentAdvice, type AdvisedTimeouts, type ProgramDoubt } from 'chorale/sdk/internal';
+import {
+  ProgramSupervisor,
+  type ActionDone,
+  type Clock,
+  type LocalWork,
+  type Logger,
+  type Processes,
+  type Store,
+} from 'chorale/sdk/engine';
 import { outlastsProcesses } from '../configuration/agents.js';
 import type { Component, Unit } from '../model/entities.js';
 import type { Order } from '../model/records.js';
 import { isSameJson, needsRestart } from '../reconfiguration.js';
 import { AgentResource } from './agent-resource.js';
 import { ProgramResource } from './program-resource.js';
-import { definitionOf } from './resource.js';
-import type { Definition, Evidence, Resource } from './resource.js';
+import { definitionOf, type Definition, type Evidence, type Resource } from './resource.js';
 
 const RETRY_MS = 5000;
 /** For the reports to the other nodes, and for agents that do not exit when they are killed. */

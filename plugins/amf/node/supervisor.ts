@@ -5,8 +5,7 @@ import type { Order } from '../model/records.js';
 import { awaitsStopsAbove } from '../model/stop-order.js';
 import { Presence } from '../states.js';
 import type { Backoff } from './backoff.js';
-import { Resources } from './resources.js';
-import type { ResourcesDependencies } from './resources.js';
+import { Resources, type ResourcesDependencies } from './resources.js';
 
 export interface SupervisorDependencies extends Omit<ResourcesDependencies, 'wasStartedByProxy'> {
   readonly nodeId: number;

@@ -1,5 +1,4 @@
-import { directiveWord } from 'chorale/sdk/engine';
-import type { Files, PluginContext } from 'chorale/sdk/engine';
+import { directiveWord, type Files, type PluginContext } from 'chorale/sdk/engine';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { mayHaveBeenMisread, parsed } from '../configuration/sections.js';

@@ -2,11 +2,9 @@ import type { PluginContext, Timer } from 'chorale/sdk/engine';
 import type { ConfigurationText } from '../messages.proto.js';
 import { nodelistOf } from '../nodelist.js';
 import type { AmfState } from '../replicated-state.js';
-import { isSameStamp } from './definition.js';
-import type { DefinitionRecord, Source, Stamp } from './definition.js';
+import { isSameStamp, type DefinitionRecord, type Source, type Stamp } from './definition.js';
 import { OwnFile } from './own-file.js';
-import { STORE } from './store.js';
-import type { AmfStore } from './store.js';
+import { STORE, type AmfStore } from './store.js';
 import type { AmfRules } from '../rules.js';
 
 const POLL_MS = 500;

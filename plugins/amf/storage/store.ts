@@ -1,10 +1,8 @@
-import { DurableEngine, definePlugin } from 'chorale/sdk/engine';
-import type { Availability, PluginContext } from 'chorale/sdk/engine';
+import { DurableEngine, definePlugin, type Availability, type PluginContext } from 'chorale/sdk/engine';
 import { Nothing, SERVICE_IDS, SaError, jsonCodec, ordered } from 'chorale/sdk/library';
 import { StoredText } from '../messages.proto.js';
 import { Absence } from './absence.js';
-import { isSameStamp } from './definition.js';
-import type { DefinitionRecord, Stamp } from './definition.js';
+import { isSameStamp, type DefinitionRecord, type Stamp } from './definition.js';
 
 export const STORE = { id: SERVICE_IDS.amf_store, name: 'amf_store' } as const;
 

@@ -1,5 +1,4 @@
-import { CarrierWatch, floatingAddressOf } from 'chorale/sdk/internal';
-import type { CarrierReport, Reachable } from 'chorale/sdk/internal';
+import { CarrierWatch, floatingAddressOf, type CarrierReport, type Reachable } from 'chorale/sdk/internal';
 import type { Processes } from 'chorale/sdk/engine';
 import type { Unit } from '../model/entities.js';
 import { successorOf } from '../model/policy.js';

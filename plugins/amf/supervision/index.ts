@@ -1,7 +1,5 @@
-import { FailureAges, supervisionWarnings } from 'chorale/sdk/internal';
-import type { CarrierReport } from 'chorale/sdk/internal';
-import { LATER } from 'chorale/sdk/engine';
-import type { Condition, ReplyTo, Steps } from 'chorale/sdk/engine';
+import { FailureAges, supervisionWarnings, type CarrierReport } from 'chorale/sdk/internal';
+import { LATER, type Condition, type ReplyTo, type Steps } from 'chorale/sdk/engine';
 import { SaError } from 'chorale/sdk/library';
 import type { Freeze, Reports } from '../messages.proto.js';
 import type { ModelListener } from '../model/listener.js';

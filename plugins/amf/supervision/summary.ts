@@ -1,13 +1,10 @@
-import { supervisionWarnings } from 'chorale/sdk/internal';
-import type { FailureAges, Supervised } from 'chorale/sdk/internal';
+import { supervisionWarnings, type FailureAges, type Supervised } from 'chorale/sdk/internal';
 import { doubtsAbout, workloadOf } from '../health.js';
 import type { Application } from '../model/entities.js';
 import { faultOf } from '../model/policy.js';
 import type { ApplicationSummary } from '../model/tree.js';
-import { hostOf, isWanted, runningUnitsOf } from '../outages.js';
-import type { Circumstances } from '../outages.js';
-import { shortNameOf } from './history.js';
-import type { ApplicationEvent } from './history.js';
+import { hostOf, isWanted, runningUnitsOf, type Circumstances } from '../outages.js';
+import { shortNameOf, type ApplicationEvent } from './history.js';
 
 export function supervisedOf(application: Application): Supervised {
   const units = application.groups.flatMap((group) => (group.instances.some(isWanted) ? group.units : []));

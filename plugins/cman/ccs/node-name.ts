@@ -1,5 +1,4 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import { attributeOf } from './query.js';
 
 export interface NamedNode {

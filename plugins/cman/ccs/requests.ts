@@ -1,8 +1,7 @@
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { loggingOf } from './logging.js';
 import { nodeCalled, nodesOf } from './node-name.js';
-import { attributeOf, valuesOf } from './query.js';
-import type { Mode } from './query.js';
+import { attributeOf, valuesOf, type Mode } from './query.js';
 
 /**
  * The requests of the C library (native/ccs), and the strings that follow `ok` in each reply:

@@ -1,5 +1,4 @@
-import { listenForRequests } from 'chorale/sdk/engine';
-import type { ClusterElement, Logger, Sockets } from 'chorale/sdk/engine';
+import { listenForRequests, type ClusterElement, type Logger, type Sockets } from 'chorale/sdk/engine';
 import { answerTo } from './requests.js';
 import { packed, wordsIn } from './words.js';
 

@@ -11,8 +11,12 @@ import {
   withExamples,
   withJson,
   withService,
+  type Command,
+  type CommandContext,
+  type CommandFamily,
+  type DaemonChoice,
+  type JsonOption,
 } from 'chorale/sdk/cli';
-import type { Command, CommandContext, CommandFamily, DaemonChoice, JsonOption } from 'chorale/sdk/cli';
 import { CmanClient, CmanError, NodeState } from '../index.js';
 import { flagsOf, nodeJson, nodeLines, statusLines, statusOf } from './lines.js';
 

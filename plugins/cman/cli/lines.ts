@@ -1,7 +1,6 @@
 import { addressText, printable } from 'chorale/sdk/cli';
 import type { CmanClient } from '../client.js';
-import { ExtraFlag, NodeState } from '../index.js';
-import type { ExtraRecord, NodeRecord } from '../index.js';
+import { ExtraFlag, NodeState, type ExtraRecord, type NodeRecord } from '../index.js';
 import { bitsOf } from '../libcman/fields.js';
 
 export async function statusOf(client: CmanClient) {

@@ -1,7 +1,6 @@
 import { concat } from 'chorale/sdk/library';
 import { Fields, numbers } from './fields.js';
-import { VERSION } from './protocol.js';
-import type { NodeState } from './protocol.js';
+import { VERSION, type NodeState } from './protocol.js';
 
 /** A node, or the quorum device, as GET_NODE and GET_ALL_MEMBERS return it. */
 export interface NodeRecord {

@@ -1,5 +1,4 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ConfigurationView } from 'chorale/sdk/engine';
+import { childrenOf, type ConfigurationView } from 'chorale/sdk/engine';
 import { documentOf } from './document-of.js';
 
 export interface ConfiguredNode {

@@ -1,5 +1,10 @@
-import { CLUSTER_DOCUMENT_KEY, clusterIdOf, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  clusterIdOf,
+  parseClusterDocument,
+  type ClusterElement,
+  type ConfigurationView,
+} from 'chorale/sdk/engine';
 
 /** The keys of a configuration, in use or not. */
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;

@@ -1,14 +1,10 @@
 import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId } from 'chorale/sdk/engine';
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
-import { votingDeviceOf } from './device.js';
-import type { QuorumDevice } from './device.js';
-import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME } from './messages.js';
-import type { Transition } from './messages.js';
-import { NodeTable } from './node-table.js';
-import type { CmanNode } from './node-table.js';
-import { count } from './quorum.js';
-import type { Count, CountingRules } from './quorum.js';
+import { votingDeviceOf, type QuorumDevice } from './device.js';
+import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME, type Transition } from './messages.js';
+import { NodeTable, type CmanNode } from './node-table.js';
+import { count, type Count, type CountingRules } from './quorum.js';
 
 export interface MembershipListener {
   /** Sends to all nodes, or to one. */

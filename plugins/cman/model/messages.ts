@@ -1,5 +1,4 @@
-import { concat } from 'chorale/sdk/library';
-import type { MessageView } from 'chorale/sdk/library';
+import { concat, type MessageView } from 'chorale/sdk/library';
 import { Fields, numbers } from '../libcman/fields.js';
 import { VERSION } from '../libcman/protocol.js';
 

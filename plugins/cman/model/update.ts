@@ -1,8 +1,7 @@
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import type { RingLink } from '../ring-link.js';
 import type { Membership } from './membership.js';
-import { encodeAnswer, encodeProposal, encodeWithdrawal } from './messages.js';
-import type { Answer, Proposal } from './messages.js';
+import { encodeAnswer, encodeProposal, encodeWithdrawal, type Answer, type Proposal } from './messages.js';
 
 /** A configuration that this node has read and does not use yet. */
 export interface Candidate {

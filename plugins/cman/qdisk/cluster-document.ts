@@ -1,5 +1,4 @@
-import { childrenOf, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, parseClusterDocument, type ClusterElement } from 'chorale/sdk/engine';
 import type { GivenSettings } from './settings.js';
 
 /** Extracts the quorum disk's settings from the key `cluster.document`. Throws an Error if it is not a cluster.conf. */

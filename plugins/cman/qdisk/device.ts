@@ -1,9 +1,7 @@
 import type { SharedDisk } from './engine/contracts.js';
-import { readLabel, writeLabel } from './layout-label.js';
-import type { DiskLabel } from './layout-label.js';
+import { readLabel, writeLabel, type DiskLabel } from './layout-label.js';
 import type { Damage } from './layout-block.js';
-import { idleBlock, readNodeBlock, writeNodeBlock } from './layout-status.js';
-import type { NodeBlock } from './layout-status.js';
+import { idleBlock, readNodeBlock, writeNodeBlock, type NodeBlock } from './layout-status.js';
 import { MAX_NODES, minDiskBytes, slotOffset } from './layout.js';
 
 /** A block device or regular file, accessed without the page cache. */

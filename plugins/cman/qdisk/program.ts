@@ -1,13 +1,9 @@
 import { randomInt } from 'node:crypto';
 import type { Clock, Logger } from 'chorale/sdk/engine';
-import { CmanError } from '../client.js';
-import type { CmanClient } from '../client.js';
-import { openDisk } from './device.js';
-import type { Device } from './device.js';
-import { Heuristics } from './engine/heuristics.js';
-import type { RunProgram } from './engine/heuristics.js';
-import { Keeper, KeeperError } from './engine/keeper.js';
-import type { Ending } from './engine/keeper.js';
+import { CmanError, type CmanClient } from '../client.js';
+import { openDisk, type Device } from './device.js';
+import { Heuristics, type RunProgram } from './engine/heuristics.js';
+import { Keeper, KeeperError, type Ending } from './engine/keeper.js';
 import type { Report } from './engine/report.js';
 import { MAX_NODES } from './layout.js';
 import type { Settings } from './settings.js';

@@ -1,6 +1,5 @@
 import type { Rules } from './engine/contracts.js';
-import { MAX_HEURISTICS, readHeuristic } from './heuristic-settings.js';
-import type { HeuristicSettings } from './heuristic-settings.js';
+import { MAX_HEURISTICS, readHeuristic, type HeuristicSettings } from './heuristic-settings.js';
 import { Attributes } from './attributes.js';
 
 /** The scheduling policy: real-time or normal. */

@@ -1,8 +1,7 @@
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { concat } from 'chorale/sdk/library';
 import { Fields, bitsOf, numbers } from '../libcman/fields.js';
-import { reply } from '../libcman/packet.js';
-import type { Packet } from '../libcman/packet.js';
+import { reply, type Packet } from '../libcman/packet.js';
 import {
   Command,
   DEVICE_ID,
@@ -23,8 +22,9 @@ import {
   encodeVersion,
   FENCE_BYTES,
   NODE_BYTES,
+  type ExtraRecord,
+  type NodeRecord,
 } from '../libcman/records.js';
-import type { ExtraRecord, NodeRecord } from '../libcman/records.js';
 import type { CmanConfiguration } from '../model/configuration.js';
 import { QuorumDevice } from '../model/device.js';
 import type { Membership } from '../model/membership.js';

@@ -1,7 +1,5 @@
-import { peerUserOf } from 'chorale/sdk/engine';
-import type { Logger, Sockets } from 'chorale/sdk/engine';
-import { BrokenStream, reply } from '../libcman/packet.js';
-import type { Packet } from '../libcman/packet.js';
+import { peerUserOf, type Logger, type Sockets } from 'chorale/sdk/engine';
+import { BrokenStream, reply, type Packet } from '../libcman/packet.js';
 import { Errno } from '../libcman/protocol.js';
 import { Program } from './program.js';
 

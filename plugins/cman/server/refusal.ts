@@ -1,5 +1,4 @@
-import { Errno } from '../libcman/protocol.js';
-import type { ErrnoName } from '../libcman/protocol.js';
+import { Errno, type ErrnoName } from '../libcman/protocol.js';
 
 /** Thrown to reply to a request with this status. */
 export class Refusal extends Error {

@@ -1,14 +1,19 @@
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
-import { admitMethod, verifyOff } from '../evidence/checks.js';
-import type { MethodGate } from '../evidence/checks.js';
+import { admitMethod, verifyOff, type MethodGate } from '../evidence/checks.js';
 import type { AgentWork } from './agents.js';
 import { actionOf, switchesOff } from './arguments.js';
 import { methodActionOf, unfenceUsesOf } from './fabric.js';
 import type { Inventory } from './inventory.js';
 import { actionFor, missingAction } from './metadata.js';
 import { hasStayedOff } from './output.js';
-import { checkSupplies, hasCutPower, powerCycleOf, rollBack } from './power-cycle.js';
-import type { AttemptProgress, PowerCycle } from './power-cycle.js';
+import {
+  checkSupplies,
+  hasCutPower,
+  powerCycleOf,
+  rollBack,
+  type AttemptProgress,
+  type PowerCycle,
+} from './power-cycle.js';
 
 export interface Outcome {
   readonly ok: boolean;

@@ -1,5 +1,4 @@
-import { processEndText, withoutSecrets } from 'chorale/sdk/engine';
-import type { Clock, Processes, RunningProcess } from 'chorale/sdk/engine';
+import { processEndText, withoutSecrets, type Clock, type Processes, type RunningProcess } from 'chorale/sdk/engine';
 import type { DeviceUse } from '../configuration/types.js';
 import { argumentsOf, delayMsOf, inputOf, secretsOf } from './arguments.js';
 import { messagesOf } from './output.js';

@@ -2,8 +2,7 @@ import type { ConfiguredNode, DeviceUse } from '../configuration/types.js';
 import type { AgentWork } from './agents.js';
 import { actionOf, fencingUsesOf, isVouched, withoutAction } from './arguments.js';
 import type { Inventory } from './inventory.js';
-import { hasStatus } from './metadata.js';
-import type { AgentMetadata } from './metadata.js';
+import { hasStatus, type AgentMetadata } from './metadata.js';
 import { portStateOf } from './output.js';
 import { addressOf } from './plugs.js';
 

@@ -2,13 +2,10 @@ import type { Clock } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { ConfiguredNode, Device, DeviceUse } from '../configuration/types.js';
 import { EvidenceTable } from '../evidence/table.js';
-import { MAX_OUTPUT_LENGTH } from './agents.js';
-import type { AgentCall, AgentWork } from './agents.js';
-import { parseMetadata } from './metadata.js';
-import type { AgentMetadata } from './metadata.js';
+import { MAX_OUTPUT_LENGTH, type AgentCall, type AgentWork } from './agents.js';
+import { parseMetadata, type AgentMetadata } from './metadata.js';
 import { hasChangedState, wasAlreadyOff } from './output.js';
-import { addressOf, mayBeMissing, plugsOf, portsIn, unlistedPlug, wrongTargets } from './plugs.js';
-import type { Port } from './plugs.js';
+import { addressOf, mayBeMissing, plugsOf, portsIn, unlistedPlug, wrongTargets, type Port } from './plugs.js';
 
 const METADATA_TIMEOUT_MS = 10_000;
 /** A fencing waits no longer for a list that has been outstanding for this time. */

@@ -1,6 +1,5 @@
 import { parseAgentMetadata } from 'chorale/sdk/agents';
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import { messageOf } from 'chorale/sdk/library';
 import type { Device } from '../configuration/types.js';
 import { FENCING_ACTIONS, isTrue } from './arguments.js';

@@ -5,8 +5,7 @@ import { fencingUsesOf, switchesOff } from './arguments.js';
 import type { Inventory } from './inventory.js';
 import { hasAction, missingAction } from './metadata.js';
 import { portStateOf } from './output.js';
-import { portsIn, sharedPlug } from './plugs.js';
-import type { Port } from './plugs.js';
+import { portsIn, sharedPlug, type Port } from './plugs.js';
 
 /** Whether the device has answered `status` or `monitor`. */
 export function isAnswer(result: AgentResult): boolean {

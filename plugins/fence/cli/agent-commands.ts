@@ -1,5 +1,13 @@
-import { printable, show, tableLines, withJson } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption, Style } from 'chorale/sdk/cli';
+import {
+  printable,
+  show,
+  tableLines,
+  withJson,
+  type Command,
+  type CommandContext,
+  type JsonOption,
+  type Style,
+} from 'chorale/sdk/cli';
 import type { AgentMetadata } from '../agents/metadata.js';
 import { installedAgents, readMetadata } from './metadata.js';
 

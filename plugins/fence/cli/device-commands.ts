@@ -10,16 +10,17 @@ import {
   withControl,
   withJson,
   withService,
+  type Command,
+  type CommandContext,
+  type ConfigText,
+  type JsonOption,
 } from 'chorale/sdk/cli';
-import type { Command, CommandContext, ConfigText, JsonOption } from 'chorale/sdk/cli';
 import { isSecretParameter } from 'chorale/sdk/engine';
 import { VOUCHED } from '../agents/arguments.js';
-import { hasStatus } from '../agents/metadata.js';
-import type { AgentMetadata } from '../agents/metadata.js';
+import { hasStatus, type AgentMetadata } from '../agents/metadata.js';
 import { openFence } from '../client.js';
 import { failoverText } from './failover-text.js';
-import { FencingText } from './fencing-text.js';
-import type { FencedNode, PlugOptions } from './fencing-text.js';
+import { FencingText, type FencedNode, type PlugOptions } from './fencing-text.js';
 import { firstAnswerWarnings } from './first-answers.js';
 import { findAgent, readMetadata } from './metadata.js';
 

@@ -1,12 +1,9 @@
-import { CommandError, CommandExit } from 'chorale/sdk/cli';
-import type { ConfigText } from 'chorale/sdk/cli';
-import { sectionsAt, valueIn, wordIn } from 'chorale/sdk/engine';
-import type { ConfigSection } from 'chorale/sdk/engine';
+import { CommandError, CommandExit, type ConfigText } from 'chorale/sdk/cli';
+import { sectionsAt, valueIn, wordIn, type ConfigSection } from 'chorale/sdk/engine';
 import { VOUCHED, isTrue } from '../agents/arguments.js';
 import type { AgentMetadata } from '../agents/metadata.js';
 import type { Device, DeviceUse, Parameters } from '../configuration/types.js';
-import { withClosedPort, withDevice, withoutDevice } from './method-shapes.js';
-import type { MetadataOf } from './method-shapes.js';
+import { withClosedPort, withDevice, withoutDevice, type MetadataOf } from './method-shapes.js';
 
 const SERVICE = 'chorale/fence';
 const PLUG_KEYS = ['port', 'plug'];

@@ -1,10 +1,15 @@
-import { messageOf } from 'chorale/sdk/cli';
-import type { HostCheck } from 'chorale/sdk/cli';
+import { messageOf, type HostCheck } from 'chorale/sdk/cli';
 import { withoutSecrets } from 'chorale/sdk/engine';
 import { actionOf, argumentsOf, inputOf, isVouched, secretsOf, switchesOff } from '../agents/arguments.js';
 import { OPENING_ACTIONS, isFabric, methodActionOf } from '../agents/fabric.js';
-import { actionFor, hasAction, hasStatus, missingAction } from '../agents/metadata.js';
-import type { AgentMetadata, AgentParameter } from '../agents/metadata.js';
+import {
+  actionFor,
+  hasAction,
+  hasStatus,
+  missingAction,
+  type AgentMetadata,
+  type AgentParameter,
+} from '../agents/metadata.js';
 import { messagesOf } from '../agents/output.js';
 import { wrongTargets } from '../agents/plugs.js';
 import { readConfiguration } from '../configuration/source.js';

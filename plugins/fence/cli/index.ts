@@ -14,11 +14,14 @@ import {
   withExamples,
   withJson,
   withService,
+  type Command,
+  type CommandContext,
+  type CommandFamily,
+  type CommandIo,
+  type JsonOption,
 } from 'chorale/sdk/cli';
-import type { Command, CommandContext, CommandFamily, CommandIo, JsonOption } from 'chorale/sdk/cli';
 import { SaError, SaErrorCode } from 'chorale/sdk/library';
-import { openFence } from '../client.js';
-import type { FenceClient, FenceStatus, PortStatus } from '../client.js';
+import { openFence, type FenceClient, type FenceStatus, type PortStatus } from '../client.js';
 import { conditionsOf, isUnprotected } from '../warnings.js';
 import { addAgents } from './agent-commands.js';
 import { addDeviceCommands } from './device-commands.js';

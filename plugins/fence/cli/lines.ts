@@ -1,5 +1,4 @@
-import { printable, tableLines } from 'chorale/sdk/cli';
-import type { Style } from 'chorale/sdk/cli';
+import { printable, tableLines, type Style } from 'chorale/sdk/cli';
 import type { FenceEvent, FenceNodeStatus, FenceStatus } from '../client.js';
 import { stateText } from '../state-text.js';
 

@@ -1,6 +1,5 @@
 import { actionOf, switchesOff, withoutAction } from '../agents/arguments.js';
-import { actionFor, hasAction } from '../agents/metadata.js';
-import type { AgentMetadata } from '../agents/metadata.js';
+import { actionFor, hasAction, type AgentMetadata } from '../agents/metadata.js';
 import type { Device, DeviceUse } from '../configuration/types.js';
 
 export type MetadataOf = (device: Device) => {

@@ -1,8 +1,7 @@
 import { configuredVoting, indispensableNodesOf, overlapOf } from 'chorale/sdk/internal';
 import type { ConfigurationView } from 'chorale/sdk/engine';
 import type { FenceConfiguration } from '../configuration/types.js';
-import { overlapText, quorumWarningsOf } from '../quorum-warnings.js';
-import type { MetadataLookup } from '../quorum-warnings.js';
+import { overlapText, quorumWarningsOf, type MetadataLookup } from '../quorum-warnings.js';
 import { unusedWatchdog } from '../warnings.js';
 
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;

@@ -1,5 +1,11 @@
-import { CLUSTER_DOCUMENT_KEY, FENCING_DOCUMENT_KEY, childrenOf, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  FENCING_DOCUMENT_KEY,
+  childrenOf,
+  parseClusterDocument,
+  type ClusterElement,
+  type ConfigurationView,
+} from 'chorale/sdk/engine';
 import { configurationOf } from './document.js';
 import type { ConfigurationSource, FenceConfiguration } from './types.js';
 

@@ -1,13 +1,11 @@
 import type { AgentResult, AgentWork } from '../agents/agents.js';
 import { isVouched } from '../agents/arguments.js';
 import type { Inventory } from '../agents/inventory.js';
-import { actionFor, hasStatus } from '../agents/metadata.js';
-import type { AgentMetadata } from '../agents/metadata.js';
+import { actionFor, hasStatus, type AgentMetadata } from '../agents/metadata.js';
 import { hasChangedState, portStateOf, wasAlreadyOff } from '../agents/output.js';
 import type { ConfiguredNode, DeviceUse, Method } from '../configuration/types.js';
 import { isOff } from './table.js';
-import { lacksAnswer, portsOf, verdictOf } from './verdict.js';
-import type { NodePort } from './verdict.js';
+import { lacksAnswer, portsOf, verdictOf, type NodePort } from './verdict.js';
 
 /** The pauses between the questions after an `off`. Some devices acknowledge a command before they carry it out. */
 const SETTLING_MS = [0, 250, 750, 2000, 2000];

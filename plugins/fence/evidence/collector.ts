@@ -10,8 +10,7 @@ import type { Cause, Domain } from '../domain.js';
 import { NodeOperations } from '../operations.js';
 import { withStatusListener } from './checks.js';
 import { EvidenceFile } from './file.js';
-import { LOST, PRESUMED, UNKNOWN, keyOf } from './table.js';
-import type { Entries, EvidenceTable } from './table.js';
+import { LOST, PRESUMED, UNKNOWN, keyOf, type Entries, type EvidenceTable } from './table.js';
 import { evidenceProblems } from './verdict.js';
 
 /** A node asks only if those before it have reported nothing for this time, because many devices accept only one login. */

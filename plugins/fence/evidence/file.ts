@@ -1,7 +1,6 @@
 import type { PluginContext } from 'chorale/sdk/engine';
 import { messageOf } from 'chorale/sdk/library';
-import { parseEntries } from './table.js';
-import type { Entries } from './table.js';
+import { parseEntries, type Entries } from './table.js';
 
 /** This node's copy of the evidence. After a cold start, nobody else can tell a node that is off from a wrong plug. */
 export class EvidenceFile {

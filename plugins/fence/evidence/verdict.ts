@@ -3,8 +3,7 @@ import { isFabric } from '../agents/fabric.js';
 import type { Inventory } from '../agents/inventory.js';
 import { hasStatus } from '../agents/metadata.js';
 import type { ConfiguredNode, Device, DeviceUse, Method } from '../configuration/types.js';
-import { isOff, keyOf } from './table.js';
-import type { PortEvidence } from './table.js';
+import { isOff, keyOf, type PortEvidence } from './table.js';
 
 /** A line that may cut its node off. */
 export interface NodePort extends PortEvidence {

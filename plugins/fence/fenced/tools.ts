@@ -1,12 +1,18 @@
-import { isPrivileged, listenForRequests } from 'chorale/sdk/engine';
-import type { ListenOptions, ListeningSocket, Machine, PluginContext, Sockets } from 'chorale/sdk/engine';
+import {
+  isPrivileged,
+  listenForRequests,
+  type ListenOptions,
+  type ListeningSocket,
+  type Machine,
+  type PluginContext,
+  type Sockets,
+} from 'chorale/sdk/engine';
 import type { ConfiguredNode } from '../configuration/types.js';
 import type { LocalNode } from '../local-node.js';
 import { NodeOperations } from '../operations.js';
 import { runDirectoryOf } from '../other-fencers.js';
 import type { OperationServer } from '../server.js';
-import { Command, replyTo, requestIn } from './protocol.js';
-import type { Request } from './protocol.js';
+import { Command, replyTo, requestIn, type Request } from './protocol.js';
 
 const MAX_LINE_LENGTH = 256;
 

@@ -1,6 +1,5 @@
 import { OcfCode, hasSucceeded } from 'chorale/sdk/agents';
-import { doubtOf } from 'chorale/sdk/internal';
-import type { ProgramDoubt, ProgramState } from 'chorale/sdk/internal';
+import { doubtOf, type ProgramDoubt, type ProgramState } from 'chorale/sdk/internal';
 import type { Processes } from 'chorale/sdk/engine';
 import { outlastsStop } from '../configuration/resource-type.js';
 import type { Resource } from '../configuration/types.js';

@@ -1,6 +1,5 @@
-import { AgentRunner, OcfCode } from 'chorale/sdk/agents';
+import { AgentRunner, OcfCode, type ResourceAction } from 'chorale/sdk/agents';
 import { deadLinkOf, readLinks } from 'chorale/sdk/internal';
-import type { ResourceAction } from 'chorale/sdk/agents';
 import type { Logger, Store } from 'chorale/sdk/engine';
 import { monitoredAddressOf } from '../configuration/addresses.js';
 import { flagOf } from '../configuration/findings.js';

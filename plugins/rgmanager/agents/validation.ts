@@ -2,8 +2,7 @@ import { parseResourceAgent } from 'chorale/sdk/agents';
 import { ipBytes } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
 import type { Definition } from '../configuration/definitions.js';
-import { flagOf, quoted } from '../configuration/findings.js';
-import type { Findings } from '../configuration/findings.js';
+import { flagOf, quoted, type Findings } from '../configuration/findings.js';
 
 const FLAGS = [
   'monitor_link',

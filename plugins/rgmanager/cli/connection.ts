@@ -1,7 +1,5 @@
-import { followService, withService } from 'chorale/sdk/cli';
-import type { CommandContext } from 'chorale/sdk/cli';
-import { openResourceManager } from '../client.js';
-import type { ResourceManagerClient } from '../client.js';
+import { followService, withService, type CommandContext } from 'chorale/sdk/cli';
+import { openResourceManager, type ResourceManagerClient } from '../client.js';
 
 type Work<T> = (client: ResourceManagerClient) => Promise<T>;
 

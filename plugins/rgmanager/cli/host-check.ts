@@ -2,8 +2,7 @@ import type { HostCheck } from 'chorale/sdk/cli';
 import { listsService } from 'chorale/sdk/internal';
 import { MAPPINGS, mappedPath } from '../agents/mappings.js';
 import { documentOf, mayRun } from '../configuration/source.js';
-import { problemText, waivesFencing } from '../configuration/types.js';
-import type { Resource } from '../configuration/types.js';
+import { problemText, waivesFencing, type Resource } from '../configuration/types.js';
 import { loadHere } from './local-host.js';
 import { isExecutable, isInstalled, missingProgramsOf } from './needed-programs.js';
 

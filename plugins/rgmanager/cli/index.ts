@@ -10,11 +10,14 @@ import {
   show,
   withExamples,
   withJson,
+  type Command,
+  type CommandContext,
+  type CommandFamily,
+  type CountOption,
+  type JsonOption,
 } from 'chorale/sdk/cli';
-import type { Command, CommandContext, CommandFamily, CountOption, JsonOption } from 'chorale/sdk/cli';
 import { problemText } from '../configuration/types.js';
-import { fullNameOf } from '../types.js';
-import type { ManagerEvent, ManagerStatus, Preview } from '../types.js';
+import { fullNameOf, type ManagerEvent, type ManagerStatus, type Preview } from '../types.js';
 import { follow, query } from './connection.js';
 import { eventLine, explanationText, previewText, statusText } from './lines.js';
 import { addRequests } from './requests.js';

@@ -1,5 +1,4 @@
-import { fieldLines, printable, tableLines } from 'chorale/sdk/cli';
-import type { Style } from 'chorale/sdk/cli';
+import { fieldLines, printable, tableLines, type Style } from 'chorale/sdk/cli';
 import { nodeNameOf, placeText, stateText } from '../service-text.js';
 import type { Explanation, ManagerEvent, ManagerStatus, Preview, ServiceStatus } from '../types.js';
 

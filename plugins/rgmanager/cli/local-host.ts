@@ -3,8 +3,7 @@ import { readdirSync } from 'node:fs';
 import { nodeClock } from 'chorale/sdk/cli';
 import type { Processes } from 'chorale/sdk/engine';
 import { attempt } from 'chorale/sdk/library';
-import { loadConfiguration } from '../configuration/load.js';
-import type { Host } from '../configuration/load.js';
+import { loadConfiguration, type Host } from '../configuration/load.js';
 import type { Source } from '../configuration/source.js';
 import type { RmConfiguration } from '../configuration/types.js';
 

@@ -3,8 +3,7 @@ import { resolve } from 'node:path';
 import { attempt } from 'chorale/sdk/library';
 import { flagOf } from '../configuration/findings.js';
 import type { Resource } from '../configuration/types.js';
-import { readAgentSource } from './agent-source.js';
-import type { AgentSource } from './agent-source.js';
+import { readAgentSource, type AgentSource } from './agent-source.js';
 
 interface Need {
   /** Any one of them suffices. */

@@ -1,8 +1,16 @@
-import { CommandError, CommandExit, callerOf, printable, show, withJson } from 'chorale/sdk/cli';
-import type { Command, CommandContext, JsonOption } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  CommandExit,
+  callerOf,
+  printable,
+  show,
+  withJson,
+  type Command,
+  type CommandContext,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { nodeNameOf } from '../service-text.js';
-import { fullNameOf } from '../types.js';
-import type { ManagerEvent, ManagerRequest, ServiceAction } from '../types.js';
+import { fullNameOf, type ManagerEvent, type ManagerRequest, type ServiceAction } from '../types.js';
 import { follow } from './connection.js';
 import { eventLine } from './lines.js';
 

@@ -1,5 +1,4 @@
-import { floatingAddressOf } from 'chorale/sdk/internal';
-import type { FloatingAddress } from 'chorale/sdk/internal';
+import { floatingAddressOf, type FloatingAddress } from 'chorale/sdk/internal';
 import { flagOf } from './findings.js';
 import type { Resource, Service } from './types.js';
 

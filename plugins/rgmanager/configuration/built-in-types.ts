@@ -1,7 +1,6 @@
 import { SYSTEMD_TIMEOUTS } from 'chorale/sdk/internal';
 import { OCF_ROOT } from 'chorale/sdk/agents';
-import { POLICY_ATTRIBUTES } from './resource-type.js';
-import type { ChildRule, Parameter, ResourceType } from './resource-type.js';
+import { POLICY_ATTRIBUTES, type ChildRule, type Parameter, type ResourceType } from './resource-type.js';
 import type { Action } from './types.js';
 
 const NAME: Parameter = { name: 'name', primary: true };

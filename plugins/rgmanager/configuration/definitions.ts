@@ -1,10 +1,7 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import { checkParameters } from '../agents/validation.js';
-import { quoted } from './findings.js';
-import type { Findings } from './findings.js';
-import { POLICY_ATTRIBUTES, typeKeyOf } from './resource-type.js';
-import type { ResourceType, ResourceTypes } from './resource-type.js';
+import { quoted, type Findings } from './findings.js';
+import { POLICY_ATTRIBUTES, typeKeyOf, type ResourceType, type ResourceTypes } from './resource-type.js';
 
 /** The attributes that belong to a place in a tree. */
 export const PLACE_ATTRIBUTES = [

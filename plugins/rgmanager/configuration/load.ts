@@ -1,15 +1,11 @@
-import { AgentRunner, OCF_ROOT, parseResourceAgent } from 'chorale/sdk/agents';
-import type { ResourceAgent } from 'chorale/sdk/agents';
-import { childrenOf } from 'chorale/sdk/engine';
-import type { Clock, ClusterElement, Files, Processes } from 'chorale/sdk/engine';
+import { AgentRunner, OCF_ROOT, parseResourceAgent, type ResourceAgent } from 'chorale/sdk/agents';
+import { childrenOf, type Clock, type ClusterElement, type Files, type Processes } from 'chorale/sdk/engine';
 import { Slots } from '../node/slots.js';
 import { builtInTypes } from './built-in-types.js';
 import { quoted, suggestion } from './findings.js';
 import { SECTIONS, readConfiguration } from './read.js';
-import { ocfType, rgmanagerType, typeKeyOf } from './resource-type.js';
-import type { ResourceType, ResourceTypes } from './resource-type.js';
-import { mayRun } from './source.js';
-import type { Source } from './source.js';
+import { ocfType, rgmanagerType, typeKeyOf, type ResourceType, type ResourceTypes } from './resource-type.js';
+import { mayRun, type Source } from './source.js';
 import type { Agent, Resource, RmConfiguration } from './types.js';
 
 const AGENT_DIRECTORY = '/usr/share/cluster';

@@ -1,7 +1,6 @@
 import type { ClusterElement } from 'chorale/sdk/engine';
 import { fsidOf } from '../agents/nfs.js';
-import { quoted } from './findings.js';
-import type { Findings } from './findings.js';
+import { quoted, type Findings } from './findings.js';
 import type { Resource } from './types.js';
 
 /** The rules of the built-in NFS types that depend on inherited values, or on other services. */

@@ -1,15 +1,18 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import { builtInTypes } from './built-in-types.js';
 import { Definitions } from './definitions.js';
 import { domainsOf } from './domains.js';
 import { Findings, quoted } from './findings.js';
 import type { ResourceTypes } from './resource-type.js';
 import type { Source } from './source.js';
-import { Trees, limitOf } from './trees.js';
-import type { Place } from './trees.js';
-import { EMPTY_CONFIGURATION } from './types.js';
-import type { FailoverDomain, RmConfiguration, RmSettings, Service } from './types.js';
+import { Trees, limitOf, type Place } from './trees.js';
+import {
+  EMPTY_CONFIGURATION,
+  type FailoverDomain,
+  type RmConfiguration,
+  type RmSettings,
+  type Service,
+} from './types.js';
 
 /** The children of `<rm>` that are not resource trees. */
 export const SECTIONS = ['failoverdomains', 'resources', 'resource-defaults', 'events'];

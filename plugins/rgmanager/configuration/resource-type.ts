@@ -1,5 +1,4 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import { parseAgentMetadata } from 'chorale/sdk/agents';
 import { advisedTimeoutOf } from 'chorale/sdk/internal';
 import { flagOf, millisecondsOf } from './findings.js';

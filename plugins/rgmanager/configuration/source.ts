@@ -1,5 +1,10 @@
-import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, parseClusterDocument } from 'chorale/sdk/engine';
-import type { ClusterElement, ConfigurationView } from 'chorale/sdk/engine';
+import {
+  CLUSTER_DOCUMENT_KEY,
+  CLUSTER_LINES_KEY,
+  parseClusterDocument,
+  type ClusterElement,
+  type ConfigurationView,
+} from 'chorale/sdk/engine';
 import type { Service } from './types.js';
 
 /** A cluster.conf. */

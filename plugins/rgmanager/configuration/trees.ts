@@ -1,10 +1,8 @@
-import { childrenOf } from 'chorale/sdk/engine';
-import type { ClusterElement } from 'chorale/sdk/engine';
+import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
 import type { Definition, Definitions } from './definitions.js';
 import type { Findings, Values } from './findings.js';
 import { NfsRules } from './nfs-rules.js';
-import { POLICY_ATTRIBUTES } from './resource-type.js';
-import type { ChildRule } from './resource-type.js';
+import { POLICY_ATTRIBUTES, type ChildRule } from './resource-type.js';
 import type { Action, Limit, Resource } from './types.js';
 
 const ACTION_NAMES = ['start', 'stop', 'status', 'recover', 'reconfig', 'migrate'];

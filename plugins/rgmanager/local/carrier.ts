@@ -1,5 +1,4 @@
-import { CarrierWatch } from 'chorale/sdk/internal';
-import type { CarrierReport, Reachable } from 'chorale/sdk/internal';
+import { CarrierWatch, type CarrierReport, type Reachable } from 'chorale/sdk/internal';
 import type { PluginContext, Processes } from 'chorale/sdk/engine';
 import { watchedAddressesOf } from '../configuration/addresses.js';
 import { successorOf } from '../model/carrier.js';

@@ -1,7 +1,5 @@
-import { childrenOf, isSecretParameter, maskedValue } from 'chorale/sdk/engine';
-import type { ClusterElement, Logger } from 'chorale/sdk/engine';
-import { problemText } from '../configuration/types.js';
-import type { Resource, RmConfiguration, Service } from '../configuration/types.js';
+import { childrenOf, isSecretParameter, maskedValue, type ClusterElement, type Logger } from 'chorale/sdk/engine';
+import { problemText, type Resource, type RmConfiguration, type Service } from '../configuration/types.js';
 import type { Policy, ServicePolicy } from '../model/policy.js';
 import type { Offer, Presence } from '../model/state.js';
 

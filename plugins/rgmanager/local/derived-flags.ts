@@ -1,7 +1,6 @@
 import type { Fencing } from 'chorale/sdk/engine';
 import type { Cluster } from '../model/cluster.js';
-import { nodesIn } from '../model/state.js';
-import type { Flags, ServiceRecord } from '../model/state.js';
+import { nodesIn, type Flags, type ServiceRecord } from '../model/state.js';
 
 const UNSET: Flags[string] = [0, 0];
 

@@ -1,6 +1,5 @@
 import type { Clock, Logger, Store, Timer } from 'chorale/sdk/engine';
-import { mergeFlags } from '../model/state.js';
-import type { Flags } from '../model/state.js';
+import { mergeFlags, type Flags } from '../model/state.js';
 
 /** Releases up to 0.6.0 have only this file, so it is still written for a downgrade. Nodes with one state directory share it. */
 const SHARED_KEY = 'flags';

@@ -1,5 +1,4 @@
-import { StartRecords } from 'chorale/sdk/agents';
-import type { RecordDisk } from 'chorale/sdk/agents';
+import { StartRecords, type RecordDisk } from 'chorale/sdk/agents';
 import type { Fencing, PluginContext } from 'chorale/sdk/engine';
 import type { Service } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';

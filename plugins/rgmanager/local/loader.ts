@@ -1,15 +1,16 @@
-import { CLUSTER_DOCUMENT_KEY, CLUSTER_LINES_KEY, turnsOf } from 'chorale/sdk/engine';
-import type {
-  ClusterElement,
-  ConfigurationView,
-  NodeControl,
-  PluginContext,
-  Steps,
-  Timer,
-  TurnQueue,
+import {
+  CLUSTER_DOCUMENT_KEY,
+  CLUSTER_LINES_KEY,
+  turnsOf,
+  type ClusterElement,
+  type ConfigurationView,
+  type NodeControl,
+  type PluginContext,
+  type Steps,
+  type Timer,
+  type TurnQueue,
 } from 'chorale/sdk/engine';
-import { problemText } from '../configuration/types.js';
-import type { RmConfiguration } from '../configuration/types.js';
+import { problemText, type RmConfiguration } from '../configuration/types.js';
 import { withinLimits } from './configurations.js';
 
 /** The document itself is not followed: a change of only a password would be missing in a replay. */

@@ -1,12 +1,17 @@
 import { clearanceOf } from 'chorale/sdk/internal';
-import { turnsOf } from 'chorale/sdk/engine';
-import type { Fencing, LeasedQuorum, LocalWork, PluginContext, Timer, TurnTask } from 'chorale/sdk/engine';
+import {
+  turnsOf,
+  type Fencing,
+  type LeasedQuorum,
+  type LocalWork,
+  type PluginContext,
+  type Timer,
+  type TurnTask,
+} from 'chorale/sdk/engine';
 import { waivesFencing } from '../configuration/types.js';
 import type { Cluster } from '../model/cluster.js';
-import { lostNodes } from '../model/membership.js';
-import type { Introduction } from '../model/membership.js';
-import { mergeFlags } from '../model/state.js';
-import type { Presence } from '../model/state.js';
+import { lostNodes, type Introduction } from '../model/membership.js';
+import { mergeFlags, type Presence } from '../model/state.js';
 import type { Absence } from './absence.js';
 import type { Configurations } from './configurations.js';
 import { DerivedFlags } from './derived-flags.js';

@@ -1,8 +1,7 @@
 import type { CarrierReport } from 'chorale/sdk/internal';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';
-import { remove } from './state.js';
-import type { ServiceRecord } from './state.js';
+import { remove, type ServiceRecord } from './state.js';
 import { beginStop } from './transitions.js';
 
 /** The node to which a service would move if this one, its owner, had no carrier. */

@@ -1,7 +1,6 @@
 import type { ManagerEvent, RequestResult, ServiceState } from '../types.js';
 import { setReason } from './reasons.js';
-import { nodesIn } from './state.js';
-import type { Caller, Flag, ManagerState, ServiceRecord, TaskKind } from './state.js';
+import { nodesIn, type Caller, type Flag, type ManagerState, type ServiceRecord, type TaskKind } from './state.js';
 import type { ManagerRules } from '../rules.js';
 
 export interface ModelListener {

@@ -1,8 +1,15 @@
 import type { Cluster } from './cluster.js';
 import type { Policy } from './policy.js';
 import { setReason } from './reasons.js';
-import { mergeFlags, nodesIn, remove } from './state.js';
-import type { Flags, ManagerState, Presence, ServiceRecord } from './state.js';
+import {
+  mergeFlags,
+  nodesIn,
+  remove,
+  type Flags,
+  type ManagerState,
+  type Presence,
+  type ServiceRecord,
+} from './state.js';
 import { abandonMigration, disown } from './transitions.js';
 
 export interface Introduction {

@@ -2,8 +2,7 @@ import { penaltyOf } from 'chorale/sdk/internal';
 import type { FailoverDomain } from '../configuration/types.js';
 import type { ResultCode } from '../types.js';
 import type { Cluster } from './cluster.js';
-import { nodesIn } from './state.js';
-import type { ServiceRecord } from './state.js';
+import { nodesIn, type ServiceRecord } from './state.js';
 
 /** The reason why a service cannot start, at all or on one node. */
 export interface Obstacle {

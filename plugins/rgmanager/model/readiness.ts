@@ -1,11 +1,8 @@
-import { faultOn, frozenObstacle } from 'chorale/sdk/internal';
-import { stays } from 'chorale/sdk/internal';
+import { faultOn, frozenObstacle, stays } from 'chorale/sdk/internal';
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
 import type { Cluster } from './cluster.js';
-import { Placement } from './placement.js';
-import type { Obstacle } from './placement.js';
-import { nodesIn } from './state.js';
-import type { ServiceRecord } from './state.js';
+import { Placement, type Obstacle } from './placement.js';
+import { nodesIn, type ServiceRecord } from './state.js';
 
 /** A service that keeps its holder from departing, unless one of its targets stays. */
 interface Demand {

@@ -1,11 +1,8 @@
-import { fullNameOf } from '../types.js';
-import type { ManagerRequest, RequestResult, ResultCode } from '../types.js';
+import { fullNameOf, type ManagerRequest, type RequestResult, type ResultCode } from '../types.js';
 import type { Cluster } from './cluster.js';
-import { Placement } from './placement.js';
-import type { Obstacle } from './placement.js';
+import { Placement, type Obstacle } from './placement.js';
 import { setReason } from './reasons.js';
-import { nodesIn } from './state.js';
-import type { Caller, ServiceRecord } from './state.js';
+import { nodesIn, type Caller, type ServiceRecord } from './state.js';
 import { beginMigration, beginStop, idleStateOf } from './transitions.js';
 
 /** Begins an operator's request, or refuses it. */

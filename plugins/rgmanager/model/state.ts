@@ -1,7 +1,6 @@
 import type { FaultRecord } from 'chorale/sdk/internal';
 import type { ManagerRequest, RequestResult, ServiceState } from '../types.js';
-import { NO_POLICY } from './policy.js';
-import type { Policy, ServicePolicy } from './policy.js';
+import { NO_POLICY, type Policy, type ServicePolicy } from './policy.js';
 
 export type TaskKind = 'probe' | 'start' | 'stop' | 'migrate' | 'convalesce' | 'stopChanged' | 'startChanged';
 

@@ -2,8 +2,7 @@ import { countFailure, noteInability, noteSuccess } from 'chorale/sdk/internal';
 import type { ManagerEvent } from '../types.js';
 import type { Cluster } from './cluster.js';
 import { Placement } from './placement.js';
-import { nodesIn, remove } from './state.js';
-import type { Plan, Report, ServiceRecord, Task } from './state.js';
+import { nodesIn, remove, type Plan, type Report, type ServiceRecord, type Task } from './state.js';
 
 type Severity = ManagerEvent['severity'];
 

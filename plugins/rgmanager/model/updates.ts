@@ -1,7 +1,6 @@
 import type { Cluster } from './cluster.js';
 import type { Policy, ServicePolicy } from './policy.js';
-import { nodesIn, remove } from './state.js';
-import type { Offer, ServiceRecord } from './state.js';
+import { nodesIn, remove, type Offer, type ServiceRecord } from './state.js';
 
 /** The time for which the cleared flag of a removed service outweighs the copy of a node that was away. */
 const TOMBSTONE_MS = 30 * 24 * 3600 * 1000;

@@ -1,7 +1,6 @@
 import type { Cluster } from './cluster.js';
 import type { Placement } from './placement.js';
-import { nodesIn } from './state.js';
-import type { ServiceRecord } from './state.js';
+import { nodesIn, type ServiceRecord } from './state.js';
 
 /** Answers the service's request, if it has come to an end or cannot go on. */
 export function answerWaiter(cluster: Cluster, placement: Placement, record: ServiceRecord): void {

@@ -1,7 +1,6 @@
 import { hasSucceeded } from 'chorale/sdk/agents';
 import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
-import { EMPTY_CONFIGURATION } from '../configuration/types.js';
-import type { Resource } from '../configuration/types.js';
+import { EMPTY_CONFIGURATION, type Resource } from '../configuration/types.js';
 import type { Instance } from './instance.js';
 import { Slots } from './slots.js';
 import type { AgentCall, AgentResult, ResourceAgents } from './types.js';

@@ -1,13 +1,9 @@
 import type { ProgramDoubt } from 'chorale/sdk/internal';
-import { turnsOf } from 'chorale/sdk/engine';
-import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
-import { EMPTY_CONFIGURATION } from '../configuration/types.js';
-import type { Resource, RmSettings, Service } from '../configuration/types.js';
-import { Calls } from './calls.js';
-import type { Work } from './calls.js';
+import { turnsOf, type Clock, type Logger, type Timer } from 'chorale/sdk/engine';
+import { EMPTY_CONFIGURATION, type Resource, type RmSettings, type Service } from '../configuration/types.js';
+import { Calls, type Work } from './calls.js';
 import { Operations } from './operations.js';
-import { Tree } from './tree.js';
-import type { Failure } from './tree.js';
+import { Tree, type Failure } from './tree.js';
 import type { Migration, Outcome, Presence, ResourceAgents, RunnerEvents } from './types.js';
 
 const CANCELLED = 'the service is being stopped';

@@ -1,5 +1,4 @@
-import { OcfCode, hasSucceeded, resourceStateOf } from 'chorale/sdk/agents';
-import type { ResourceState } from 'chorale/sdk/agents';
+import { OcfCode, hasSucceeded, resourceStateOf, type ResourceState } from 'chorale/sdk/agents';
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { changedParameters, counterpartsOf, needsRestart } from '../configuration/diff.js';
 import { outlastsStop } from '../configuration/resource-type.js';

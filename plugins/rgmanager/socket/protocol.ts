@@ -1,5 +1,10 @@
-import { RESULT_NUMBERS, STATE_NUMBERS } from '../types.js';
-import type { ManagerRequest, RequestResult, ServiceStatus } from '../types.js';
+import {
+  RESULT_NUMBERS,
+  STATE_NUMBERS,
+  type ManagerRequest,
+  type RequestResult,
+  type ServiceStatus,
+} from '../types.js';
 
 /** The commands in a message's header. */
 export const Command = {

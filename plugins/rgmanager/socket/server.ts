@@ -1,9 +1,6 @@
-import { listenForRequests } from 'chorale/sdk/engine';
-import type { Logger, SocketPeer, Sockets } from 'chorale/sdk/engine';
-import { RESULT_NUMBERS } from '../types.js';
-import type { Manager, ManagerRequest, RequestResult } from '../types.js';
-import { ACTIONS, Command, actionReply, requestIn, simpleReply, stateReply } from './protocol.js';
-import type { ToolRequest } from './protocol.js';
+import { listenForRequests, type Logger, type SocketPeer, type Sockets } from 'chorale/sdk/engine';
+import { RESULT_NUMBERS, type Manager, type ManagerRequest, type RequestResult } from '../types.js';
+import { ACTIONS, Command, actionReply, requestIn, simpleReply, stateReply, type ToolRequest } from './protocol.js';
 
 /** The argument of `clusvcadm -e SERVICE -F`. */
 const BY_DOMAIN = 1;

@@ -2,14 +2,12 @@ import { AisLibrary, B_01_01 } from '../../../core/sdk/index.js';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
-import { AdminOperation } from '../../../plugins/amf/index.js';
-import type { AmfCallbacks } from '../../../plugins/amf/index.js';
+import { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
 import { Operations } from '../../../plugins/amf/operations.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../../authority/quorum-device.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 import { range } from '../../support/effort.js';
 import { FencedAgents } from './fenced-agents.js';
 

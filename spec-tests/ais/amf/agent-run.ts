@@ -1,8 +1,7 @@
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { FencedAgents, fileOf } from '../../ais/amf/fenced-agents.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const ONE_COPY = 'amf: a resource starts only after its last copy is stopped or fenced';
 const ORDERLY = 'amf: an orderly stop waits for the running start';

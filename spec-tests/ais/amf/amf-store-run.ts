@@ -3,14 +3,12 @@ import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
-import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
-import type { AmfCallbacks } from '../../../plugins/amf/index.js';
+import amfPlugin, { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
 import { Operations } from '../../../plugins/amf/operations.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { AgentMachine } from '../../ais/amf/agent-machine.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
-import { ClusterRun, QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const KEPT = 'amf store: an acknowledged application is kept';
 const LOCKED = 'amf store: a locked application does not start';

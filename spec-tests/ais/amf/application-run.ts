@@ -1,13 +1,16 @@
 import { B_01_01 } from '../../../core/sdk/index.js';
 import { Random } from '../../../core/sim/random.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
-import amfPlugin, { AdminOperation, AmfLibrary, HaState } from '../../../plugins/amf/index.js';
-import type { AmfTree, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import { AmfMachine } from '../../ais/amf/machine.js';
-import type { ComponentProgram } from '../../ais/amf/machine.js';
+import amfPlugin, {
+  AdminOperation,
+  AmfLibrary,
+  HaState,
+  type AmfTree,
+  type RecommendedRecovery,
+} from '../../../plugins/amf/index.js';
+import { AmfMachine, type ComponentProgram } from '../../ais/amf/machine.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
-import { ClusterRun, QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const STEPS = 16;
 /** The longest time that a killed process takes to exit. */

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { FailureAges } from '../../../core/supervision/failure-ages.js';
 import { countFailure, faultOn, noteInability, penaltyOf } from '../../../core/supervision/faults.js';
 import { supervisionWarnings } from '../../../core/supervision/warnings.js';
-import { ManagedByAmf, ManagedByRgmanager } from '../../workloads/policy-managers.js';
-import type { Managed } from '../../workloads/policy-managers.js';
+import { ManagedByAmf, ManagedByRgmanager, type Managed } from '../../workloads/policy-managers.js';
 
 const YEAR_MS = 365 * 86_400_000;
 

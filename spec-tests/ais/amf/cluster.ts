@@ -1,12 +1,14 @@
 import { B_01_01 } from 'chorale/sdk';
-import amfPlugin from '../../../plugins/amf/index.js';
-import type { AdminOperation, Amf, AmfCallbacks, AmfTree } from '../../../plugins/amf/index.js';
-import { AmfMachine } from './machine.js';
-import type { ComponentProgram } from './machine.js';
+import amfPlugin, {
+  type AdminOperation,
+  type Amf,
+  type AmfCallbacks,
+  type AmfTree,
+} from '../../../plugins/amf/index.js';
+import { AmfMachine, type ComponentProgram } from './machine.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
-import { quorumPlugins } from '../quorum-plugins.js';
-import type { Votes } from '../quorum-plugins.js';
+import { quorumPlugins, type Votes } from '../quorum-plugins.js';
 
 type Settings = Readonly<Record<string, unknown>>;
 

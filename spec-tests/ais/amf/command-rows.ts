@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { readConfiguration } from '../../../plugins/amf/configuration/index.js';
 import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
 import { World, range } from './model/world.js';
-import { AmfCluster, component, unit } from './cluster.js';
-import type { ModelChanges } from './cluster.js';
+import { AmfCluster, component, unit, type ModelChanges } from './cluster.js';
 import type { ConformanceTable } from '../rows.js';
 
 /** Life-cycle commands. */

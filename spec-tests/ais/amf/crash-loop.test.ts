@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { AdminOperation, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import { AmfCluster, component, instance, unit } from './cluster.js';
-import type { ModelChanges } from './cluster.js';
+import { AmfCluster, component, instance, unit, type ModelChanges } from './cluster.js';
 import { proxied } from './proxy-rows.js';
 
 const ONE = { components: { C1: { types: ['T1'] } }, instances: { S: { group: 'G', work: { X1: { type: 'T1' } } } } };

@@ -1,7 +1,6 @@
 import type { Plugin } from 'chorale/sdk';
 import amfPlugin from '../../../plugins/amf/index.js';
-import { FenceCluster } from '../../fence/cluster.js';
-import type { FenceClusterOptions } from '../../fence/cluster.js';
+import { FenceCluster, type FenceClusterOptions } from '../../fence/cluster.js';
 import { ExitMarks } from '../../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';

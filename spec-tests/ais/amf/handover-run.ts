@@ -1,9 +1,7 @@
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
-import { AWARE, HandoverCluster, LOCAL, NODES, layered } from '../../ais/amf/handover-cluster.js';
-import type { Layer } from '../../ais/amf/handover-cluster.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { AWARE, HandoverCluster, LOCAL, NODES, layered, type Layer } from '../../ais/amf/handover-cluster.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const GENTLE = 'handover: a node releases its work before it goes';
 const ONE_OWNER = 'handover: work has one owner';

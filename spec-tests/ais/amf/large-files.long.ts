@@ -2,11 +2,9 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
-import { AmfLibrary } from '../../../plugins/amf/index.js';
-import type { Amf } from '../../../plugins/amf/index.js';
+import { AmfLibrary, type Amf } from '../../../plugins/amf/index.js';
 import { LARGE_FILES } from './large-files.js';
-import { TestCluster } from '../../cli/processes.js';
-import type { TestDaemon } from '../../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../../cli/processes.js';
 
 const PROBE = new URL('../../../dist/spec-tests/support/turn-probe.js', import.meta.url);
 /** The aim is 100 ms; this leaves room for slow CPUs, and is still well below `host_timeout`. */

@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { A_01_01, B_01_01, DispatchFlags } from 'chorale/sdk';
-import type { SaVersion, SaVersionError } from 'chorale/sdk';
-import { AdminOperation } from '../../../plugins/amf/index.js';
-import type { Amf, AmfCallbacks } from '../../../plugins/amf/index.js';
+import { A_01_01, B_01_01, DispatchFlags, type SaVersion, type SaVersionError } from 'chorale/sdk';
+import { AdminOperation, type Amf, type AmfCallbacks } from '../../../plugins/amf/index.js';
 import { AmfCluster, component, instance, unit } from './cluster.js';
 import { outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { B_01_01 } from 'chorale/sdk';
-import type { Capabilities, Workers } from 'chorale/sdk';
+import { B_01_01, type Capabilities, type Workers } from 'chorale/sdk';
 import { runTask } from '../../../core/base/workers.js';
-import amfPlugin, { AmfLibrary } from '../../../plugins/amf/index.js';
-import type { AmfTree } from '../../../plugins/amf/index.js';
+import amfPlugin, { AmfLibrary, type AmfTree } from '../../../plugins/amf/index.js';
 import { AisCluster } from '../cluster.js';
 import { olderPlugin } from '../older.js';
 import { AmfMachine } from './machine.js';

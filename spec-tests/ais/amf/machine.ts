@@ -1,9 +1,11 @@
-import type { Files, ProcessCommand, Processes } from 'chorale/sdk';
-import { B_01_01 } from 'chorale/sdk';
-import type { SimulatedCluster, SimulatedProcess, SimulatedProgram } from 'chorale/testing';
-import { SimulatedProcesses } from 'chorale/testing';
-import { CsiFlags, HaState } from '../../../plugins/amf/index.js';
-import type { Amf, AmfCallbacks, CsiDescriptor } from '../../../plugins/amf/index.js';
+import { B_01_01, type Files, type ProcessCommand, type Processes } from 'chorale/sdk';
+import {
+  SimulatedProcesses,
+  type SimulatedCluster,
+  type SimulatedProcess,
+  type SimulatedProgram,
+} from 'chorale/testing';
+import { CsiFlags, HaState, type Amf, type AmfCallbacks, type CsiDescriptor } from '../../../plugins/amf/index.js';
 import { libraries } from '../libraries.js';
 
 type Answer = 'OK' | 'ERR_FAILED_OPERATION' | undefined;

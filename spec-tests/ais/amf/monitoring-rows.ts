@@ -3,8 +3,13 @@ import type { ProcessEvent } from 'chorale/sdk';
 import { EventPorts } from '../../../core/daemon/capabilities/event-ports.js';
 import { LocalProcesses } from '../../../core/daemon/capabilities/local-processes.js';
 import { ProcessHelper } from '../../../core/daemon/process-helper/helper.js';
-import { HealthCheckInvocation, PmErrors, PmStopQualifier, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import type { Amf } from '../../../plugins/amf/index.js';
+import {
+  HealthCheckInvocation,
+  PmErrors,
+  PmStopQualifier,
+  RecommendedRecovery,
+  type Amf,
+} from '../../../plugins/amf/index.js';
 import { Monitors } from '../../../plugins/amf/node/monitors.js';
 import { EngineUser } from '../../daemon/engine-user.js';
 import { AmfCluster, component } from './cluster.js';

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import type { Plugin } from 'chorale/sdk';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
-import { STORE, storePlugin } from '../../../plugins/amf/storage/store.js';
-import type { AmfStore } from '../../../plugins/amf/storage/store.js';
+import { STORE, storePlugin, type AmfStore } from '../../../plugins/amf/storage/store.js';
 import { modelM } from './cluster.js';
 import { AmfMachine } from './machine.js';
 

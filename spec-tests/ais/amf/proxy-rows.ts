@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import { AdminOperation, HaState, HealthCheckInvocation, RecommendedRecovery } from '../../../plugins/amf/index.js';
-import { AmfCluster, component, unit, work } from './cluster.js';
-import type { ModelChanges } from './cluster.js';
+import { AmfCluster, component, unit, work, type ModelChanges } from './cluster.js';
 import type { ComponentProgram } from './machine.js';
 import { outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import { AdminOperation, AmfLibrary } from '../../../plugins/amf/index.js';
-import { AmfCluster, component, modelM, unit } from './cluster.js';
-import type { ModelChanges } from './cluster.js';
+import { AmfCluster, component, modelM, unit, type ModelChanges } from './cluster.js';
 
 describe('AMF: another configuration while applications run', () => {
   const load = (at: AmfCluster, changes: ModelChanges, preview = false): Promise<readonly string[]> =>

@@ -2,11 +2,9 @@ import { B_01_01 } from '../../../core/sdk/index.js';
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
-import { AdminOperation, AmfLibrary } from '../../../plugins/amf/index.js';
-import type { Amf } from '../../../plugins/amf/index.js';
+import { AdminOperation, AmfLibrary, type Amf } from '../../../plugins/amf/index.js';
 import { FencedAgents } from '../../ais/amf/fenced-agents.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 import { RULES, growthProblemOf } from '../../workloads/supervision-rules.js';
 
 /** In the order of their levels. */

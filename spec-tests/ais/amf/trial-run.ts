@@ -2,14 +2,12 @@ import { AisLibrary, B_01_01 } from '../../../core/sdk/index.js';
 import { Random } from '../../../core/sim/random.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
-import { AdminOperation } from '../../../plugins/amf/index.js';
-import type { AmfCallbacks } from '../../../plugins/amf/index.js';
+import { AdminOperation, type AmfCallbacks } from '../../../plugins/amf/index.js';
 import { Operations } from '../../../plugins/amf/operations.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import type { AgentMachine } from '../../ais/amf/agent-machine.js';
 import { FencedAgents } from '../../ais/amf/fenced-agents.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const OUTCOME = 'amf trial: a change that has run stays, and any other is rolled back';
 const ONE_START = 'amf trial: a change that fails gets one start';

@@ -3,8 +3,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { CHORALE, run } from '../../cli/processes.js';
-import { Lab, needsLab } from '../../interop/lab.js';
-import type { Daemon } from '../../interop/lab.js';
+import { Lab, needsLab, type Daemon } from '../../interop/lab.js';
 import { commitOf, upgradeSources } from '../../released/releases.js';
 import { eventually } from '../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../released/builds.js';

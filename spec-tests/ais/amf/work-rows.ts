@@ -7,8 +7,10 @@ import {
   HaState,
   RecommendedRecovery,
   Transition,
+  type Amf,
+  type CsiDescriptor,
+  type ProtectionGroupBuffer,
 } from '../../../plugins/amf/index.js';
-import type { Amf, CsiDescriptor, ProtectionGroupBuffer } from '../../../plugins/amf/index.js';
 import { AmfCluster, component, instance, unit, work } from './cluster.js';
 import type { ComponentProgram, Told } from './machine.js';
 import type { ConformanceTable } from '../rows.js';

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { TestCluster } from '../../cli/processes.js';
-import type { TestDaemon } from '../../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../../cli/processes.js';
 import { execFileSync, spawnSync } from '../../support/commands.js';
 import { C_SOURCES, makeLibraries } from '../c-build.js';
 

@@ -1,11 +1,9 @@
 // @minutes 2
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { CkptLibrary } from 'chorale/ckpt';
-import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from 'chorale/lck';
-import type { LckCallbacks } from 'chorale/lck';
+import { LckLibrary, LockMode, LockStatus, ResourceOpenFlags, type LckCallbacks } from 'chorale/lck';
 import { B_01_01, SA_TIME_END } from 'chorale/sdk/library';
 import { Lines } from '../../cli/lines.js';
 import { TestCluster } from '../../cli/processes.js';

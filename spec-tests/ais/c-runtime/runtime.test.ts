@@ -1,12 +1,10 @@
 // @slow
-import { spawn } from 'node:child_process';
-import type { ChildProcessByStdio } from 'node:child_process';
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { createInterface } from 'node:readline';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { TestCluster } from '../../cli/processes.js';
-import type { TestDaemon } from '../../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../../cli/processes.js';
 import { build, canBuild } from './build.js';
 import { SaErrorCode } from '../../../core/protocol/ais/error.js';
 

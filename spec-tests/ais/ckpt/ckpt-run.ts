@@ -2,12 +2,17 @@ import { connectLocally } from '../../../core/host/local-connection.js';
 import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
-import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags, SectionsChosen } from '../../../plugins/ckpt/index.js';
-import type { CkptChanges, CkptCheckpoint } from '../../../plugins/ckpt/index.js';
+import ckptPlugin, {
+  CkptLibrary,
+  CreationFlags,
+  OpenFlags,
+  SectionsChosen,
+  type CkptChanges,
+  type CkptCheckpoint,
+} from '../../../plugins/ckpt/index.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
 import { range } from '../../support/effort.js';
-import { ClusterRun, QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const { WR_ALL_REPLICAS, WR_ACTIVE_REPLICA, CHECKPOINT_COLLOCATED } = CreationFlags;
 const COLLOCATED = WR_ACTIVE_REPLICA | CHECKPOINT_COLLOCATED;

@@ -1,19 +1,27 @@
-import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_MILLISECOND, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import type { Plugin } from 'chorale/sdk';
+import {
+  B_01_01,
+  DispatchFlags,
+  SA_TIME_END,
+  SA_TIME_ONE_MILLISECOND,
+  SA_TIME_ONE_SECOND,
+  type Plugin,
+} from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
-import ckptPlugin, { CkptVectorError, CreationFlags, OpenFlags, SectionsChosen } from '../../../plugins/ckpt/index.js';
-import type {
-  Ckpt,
-  CkptCallbacks,
-  CkptCheckpoint,
-  CreationAttributes,
-  SectionId,
-  CkptLibrary,
+import ckptPlugin, {
+  CkptVectorError,
+  CreationFlags,
+  OpenFlags,
+  SectionsChosen,
+  type Ckpt,
+  type CkptCallbacks,
+  type CkptCheckpoint,
+  type CreationAttributes,
+  type SectionId,
+  type CkptLibrary,
 } from '../../../plugins/ckpt/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';
-import { quorumPlugins } from '../quorum-plugins.js';
-import type { Votes } from '../quorum-plugins.js';
+import { quorumPlugins, type Votes } from '../quorum-plugins.js';
 
 export const { READ, WRITE, CREATE } = OpenFlags;
 export const RWC = READ | WRITE | CREATE;

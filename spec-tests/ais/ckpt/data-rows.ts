@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { SA_CKPT_DEFAULT_SECTION_ID } from '../../../plugins/ckpt/index.js';
-import type { CkptCheckpoint } from '../../../plugins/ckpt/index.js';
-import { A1, A2, A5, CREATE, CkptCluster, READ, WILD, WRITE, bytes, text } from './cluster.js';
-import type { CkptProcess } from './cluster.js';
+import { SA_CKPT_DEFAULT_SECTION_ID, type CkptCheckpoint } from '../../../plugins/ckpt/index.js';
+import { A1, A2, A5, CREATE, CkptCluster, READ, WILD, WRITE, bytes, text, type CkptProcess } from './cluster.js';
 import { inTypeScript, libraries } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
 import { opened } from './section-rows.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { SA_TIME_END, SaErrorCode } from 'chorale/sdk';
-import type { Operation, ServiceConnection } from 'chorale/sdk';
+import { SA_TIME_END, SaErrorCode, type Operation, type ServiceConnection } from 'chorale/sdk';
 import { decodeEvent, RequestWriter } from '../../../core/protocol/operations.js';
 import type { OpenRequest } from '../../../plugins/ckpt/messages.proto.js';
 import { Operations } from '../../../plugins/ckpt/operations.js';

@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import ckptPlugin from '../../../plugins/ckpt/index.js';
-import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
+import ckptPlugin, { type CkptCheckpoint, type CreationAttributes } from '../../../plugins/ckpt/index.js';
 import { SINCE } from '../../../plugins/ckpt/rules.js';
 import { runCheckpoints } from './ckpt-run.js';
 import { LONG, RUN_SEED, range } from '../../support/effort.js';

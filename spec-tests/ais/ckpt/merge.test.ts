@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { Random } from '../../../core/sim/random.js';
 import type { CkptCheckpoint, CreationAttributes } from '../../../plugins/ckpt/index.js';
 import { SERVICE } from '../../../plugins/ckpt/operations.js';
-import { A1, CkptCluster, bytes } from './cluster.js';
-import type { CkptProcess } from './cluster.js';
+import { A1, CkptCluster, bytes, type CkptProcess } from './cluster.js';
 import type { Votes } from '../quorum-plugins.js';
 import { RUN_SEED } from '../../support/effort.js';
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { A_01_01, B_01_01, DispatchFlags } from 'chorale/sdk';
-import type { SaVersionError } from 'chorale/sdk';
+import { A_01_01, B_01_01, DispatchFlags, type SaVersionError } from 'chorale/sdk';
 import { outcomeName } from '../cluster.js';
 import {
   A1,

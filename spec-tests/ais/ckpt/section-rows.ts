@@ -1,16 +1,15 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
-import { libraries } from '../libraries.js';
+import { libraries, inTypeScript } from '../libraries.js';
 import {
   SA_CKPT_DEFAULT_SECTION_ID,
   SA_CKPT_GENERATED_SECTION_ID,
   SectionState,
   SectionsChosen,
+  type CkptCheckpoint,
+  type SectionDescriptor,
 } from '../../../plugins/ckpt/index.js';
-import type { CkptCheckpoint, SectionDescriptor } from '../../../plugins/ckpt/index.js';
-import { A1, A5, CREATE, CkptCluster, READ, SECOND, WILD, bytes, text } from './cluster.js';
-import type { CkptProcess } from './cluster.js';
-import { inTypeScript } from '../libraries.js';
+import { A1, A5, CREATE, CkptCluster, READ, SECOND, WILD, bytes, text, type CkptProcess } from './cluster.js';
 import type { ConformanceTable } from '../rows.js';
 
 /** A cluster with a process and a checkpoint of A1, or of other attributes. */

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { B_01_01 } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import clmPlugin, { ClmLibrary, TrackFlags } from '../../../plugins/clm/index.js';
-import { expectAgreement, expectUnbroken, membersOf, viewOf } from './views.js';
-import type { View } from './views.js';
+import { expectAgreement, expectUnbroken, membersOf, viewOf, type View } from './views.js';
 import { AisCluster } from '../cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 

@@ -1,14 +1,23 @@
 import { expect } from 'chai';
-import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import type { SaVersion, SaVersionError } from 'chorale/sdk';
+import {
+  B_01_01,
+  DispatchFlags,
+  SA_TIME_END,
+  SA_TIME_ONE_SECOND,
+  type SaVersion,
+  type SaVersionError,
+} from 'chorale/sdk';
 import clmPlugin, {
   AddressFamily,
   ClusterChange,
   SA_CLM_LOCAL_NODE_ID,
   TrackFlags,
   notificationBuffer,
+  type Clm,
+  type ClmCallbacks,
+  type ClmLibrary,
+  type ClusterNode,
 } from '../../../plugins/clm/index.js';
-import type { Clm, ClmCallbacks, ClmLibrary, ClusterNode } from '../../../plugins/clm/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { ClusterChange } from '../../../plugins/clm/index.js';
-import type { ClusterNotificationBuffer } from '../../../plugins/clm/index.js';
+import { ClusterChange, type ClusterNotificationBuffer } from '../../../plugins/clm/index.js';
 
 /** A view as a program was told of it. */
 export interface View {

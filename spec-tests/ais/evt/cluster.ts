@@ -1,8 +1,15 @@
-import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_MILLISECOND } from 'chorale/sdk';
-import type { SaTime } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_MILLISECOND, type SaTime } from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
-import evtPlugin, { ChannelOpenFlags, FilterType } from '../../../plugins/evt/index.js';
-import type { EventFilter, Evt, EvtCallbacks, EvtChannel, EvtEvent, EvtLibrary } from '../../../plugins/evt/index.js';
+import evtPlugin, {
+  ChannelOpenFlags,
+  FilterType,
+  type EventFilter,
+  type Evt,
+  type EvtCallbacks,
+  type EvtChannel,
+  type EvtEvent,
+  type EvtLibrary,
+} from '../../../plugins/evt/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';
 

@@ -1,8 +1,19 @@
 import { expect } from 'chai';
 import { DispatchFlags, SA_TIME_END } from 'chorale/sdk';
 import { FilterType, SA_EVT_EVENTID_LOST, SA_EVT_LOST_EVENT } from '../../../plugins/evt/index.js';
-import { ALL, CHAN, EvtCluster, PUBLISHER, SUBSCRIBER, WILD, listeners, ms, published, text } from './cluster.js';
-import type { EvtProcess } from './cluster.js';
+import {
+  ALL,
+  CHAN,
+  EvtCluster,
+  PUBLISHER,
+  SUBSCRIBER,
+  WILD,
+  listeners,
+  ms,
+  published,
+  text,
+  type EvtProcess,
+} from './cluster.js';
 import { HeldRequests } from '../held-requests.js';
 import { libraries } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { SA_TIME_END, SA_TIME_UNKNOWN } from 'chorale/sdk';
-import { Limits } from '../../../plugins/evt/index.js';
-import type { EvtEvent, PatternBuffer } from '../../../plugins/evt/index.js';
+import { Limits, type EvtEvent, type PatternBuffer } from '../../../plugins/evt/index.js';
 import { PUBLISHER, SUBSCRIBER, WILD, allocated, bytes, listeners, ms, text } from './cluster.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';

@@ -6,11 +6,12 @@ import evtPlugin, {
   EvtLibrary,
   FilterType,
   SA_EVT_EVENTID_LOST,
+  type Evt,
+  type EvtCallbacks,
+  type EvtChannel,
 } from '../../../plugins/evt/index.js';
-import type { Evt, EvtCallbacks, EvtChannel } from '../../../plugins/evt/index.js';
 import { HeldRequests } from '../../ais/held-requests.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const STEPS = 60;
 /** More events than the queue of a subscriber that does not dispatch can hold. */

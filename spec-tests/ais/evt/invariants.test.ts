@@ -2,11 +2,9 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
-import { SA_EVT_EVENTID_LOST } from '../../../plugins/evt/index.js';
-import type { EvtChannel } from '../../../plugins/evt/index.js';
+import { SA_EVT_EVENTID_LOST, type EvtChannel } from '../../../plugins/evt/index.js';
 import { outcomeName } from '../cluster.js';
-import { EvtCluster, ms, published } from './cluster.js';
-import type { ChannelDump, EvtProcess } from './cluster.js';
+import { EvtCluster, ms, published, type ChannelDump, type EvtProcess } from './cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { A_01_01, B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
-import type { SaVersionError } from 'chorale/sdk';
+import { A_01_01, B_01_01, DispatchFlags, SA_TIME_END, type SaVersionError } from 'chorale/sdk';
 import { outcomeName } from '../cluster.js';
 import { CHAN, EvtCluster, PUBLISHER, SUBSCRIBER, WILD, listeners, ms } from './cluster.js';
 import { libraries } from '../libraries.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { FilterType } from '../../../plugins/evt/index.js';
-import type { EventFilter } from '../../../plugins/evt/index.js';
+import { FilterType, type EventFilter } from '../../../plugins/evt/index.js';
 import { ALL, EvtCluster, PUBLISHER, WILD, bytes, listeners } from './cluster.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';

@@ -1,7 +1,15 @@
 import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_MILLISECOND } from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
-import lckPlugin, { LockFlags, LockMode, LockStatus, ResourceOpenFlags } from '../../../plugins/lck/index.js';
-import type { Lck, LckCallbacks, LckResource, LckLibrary } from '../../../plugins/lck/index.js';
+import lckPlugin, {
+  LockFlags,
+  LockMode,
+  LockStatus,
+  ResourceOpenFlags,
+  type Lck,
+  type LckCallbacks,
+  type LckResource,
+  type LckLibrary,
+} from '../../../plugins/lck/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';
 

@@ -4,8 +4,7 @@ import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import type { LckResource } from '../../../plugins/lck/index.js';
 import { outcomeName } from '../cluster.js';
-import { EX, LEASE_WAIT_MS, LckCluster, PR, statusName } from './cluster.js';
-import type { LckProcess } from './cluster.js';
+import { EX, LEASE_WAIT_MS, LckCluster, PR, statusName, type LckProcess } from './cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];

@@ -1,18 +1,15 @@
 import { setImmediate } from 'node:timers/promises';
-import { B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
-import type { LibraryBindings, Plugin } from 'chorale/sdk';
+import { B_01_01, DispatchFlags, SA_TIME_END, type LibraryBindings, type Plugin } from 'chorale/sdk';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
-import lckPlugin, { LockMode, ResourceOpenFlags } from '../../../plugins/lck/index.js';
-import type { Lck } from '../../../plugins/lck/index.js';
+import lckPlugin, { LockMode, ResourceOpenFlags, type Lck } from '../../../plugins/lck/index.js';
 import { libraries } from '../../ais/libraries.js';
 import { quorumPlugins, withRequireQuorum } from '../../ais/quorum-plugins.js';
 import { SatelliteProgram } from '../../coordination/satellite-program.js';
-import { ClusterRun, QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const TOLD = 'lck: a holder is told before the next one starts';
 const KEEPS = 'lck: a holder keeps its lock while its node is a member';

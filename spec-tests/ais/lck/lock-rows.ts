@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import type { LckResource } from '../../../plugins/lck/index.js';
-import { EX, LckCluster, NO_QUEUE, ORPHAN, PR, WILD, ms } from './cluster.js';
-import type { LckProcess } from './cluster.js';
+import { EX, LckCluster, NO_QUEUE, ORPHAN, PR, WILD, ms, type LckProcess } from './cluster.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { A_01_01, B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { SaVersionError } from 'chorale/sdk';
+import { A_01_01, B_01_01, SA_TIME_END, type SaVersionError } from 'chorale/sdk';
 import type { LckResource } from '../../../plugins/lck/index.js';
 import { outcomeName } from '../cluster.js';
 import { CREATE, EX, LckCluster, PR, WILD, ms } from './cluster.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { finishSteps } from 'chorale/sdk/engine';
 import { Random } from '../../../core/sim/random.js';
-import { Area, bySequence, compareAreas, idOf, interleave } from '../../../plugins/msg/area.js';
-import type { Message } from '../../../plugins/msg/area.js';
+import { Area, bySequence, compareAreas, idOf, interleave, type Message } from '../../../plugins/msg/area.js';
 
 function messageAt(sequence: number): Message {
   const data = new Uint8Array(sequence % 97 === 0 ? 3000 : sequence % 40).fill(sequence);

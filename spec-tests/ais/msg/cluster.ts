@@ -1,14 +1,16 @@
 import { B_01_01, DispatchFlags, SA_TIME_END, SA_TIME_ONE_MILLISECOND } from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
-import msgPlugin, { CreationFlags, GroupPolicy, OpenFlags } from '../../../plugins/msg/index.js';
-import type {
-  Msg,
-  MsgCallbacks,
-  MsgMessage,
-  MsgQueue,
-  QueueCreationAttributes,
-  QueueGroupNotificationBuffer,
-  MsgLibrary,
+import msgPlugin, {
+  CreationFlags,
+  GroupPolicy,
+  OpenFlags,
+  type Msg,
+  type MsgCallbacks,
+  type MsgMessage,
+  type MsgQueue,
+  type QueueCreationAttributes,
+  type QueueGroupNotificationBuffer,
+  type MsgLibrary,
 } from '../../../plugins/msg/index.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { libraries } from '../libraries.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
-import msgPlugin from '../../../plugins/msg/index.js';
-import type { MessageGetResult } from '../../../plugins/msg/index.js';
+import msgPlugin, { type MessageGetResult } from '../../../plugins/msg/index.js';
 import { Operations } from '../../../plugins/msg/operations.js';
 import { SINCE } from '../../../plugins/msg/rules.js';
 import { AisCluster, outcomeName } from '../cluster.js';

@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { SA_TIME_END, fromDate } from 'chorale/sdk';
-import type { SaTime } from 'chorale/sdk';
-import { MsgCluster, RECEIVE_CALLBACK, bytes, ms, text, textOf } from './cluster.js';
-import type { MsgProcess } from './cluster.js';
+import { SA_TIME_END, fromDate, type SaTime } from 'chorale/sdk';
+import { MsgCluster, RECEIVE_CALLBACK, bytes, ms, text, textOf, type MsgProcess } from './cluster.js';
 import type { MsgQueue } from '../../../plugins/msg/index.js';
 import type { ConformanceTable } from '../rows.js';
 

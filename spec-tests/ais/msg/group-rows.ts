@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { TrackFlags } from 'chorale/sdk';
 import { GroupPolicy, groupBuffer } from '../../../plugins/msg/index.js';
-import { MsgCluster, itemsOf } from './cluster.js';
-import type { MsgProcess } from './cluster.js';
+import { MsgCluster, itemsOf, type MsgProcess } from './cluster.js';
 import type { ConformanceTable } from '../rows.js';
 
 const { CURRENT, CHANGES, CHANGES_ONLY } = TrackFlags;

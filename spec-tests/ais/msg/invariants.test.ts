@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import type { MessageGetResult, MsgQueue } from '../../../plugins/msg/index.js';
-import { MsgCluster, PERSISTENT, ms, text, textOf } from './cluster.js';
-import type { MsgProcess } from './cluster.js';
+import { MsgCluster, PERSISTENT, ms, text, textOf, type MsgProcess } from './cluster.js';
 import { RUN_SEED, range } from '../../support/effort.js';
 
 const NODES = [1, 2, 3, 4];

@@ -3,8 +3,7 @@ import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../../plugins/msg/index.js';
 import { range } from '../../support/effort.js';
-import { ClusterRun } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const ATTRIBUTES = { size: [1000, 1000, 1000, 1000], retentionTime: 10n ** 12n };
 const SENT = range(0, 100);

@@ -4,15 +4,12 @@ import type { ServiceConnection } from '../../../core/protocol/service-connectio
 import { TunnelEnds } from '../../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
 import { weightOf } from '../../../core/satellites/link/tunnel-entries.js';
-import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
-import type { Plugin, SaError } from '../../../core/sdk/index.js';
+import { B_01_01, SA_TIME_END, type Plugin, type SaError } from '../../../core/sdk/index.js';
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
-import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../../plugins/msg/index.js';
-import type { MsgQueue } from '../../../plugins/msg/index.js';
+import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags, type MsgQueue } from '../../../plugins/msg/index.js';
 import { range } from '../../support/effort.js';
-import { ClusterRun, QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 export const PLANNED = ['stop', 'restart of the service', 'stop of the satellite', 'stop of the parent'] as const;
 export const ENDINGS = [...PLANNED, 'crash', 'crash of the satellite'] as const;

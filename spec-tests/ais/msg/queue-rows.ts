@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { A_01_01, B_01_01, DispatchFlags, SA_TIME_END } from 'chorale/sdk';
-import type { SaVersion, SaVersionError } from 'chorale/sdk';
+import { A_01_01, B_01_01, DispatchFlags, SA_TIME_END, type SaVersion, type SaVersionError } from 'chorale/sdk';
 import { GroupPolicy } from '../../../plugins/msg/index.js';
 import { outcomeName } from '../cluster.js';
 import { CREATE, EMPTY, MsgCluster, PERSISTENT, RECEIVE_CALLBACK, WILD, attributes, ms, text } from './cluster.js';

@@ -1,10 +1,15 @@
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
-import { AckFlags, GroupPolicy } from '../../../plugins/msg/index.js';
-import type { MessageGetResult, MsgMessage, MsgQueue, SendReceiveResult } from '../../../plugins/msg/index.js';
+import {
+  AckFlags,
+  GroupPolicy,
+  type MessageGetResult,
+  type MsgMessage,
+  type MsgQueue,
+  type SendReceiveResult,
+} from '../../../plugins/msg/index.js';
 import { outcomeName } from '../cluster.js';
-import { MsgCluster, WILD, bytes, ms, text, textOf } from './cluster.js';
-import type { MsgProcess } from './cluster.js';
+import { MsgCluster, WILD, bytes, ms, text, textOf, type MsgProcess } from './cluster.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
 

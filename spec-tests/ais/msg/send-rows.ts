@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { AckFlags, GroupPolicy, MAX_MESSAGE_BYTES } from '../../../plugins/msg/index.js';
-import type { MsgQueue } from '../../../plugins/msg/index.js';
-import { MsgCluster, WILD, bytes, ms, text, textOf } from './cluster.js';
-import type { MsgProcess } from './cluster.js';
+import { AckFlags, GroupPolicy, MAX_MESSAGE_BYTES, type MsgQueue } from '../../../plugins/msg/index.js';
+import { MsgCluster, WILD, bytes, ms, text, textOf, type MsgProcess } from './cluster.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
 

@@ -1,10 +1,8 @@
 // @minutes 1
 import { expect } from 'chai';
 import { join } from 'node:path';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
-import { CreationFlags, MsgLibrary, OpenFlags } from '../../../plugins/msg/index.js';
-import type { MsgQueue } from '../../../plugins/msg/index.js';
+import { B_01_01, SA_TIME_END, type SaError } from 'chorale/sdk';
+import { CreationFlags, MsgLibrary, OpenFlags, type MsgQueue } from '../../../plugins/msg/index.js';
 import { TestCluster } from '../../cli/processes.js';
 import { commitOf } from '../../released/releases.js';
 import { range } from '../../support/effort.js';

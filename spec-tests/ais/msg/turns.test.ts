@@ -1,8 +1,7 @@
 // @simulation
 // @minutes 1
 import { expect } from 'chai';
-import { SA_TIME_END } from 'chorale/sdk';
-import type { SaError } from 'chorale/sdk';
+import { SA_TIME_END, type SaError } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import { seeds } from '../../support/effort.js';
 import { CREATE, MsgCluster, PERSISTENT, attributes, ms, text, textOf } from './cluster.js';

@@ -1,22 +1,8 @@
 import { B_01_01, SaErrorCode } from 'chorale/sdk/library';
 import type { InitializeOptions, LibraryBindings, SaErrorName, SaName, SaTime, SaVersion } from 'chorale/sdk';
-import { AmfLibrary, CsiFlags, HaState, TrackFlags } from '../../../plugins/amf/index.js';
-import type {
-  Amf,
-  AmfCallbacks,
-  CsiDescriptor,
-  GroupChange,
-  HealthCheckInvocation,
-  PmStopQualifier,
-  ProtectionGroupBuffer,
-  ProtectionGroupNotification,
-  RecommendedRecovery,
-  Transition,
-} from '../../../plugins/amf/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { CSession } from './handle.js';
-import { address, as, bytes, bytesOf, dataBlock, empty, made, name, nameBlock, struct, u16, u32 } from './memory.js';
-import type { Block, Layout } from './memory.js';
+import { AmfLibrary, CsiFlags, HaState, TrackFlags, type Amf, type AmfCallbacks, type CsiDescriptor, type GroupChange, type HealthCheckInvocation, type PmStopQualifier, type ProtectionGroupBuffer, type ProtectionGroupNotification, type RecommendedRecovery, type Transition } from '../../../plugins/amf/index.js';
+import { CHandle, CLibrary, errorOf, type CSession } from './handle.js';
+import { address, as, bytes, bytesOf, dataBlock, empty, made, name, nameBlock, struct, u16, u32, type Block, type Layout } from './memory.js';
 import { puppet } from './puppet.js';
 import { TrackedBuffer, entriesAt, pointed } from './track.js';
 

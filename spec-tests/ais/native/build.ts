@@ -2,8 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { withLock } from '../../support/build-cache.js';
 import { execFileSync } from '../../support/commands.js';
-import { C_SOURCES, SANITIZERS, buildFolder, makeLibraries } from '../c-build.js';
-import type { Family } from '../c-build.js';
+import { C_SOURCES, SANITIZERS, buildFolder, makeLibraries, type Family } from '../c-build.js';
 
 const VALGRIND = ['valgrind', '-q', '--error-exitcode=9', '--leak-check=full', '--show-leak-kinds=definite'];
 /** The program has its own connections in place of these files. */

@@ -1,23 +1,6 @@
-import { SA_TIME_END } from 'chorale/sdk';
-import type { LibraryBindings, SaName, SaTime } from 'chorale/sdk';
-import { CkptVectorError } from '../../../plugins/ckpt/index.js';
-import type {
-  CheckpointStatus,
-  Ckpt,
-  CkptCallbacks,
-  CkptCheckpoint,
-  CkptSectionIteration,
-  CreationAttributes,
-  ReadVectorElement,
-  SectionCreationAttributes,
-  SectionDescriptor,
-  SectionId,
-  SectionState,
-  SectionsChosen,
-  WriteVectorElement,
-} from '../../../plugins/ckpt/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { Caller, CSession } from './handle.js';
+import { SA_TIME_END, type LibraryBindings, type SaName, type SaTime } from 'chorale/sdk';
+import { CkptVectorError, type CheckpointStatus, type Ckpt, type CkptCallbacks, type CkptCheckpoint, type CkptSectionIteration, type CreationAttributes, type ReadVectorElement, type SectionCreationAttributes, type SectionDescriptor, type SectionId, type SectionState, type SectionsChosen, type WriteVectorElement } from '../../../plugins/ckpt/index.js';
+import { CHandle, CLibrary, errorOf, type Caller, type CSession } from './handle.js';
 import { Block, address, bytesOf, dataBlock, empty, made, nameBlock, size, struct, time, u16, u32, u64 } from './memory.js';
 import { puppet } from './puppet.js';
 

@@ -1,18 +1,7 @@
 import type { LibraryBindings, SaTime } from 'chorale/sdk';
-import type {
-  AddressFamily,
-  Clm,
-  ClmCallbacks,
-  ClusterChange,
-  ClusterNode,
-  ClusterNotification,
-  ClusterNotificationBuffer,
-} from '../../../plugins/clm/index.js';
-import { TrackFlags } from '../../../plugins/clm/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { CSession } from './handle.js';
-import { address, as, bytes, empty, name, struct, time, u16, u32, u64 } from './memory.js';
-import type { Layout } from './memory.js';
+import { TrackFlags, type AddressFamily, type Clm, type ClmCallbacks, type ClusterChange, type ClusterNode, type ClusterNotification, type ClusterNotificationBuffer } from '../../../plugins/clm/index.js';
+import { CHandle, CLibrary, errorOf, type CSession } from './handle.js';
+import { address, as, bytes, empty, name, struct, time, u16, u32, u64, type Layout } from './memory.js';
 import { TrackedBuffer, entriesAt, pointed } from './track.js';
 
 const ADDRESS_BYTES = 64;

@@ -10,8 +10,7 @@ import type {
   EvtEvent,
   PatternBuffer,
 } from '../../../plugins/evt/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { Caller, CSession } from './handle.js';
+import { CHandle, CLibrary, errorOf, type Caller, type CSession } from './handle.js';
 import { Block, address, bytesOf, dataBlock, empty, made, name, nameBlock, size, struct, time, u32, u64, u8 } from './memory.js';
 import { puppet } from './puppet.js';
 

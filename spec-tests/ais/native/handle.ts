@@ -1,9 +1,6 @@
-import { DispatchFlags, SaError, SaVersionError } from 'chorale/sdk';
-import type { InitializeOptions, LibraryBindings, SaVersion, SelectionObject } from 'chorale/sdk';
-import { array, as, empty, made, struct, u16, u32, u64, u8 } from './memory.js';
-import type { Block, Layout } from './memory.js';
-import { puppet } from './puppet.js';
-import type { Argument, Call } from './puppet.js';
+import { DispatchFlags, SaError, SaVersionError, type InitializeOptions, type LibraryBindings, type SaVersion, type SelectionObject } from 'chorale/sdk';
+import { array, as, empty, made, struct, u16, u32, u64, u8, type Block, type Layout } from './memory.js';
+import { puppet, type Argument, type Call } from './puppet.js';
 
 const OK = 1n;
 const POLLIN = 1;

@@ -8,8 +8,7 @@ import type {
   LockResult,
   LockStatus,
 } from '../../../plugins/lck/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { Caller, CSession } from './handle.js';
+import { CHandle, CLibrary, errorOf, type Caller, type CSession } from './handle.js';
 import { empty, nameBlock, u32, u64 } from './memory.js';
 import { puppet } from './puppet.js';
 

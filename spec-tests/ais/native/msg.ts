@@ -1,26 +1,7 @@
 import type { LibraryBindings, SaName, SaTime } from 'chorale/sdk';
-import { SendingState } from '../../../plugins/msg/index.js';
-import type {
-  GroupChange,
-  GroupPolicy,
-  MessageBuffer,
-  MessageGetResult,
-  Msg,
-  MsgCallbacks,
-  MsgMessage,
-  MsgQueue,
-  QueueCreationAttributes,
-  QueueGroupNotification,
-  QueueGroupNotificationBuffer,
-  QueueStatus,
-  ReceivedMessage,
-  SendReceiveResult,
-} from '../../../plugins/msg/index.js';
-import { TrackFlags } from '../../../plugins/msg/index.js';
-import { CHandle, CLibrary, errorOf } from './handle.js';
-import type { Caller, CSession } from './handle.js';
-import { address, array, as, dataBlock, empty, made, name, nameBlock, size, struct, time, u32, u64, u8 } from './memory.js';
-import type { Block, Layout } from './memory.js';
+import { SendingState, TrackFlags, type GroupChange, type GroupPolicy, type MessageBuffer, type MessageGetResult, type Msg, type MsgCallbacks, type MsgMessage, type MsgQueue, type QueueCreationAttributes, type QueueGroupNotification, type QueueGroupNotificationBuffer, type QueueStatus, type ReceivedMessage, type SendReceiveResult } from '../../../plugins/msg/index.js';
+import { CHandle, CLibrary, errorOf, type Caller, type CSession } from './handle.js';
+import { address, array, as, dataBlock, empty, made, name, nameBlock, size, struct, time, u32, u64, u8, type Block, type Layout } from './memory.js';
 import { puppet } from './puppet.js';
 import { TrackedBuffer, entriesAt, pointed } from './track.js';
 

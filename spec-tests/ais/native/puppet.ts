@@ -1,10 +1,8 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import type { LibraryBindings, SaTime } from 'chorale/sdk';
-import { fromMilliseconds } from 'chorale/sdk';
+import { fromMilliseconds, type LibraryBindings, type SaTime } from 'chorale/sdk';
 import type { Timer } from '../../../core/base/clock.js';
 import { saErrorOf } from '../../../core/protocol/ais/error.js';
-import { builtPuppet } from './build.js';
-import type { ProgramOptions } from './build.js';
+import { builtPuppet, type ProgramOptions } from './build.js';
 import { Connection } from './connection.js';
 import { Frames, Order, Word, u32, u64 } from './frames.js';
 import { Block } from './memory.js';

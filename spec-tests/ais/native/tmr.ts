@@ -1,7 +1,6 @@
 import type { LibraryBindings, SaTime } from 'chorale/sdk';
 import type { TimerAttributes, Tmr, TmrCallbacks } from '../../../plugins/tmr/index.js';
-import { CHandle, CLibrary } from './handle.js';
-import type { CSession } from './handle.js';
+import { CHandle, CLibrary, type CSession } from './handle.js';
 import { empty, made, struct, time, u32, u64 } from './memory.js';
 import { puppet } from './puppet.js';
 

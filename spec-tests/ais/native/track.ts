@@ -1,5 +1,4 @@
-import { Block, empty } from './memory.js';
-import type { Layout, Struct } from './memory.js';
+import { Block, empty, type Layout, type Struct } from './memory.js';
 import { puppet } from './puppet.js';
 
 /** What the notification buffers of all services have. */

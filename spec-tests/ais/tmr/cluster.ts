@@ -1,8 +1,6 @@
-import { A_01_01, DispatchFlags, SA_TIME_ONE_MILLISECOND, fromMilliseconds } from 'chorale/sdk';
-import type { SaTime } from 'chorale/sdk';
+import { A_01_01, DispatchFlags, SA_TIME_ONE_MILLISECOND, fromMilliseconds, type SaTime } from 'chorale/sdk';
 import type { SimulatedProgram } from 'chorale/testing';
-import tmrPlugin, { TimeType } from '../../../plugins/tmr/index.js';
-import type { TimerAttributes, Tmr, TmrLibrary } from '../../../plugins/tmr/index.js';
+import tmrPlugin, { TimeType, type TimerAttributes, type Tmr, type TmrLibrary } from '../../../plugins/tmr/index.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
 

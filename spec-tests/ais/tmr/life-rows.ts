@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { A_01_01, DispatchFlags } from 'chorale/sdk';
-import type { SaVersion, SaVersionError } from 'chorale/sdk';
+import { A_01_01, DispatchFlags, type SaVersion, type SaVersionError } from 'chorale/sdk';
 import { outcomeName } from '../cluster.js';
 import type { ConformanceTable } from '../rows.js';
 import { D, TmrProgram, WILD } from './cluster.js';

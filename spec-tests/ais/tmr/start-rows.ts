@@ -3,8 +3,7 @@ import { SA_TIME_END } from 'chorale/sdk';
 import type { TimerAttributes } from '../../../plugins/tmr/index.js';
 import { inTypeScript } from '../libraries.js';
 import type { ConformanceTable } from '../rows.js';
-import { D, TmrProgram, WILD, ms } from './cluster.js';
-import type { Run } from './cluster.js';
+import { D, TmrProgram, WILD, ms, type Run } from './cluster.js';
 
 /** What can be neither started nor set. */
 export function badAttributes({ calendar }: TmrProgram): [id: string, bad: unknown][] {

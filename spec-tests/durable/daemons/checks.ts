@@ -1,5 +1,4 @@
-import { checkMapHistory } from '../../coordination/map-history.js';
-import type { MapCall, Observed } from '../../coordination/map-history.js';
+import { checkMapHistory, type MapCall, type Observed } from '../../coordination/map-history.js';
 import type { History } from '../../faults/history.js';
 import { pairs, runningMs } from '../../faults/spans.js';
 import type { Event, EventLog } from './events.js';

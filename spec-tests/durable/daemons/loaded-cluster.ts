@@ -3,21 +3,17 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { Arbiter, voting } from '../../interop/arbiter.js';
-import type { Algorithm } from '../../interop/arbiter.js';
+import { Arbiter, voting, type Algorithm } from '../../interop/arbiter.js';
 import type { ClusterSettings } from '../../interop/lab-configuration.js';
-import { Lab } from '../../interop/lab.js';
-import type { Daemon } from '../../interop/lab.js';
+import { Lab, type Daemon } from '../../interop/lab.js';
 import { endProcess } from '../../support/end-process.js';
 import { eventually } from '../../support/wait.js';
 import { ClientProcess } from '../../faults/client-process.js';
 import { Network } from '../../faults/network.js';
 import type { Fault } from '../../faults/schedule.js';
 import { now } from '../../faults/writing.js';
-import { GUARANTEES, missingJobs } from './checks.js';
-import type { DurableHistory } from './checks.js';
-import { logsOf } from './events.js';
-import type { Event, WorkloadOptions } from './events.js';
+import { GUARANTEES, missingJobs, type DurableHistory } from './checks.js';
+import { logsOf, type Event, type WorkloadOptions } from './events.js';
 
 const RECOVERY_MS = 120_000;
 

@@ -10,10 +10,8 @@ import type { Cluster } from 'chorale';
 import { flushAndExit } from '../../../core/platform/process-end.js';
 import { Random } from '../../../core/sim/random.js';
 import type { MapWrite, Observed } from '../../coordination/map-history.js';
-import { now } from '../../faults/writing.js';
-import type { ProgramArguments } from '../../faults/writing.js';
-import { KEYS, QUEUE } from './events.js';
-import type { Event, WorkloadOptions } from './events.js';
+import { now, type ProgramArguments } from '../../faults/writing.js';
+import { KEYS, QUEUE, type Event, type WorkloadOptions } from './events.js';
 
 const OUTAGE = ['UNAVAILABLE', 'OUTCOME_UNKNOWN', 'TIMEOUT', 'DETACHED', 'LOCK_LOST', 'JOB_LOST', 'COMPACTED'];
 /** Shorter than many faults, so that outcomes remain unknown. */

@@ -3,8 +3,7 @@ import type { Daemon } from './daemon.js';
 import type { Action } from './history.js';
 import type { Host } from './host.js';
 import { PowerChecker } from './power-checker.js';
-import { Property } from './properties.js';
-import type { Violation } from './properties.js';
+import { Property, type Violation } from './properties.js';
 import type { Observer, World } from './world.js';
 
 /** Hosts that reach each other form a ring within this time, and an attempt that began before has ended. */

@@ -1,11 +1,9 @@
 import type { ClusterElement } from 'chorale/sdk';
-import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
-import type { RingParameters } from '../../../core/totem/srp/parameters.js';
+import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../../core/totem/srp/parameters.js';
 import { DEVICE_TIMEOUT_MS } from '../../authority/quorum-device.js';
 import type { QuorumKeys } from '../../durable/journal-cluster.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';
-import { nodesOf } from './history.js';
-import type { Setting } from './history.js';
+import { nodesOf, type Setting } from './history.js';
 
 /** The name of the cluster's only resource. */
 export const RESOURCE = 'a';

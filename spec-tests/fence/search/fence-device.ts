@@ -1,6 +1,5 @@
 import type { CapabilityUser, Processes } from 'chorale/sdk';
-import { SimulatedProcesses } from 'chorale/testing';
-import type { SimulatedProcess } from 'chorale/testing';
+import { SimulatedProcesses, type SimulatedProcess } from 'chorale/testing';
 import { switchesOf } from './configuration.js';
 import type { Daemon } from './daemon.js';
 import type { Host } from './host.js';

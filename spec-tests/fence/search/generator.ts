@@ -1,7 +1,6 @@
 import { Random } from '../../../core/sim/random.js';
 import { detectionMsOf } from './configuration.js';
-import { MANAGERS, nodesOf } from './history.js';
-import type { Action, Setting, Step } from './history.js';
+import { MANAGERS, nodesOf, type Action, type Setting, type Step } from './history.js';
 import type { Host } from './host.js';
 import { repairOf } from './steps.js';
 import type { World } from './world.js';

@@ -1,5 +1,4 @@
-import { isOnQuorateRing } from './checker.js';
-import type { Checker } from './checker.js';
+import { isOnQuorateRing, type Checker } from './checker.js';
 import { detectionMsOf, votesOf } from './configuration.js';
 import type { Setting } from './history.js';
 import type { Host } from './host.js';

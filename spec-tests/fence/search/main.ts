@@ -1,10 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { exploreWhole, wholeSettingOf } from '../../whole/generator.js';
 import { MIXED_RELEASES, settingOf } from './generator.js';
-import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory } from './history.js';
-import type { History } from './history.js';
-import { explore, exploreRelease, replay } from './play.js';
-import type { Outcome } from './play.js';
+import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory, type History } from './history.js';
+import { explore, exploreRelease, replay, type Outcome } from './play.js';
 import { shrink } from './shrinker.js';
 
 interface Options {

@@ -1,12 +1,10 @@
 import { Checker } from './checker.js';
 import { StepGenerator } from './generator.js';
-import { onRelease, parseHistory } from './history.js';
-import type { History, Setting, Step } from './history.js';
+import { onRelease, parseHistory, type History, type Setting, type Step } from './history.js';
 import type { Host } from './host.js';
 import { recover, settle } from './liveness.js';
 import { narrowWorld } from './narrow-world.js';
-import { Property } from './properties.js';
-import type { Violation } from './properties.js';
+import { Property, type Violation } from './properties.js';
 import { perform, repairOf } from './steps.js';
 import type { Log, World } from './world.js';
 

@@ -1,8 +1,7 @@
 import { ringParametersOf } from './configuration.js';
 import type { Action } from './history.js';
 import type { Host } from './host.js';
-import { Property } from './properties.js';
-import type { Violation } from './properties.js';
+import { Property, type Violation } from './properties.js';
 import type { World } from './world.js';
 
 const CUTS_PER_FAULT = 2;

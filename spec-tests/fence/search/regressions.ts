@@ -1,6 +1,5 @@
 import { MANAGERS } from './history.js';
-import { Property } from './properties.js';
-import type { Violation } from './properties.js';
+import { Property, type Violation } from './properties.js';
 
 export interface Regression {
   readonly name: string;

@@ -1,6 +1,5 @@
 import type { History } from './history.js';
-import { replay } from './play.js';
-import type { Outcome } from './play.js';
+import { replay, type Outcome } from './play.js';
 
 /** Removes steps and options for as long as the same property is violated. */
 export async function shrink(outcome: Outcome): Promise<Outcome> {

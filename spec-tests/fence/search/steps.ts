@@ -1,6 +1,5 @@
 import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
-import { openFence } from '../../../plugins/fence/index.js';
-import type { FenceClient } from '../../../plugins/fence/index.js';
+import { openFence, type FenceClient } from '../../../plugins/fence/index.js';
 import { type Action, type ProductAction, isProductAction } from './history.js';
 import type { Host } from './host.js';
 import type { World } from './world.js';

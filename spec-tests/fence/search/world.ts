@@ -2,8 +2,7 @@ import type { Clock } from 'chorale/sdk';
 import { QuorumDevice } from '../../authority/quorum-device.js';
 import { QuorumDisk } from '../../authority/quorum-disk.js';
 import { FenceDevice } from './fence-device.js';
-import { nodesOf } from './history.js';
-import type { Action, ProductAction, Setting } from './history.js';
+import { nodesOf, type Action, type ProductAction, type Setting } from './history.js';
 import type { Host } from './host.js';
 import type { QuickCluster } from './quick-cluster.js';
 

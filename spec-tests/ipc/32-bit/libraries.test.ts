@@ -8,8 +8,7 @@ import { expect } from 'chai';
 import { endOf } from '../../../core/platform/child-end.js';
 import { makeLibraries } from '../../ais/c-build.js';
 import { Lines } from '../../cli/lines.js';
-import { TestCluster } from '../../cli/processes.js';
-import type { TestDaemon } from '../../cli/processes.js';
+import { TestCluster, type TestDaemon } from '../../cli/processes.js';
 import { execFileSync, spawnSync } from '../../support/commands.js';
 
 const ROOT = resolve(import.meta.dirname, '../../..');

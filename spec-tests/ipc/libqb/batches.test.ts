@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { setU32 } from '../../../core/base/bytes.js';
-import { AisHandle, AisLibrary } from '../../../core/client/ais/library.js';
-import type { Session } from '../../../core/client/ais/library.js';
+import { AisHandle, AisLibrary, type Session } from '../../../core/client/ais/library.js';
 import { connectLibqb } from '../../../core/client/libqb/connect.js';
 import type { ClientService } from '../../../core/host/client-service.js';
 import { nodeClock } from '../../../core/platform/node-clock.js';

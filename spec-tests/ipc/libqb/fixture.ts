@@ -3,10 +3,8 @@ import { responseMessage } from '../../../core/protocol/client-message.js';
 import type { MessageView } from '../../../core/base/message-view.js';
 import { ClientHub } from '../../../core/host/client-hub.js';
 import type { ClientService } from '../../../core/host/client-service.js';
-import type { RequestRoom } from '../../../core/host/service-engine.js';
-import type { Client } from '../../../core/host/service-engine.js';
-import { LibqbServer } from '../../../core/ipc/server.js';
-import type { LibqbServerOptions } from '../../../core/ipc/server.js';
+import type { RequestRoom, Client } from '../../../core/host/service-engine.js';
+import { LibqbServer, type LibqbServerOptions } from '../../../core/ipc/server.js';
 
 export const Request = { ECHO: 0, EVENTS: 1, MULTICAST: 2, READ_ONCE: 3 } as const;
 

@@ -4,8 +4,12 @@ import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { loadNative } from '../../../core/platform/native.js';
-import { ACCEPT_NONE, IPC_READY } from '../../../core/platform/native-ipc.js';
-import type { NativeIpcPoller, NativeSharedMemory } from '../../../core/platform/native-ipc.js';
+import {
+  ACCEPT_NONE,
+  IPC_READY,
+  type NativeIpcPoller,
+  type NativeSharedMemory,
+} from '../../../core/platform/native-ipc.js';
 
 const native = loadNative();
 

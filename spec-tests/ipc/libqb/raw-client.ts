@@ -3,13 +3,12 @@ import {
   CONNECTION_RESPONSE_BYTES,
   readConnectionResponse,
   writeConnectionRequest,
+  type ConnectionResponse,
 } from '../../../core/protocol/libqb/handshake.js';
-import type { ConnectionResponse } from '../../../core/protocol/libqb/handshake.js';
 import { RingReader, RingWriter } from '../../../core/protocol/libqb/ring.js';
 import { RingFiles } from '../../../core/protocol/libqb/ring-files.js';
 import { loadNative } from '../../../core/platform/native.js';
-import { IPC_READY, READY_FIELDS } from '../../../core/platform/native-ipc.js';
-import type { NativeIpcPoller } from '../../../core/platform/native-ipc.js';
+import { IPC_READY, READY_FIELDS, type NativeIpcPoller } from '../../../core/platform/native-ipc.js';
 
 const native = loadNative();
 

@@ -3,8 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { HeaderWord, Magic, ringBytes } from '../../../core/protocol/libqb/layout.js';
-import { BAD_CHUNK, RingReader, RingWriter } from '../../../core/protocol/libqb/ring.js';
-import type { RingMemory } from '../../../core/protocol/libqb/ring.js';
+import { BAD_CHUNK, RingReader, RingWriter, type RingMemory } from '../../../core/protocol/libqb/ring.js';
 import { RingFiles } from '../../../core/protocol/libqb/ring-files.js';
 import { loadNative } from '../../../core/platform/native.js';
 

@@ -3,10 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { logOf } from './records.js';
-import type { Outcome } from './records.js';
-import { unmetNeeds } from './units.js';
-import type { Unit } from './units.js';
+import { logOf, type Outcome } from './records.js';
+import { unmetNeeds, type Unit } from './units.js';
 
 const SUPERVISE = join(import.meta.dirname, 'supervise');
 

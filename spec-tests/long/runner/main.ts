@@ -1,13 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { Command, Option } from 'commander';
 import { parseMinutes, parseSeed, parseShard } from './options.js';
-import { readRecords } from './records.js';
-import type { Entry } from './records.js';
+import { readRecords, type Entry } from './records.js';
 import { passesOf, printReport, withNotes } from './report.js';
 import { runAll, watchSignals } from './run.js';
 import { oldestFirst, plan } from './schedule.js';
-import { findUnits, shardsOf } from './units.js';
-import type { Unit } from './units.js';
+import { findUnits, shardsOf, type Unit } from './units.js';
 
 interface Options {
   readonly list?: boolean;

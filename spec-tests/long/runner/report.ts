@@ -1,5 +1,4 @@
-import { currentCommit, lastPass } from './records.js';
-import type { Entry, Outcome } from './records.js';
+import { currentCommit, lastPass, type Entry, type Outcome } from './records.js';
 import type { Unit } from './units.js';
 
 export function timesOf({ times }: Outcome): string {

@@ -2,11 +2,9 @@ import { setMaxListeners } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { availableParallelism, constants } from 'node:os';
 import { execute } from './execute.js';
-import { currentCommit, logOf, record } from './records.js';
-import type { Outcome } from './records.js';
+import { currentCommit, logOf, record, type Outcome } from './records.js';
 import { timesOf, withNotes } from './report.js';
-import { minutesFor, startable } from './schedule.js';
-import type { Job } from './schedule.js';
+import { minutesFor, startable, type Job } from './schedule.js';
 import { minutesOf } from './units.js';
 
 /** The longest time without a line of output. */

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
 import type { Entry } from './records.js';
-import { plan, startable } from './schedule.js';
-import type { Job } from './schedule.js';
-import { unitsOf } from './units.js';
-import type { Kind } from './units.js';
+import { plan, startable, type Job } from './schedule.js';
+import { unitsOf, type Kind } from './units.js';
 
 const jobsOf = (kind: Kind, count: number): Job[] => plan(unitsOf('a.long.ts', `// @parts ${count}\n// @${kind}`), []);
 const started = (queue: Job[], running: Job[] = [], cpus = 2): string =>

@@ -1,5 +1,4 @@
-import { lastPass } from './records.js';
-import type { Entry } from './records.js';
+import { lastPass, type Entry } from './records.js';
 import type { Kind, Unit } from './units.js';
 
 /** A unit whose `minutes` are those of its last pass, if it has one. */

@@ -1,5 +1,4 @@
-import { DURABLE_STORES, MEMORY_STORES, only, timeText } from './history.js';
-import type { Event, Kind } from './history.js';
+import { DURABLE_STORES, MEMORY_STORES, only, timeText, type Event, type Kind } from './history.js';
 
 /** For a durable write, and for the lateness of a timer. */
 const MAX_DELAY_MS = 2000;

@@ -2,8 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressOf } from '../../interop/lab-configuration.js';
 import type { History } from './history.js';
-import { programOf } from './host.js';
-import type { Host } from './host.js';
+import { programOf, type Host } from './host.js';
 
 const section = (name: string, ...lines: string[]): string => [`${name} {`, ...lines, '}'].join('\n');
 

@@ -4,10 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { endOf, endProcess } from '../../support/end-process.js';
 import { Checker } from './checker.js';
-import { DURABLE_STORES, MEMORY_STORES, only } from './history.js';
-import type { History } from './history.js';
-import { programOf } from './host.js';
-import type { Host } from './host.js';
+import { DURABLE_STORES, MEMORY_STORES, only, type History } from './history.js';
+import { programOf, type Host } from './host.js';
 
 const CATCH_UP_S = Number(process.env['CATCH_UP_SECONDS'] ?? 30);
 /** A slow link stands in for a large state. Half of the ballast is in the map, and half in a checkpoint. */

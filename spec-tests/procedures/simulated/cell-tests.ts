@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { runCell, titleOf } from './run.js';
-import type { Cell } from './run.js';
+import { runCell, titleOf, type Cell } from './run.js';
 
 /** Simulations run at the lowest priority. A run that is stuck ends by its virtual time. */
 export const CELL_TIMEOUT_MS = 1_500_000;

@@ -10,8 +10,7 @@ import { Daemon } from './daemon.js';
 import { Host } from './host.js';
 import { Property } from './properties.js';
 import type { Release } from './release.js';
-import { configurationOf } from './rules.js';
-import type { Rule } from './rules.js';
+import { configurationOf, type Rule } from './rules.js';
 import { throttleRetries } from './slow-transfers.js';
 
 export interface Setting {

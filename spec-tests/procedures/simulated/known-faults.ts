@@ -1,8 +1,7 @@
 import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import { Property } from './properties.js';
 import { RULES } from './rules.js';
-import { runCell } from './run.js';
-import type { Cell } from './run.js';
+import { runCell, type Cell } from './run.js';
 import { DRAINS_WITH_A_FAULT, SCENARIOS } from './scenarios.js';
 
 export function cellOf(scenario: string, size: number, rule: string, options: Partial<Cell> = {}): Cell {

@@ -8,8 +8,7 @@ import type {
   Prepared,
   Request,
 } from '../../../core/management/engine/contract.js';
-import { ChangeKind } from '../../../core/management/engine/messages.proto.js';
-import type { Change } from '../../../core/management/engine/messages.proto.js';
+import { ChangeKind, type Change } from '../../../core/management/engine/messages.proto.js';
 import type { Daemon } from './daemon.js';
 
 const RETIRE_DELAY_MS = 100;

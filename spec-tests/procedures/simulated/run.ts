@@ -2,12 +2,10 @@ import { messageOf } from '../../../core/base/errors.js';
 import { Random } from '../../../core/sim/random.js';
 import type { ServiceRunResult } from '../../sim/cluster-run.js';
 import type { Procedure } from '../procedures.js';
-import { ProcedureCluster } from './cluster.js';
-import type { Setting } from './cluster.js';
+import { ProcedureCluster, type Setting } from './cluster.js';
 import { SimulatedOperator } from './operator.js';
 import { TODAY, builtRelease } from './release.js';
-import { RULES } from './rules.js';
-import type { Rule } from './rules.js';
+import { RULES, type Rule } from './rules.js';
 
 const CHECK_INTERVAL_MS = 200;
 

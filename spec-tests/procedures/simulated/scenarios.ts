@@ -3,8 +3,7 @@ import { Refusal } from '../operator.js';
 import { PROCEDURES } from '../procedures.js';
 import type { Host } from './host.js';
 import type { SimulatedOperator } from './operator.js';
-import { serves, votesOf } from './rules.js';
-import type { Rule } from './rules.js';
+import { serves, votesOf, type Rule } from './rules.js';
 import type { Scenario } from './run.js';
 import { CATCH_UP_MS } from './slow-transfers.js';
 

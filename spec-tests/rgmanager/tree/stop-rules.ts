@@ -1,6 +1,12 @@
 import { expect } from 'chai';
-import { AgentRunner, hasSucceeded, parseResourceAgent, resourceStateOf } from 'chorale/sdk/agents';
-import type { ActionResult, ResourceAction } from 'chorale/sdk/agents';
+import {
+  AgentRunner,
+  hasSucceeded,
+  parseResourceAgent,
+  resourceStateOf,
+  type ActionResult,
+  type ResourceAction,
+} from 'chorale/sdk/agents';
 import type { ProcessCommand, Processes } from '../../../core/base/processes.js';
 import { FOUND } from '../../../core/supervision/agents/inspections.js';
 import { FakeClock } from '../../support/fake-clock.js';

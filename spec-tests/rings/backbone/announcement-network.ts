@@ -1,8 +1,6 @@
 import type { Clock } from '../../../core/base/clock.js';
-import { Discovery } from '../../../core/rings/backbone/discovery.js';
-import type { DiscoveryBindings, DiscoverySettings } from '../../../core/rings/backbone/discovery.js';
-import { identityOf } from '../../../core/rings/backbone/identity.js';
-import type { RingDescription } from '../../../core/rings/backbone/identity.js';
+import { Discovery, type DiscoveryBindings, type DiscoverySettings } from '../../../core/rings/backbone/discovery.js';
+import { identityOf, type RingDescription } from '../../../core/rings/backbone/identity.js';
 import { sodiumCipher } from '../../../core/platform/sodium-cipher.js';
 import { Random } from '../../../core/sim/random.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';

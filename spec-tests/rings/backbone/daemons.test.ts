@@ -5,10 +5,14 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ControlClient } from '../../../core/client/control-client.js';
 import { openCpg } from '../../../core/client/cpg/index.js';
-import { openRings } from '../../../core/rings/client/index.js';
-import type { RingsView } from '../../../core/rings/client/index.js';
-import { configFile, instanceOf, makeLayout, temporaryDirectory } from '../../../core/platform/loopback-layout.js';
-import type { LoopbackLayout } from '../../../core/platform/loopback-layout.js';
+import { openRings, type RingsView } from '../../../core/rings/client/index.js';
+import {
+  configFile,
+  instanceOf,
+  makeLayout,
+  temporaryDirectory,
+  type LoopbackLayout,
+} from '../../../core/platform/loopback-layout.js';
 import { CHORALE, CHORALED, TestDaemon, run, start } from '../../cli/processes.js';
 import { eventually } from '../../support/wait.js';
 

@@ -2,8 +2,7 @@
 import { expect } from 'chai';
 import type { Discovery } from '../../../core/rings/backbone/discovery.js';
 import { Random } from '../../../core/sim/random.js';
-import { AnnouncementNetwork, keyOf, settingsOf } from './announcement-network.js';
-import type { RingOptions } from './announcement-network.js';
+import { AnnouncementNetwork, keyOf, settingsOf, type RingOptions } from './announcement-network.js';
 
 const heard = ({ findings }: Discovery): string[] => findings.rings.map(({ name }) => name);
 const gateways = ({ findings }: Discovery): string[] => findings.gateways.map(({ address }) => address);

@@ -1,6 +1,5 @@
 import { runBrokenLine } from '../../rings/backbone/broken-line.js';
-import { runOverload, violationsOf } from '../../rings/backbone/overload.js';
-import type { Overload } from '../../rings/backbone/overload.js';
+import { runOverload, violationsOf, type Overload } from '../../rings/backbone/overload.js';
 import type { ServiceRunResult } from '../../sim/cluster-run.js';
 
 /** Slow lines, because a run's cost grows with their rate. */

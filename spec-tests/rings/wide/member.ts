@@ -1,8 +1,7 @@
 import { concat } from '../../../core/base/bytes.js';
 import { CsErrorCode } from '../../../core/base/errors.js';
 import { MessageView } from '../../../core/base/message-view.js';
-import { readEvent } from '../../../core/client/cpg/events.js';
-import type { CpgMember, CpgMembershipEvent } from '../../../core/client/cpg/events.js';
+import { readEvent, type CpgMember, type CpgMembershipEvent } from '../../../core/client/cpg/events.js';
 import type { ClientPort } from '../../../core/host/client-transport.js';
 import { CpgGuarantee, RequestId, Size, nameField } from '../../../core/protocol/cpg.js';
 import { request } from '../../../core/protocol/packet.js';

@@ -1,11 +1,9 @@
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
-import { widePlugin } from '../../../core/rings/wide/index.js';
-import type { WideEngine } from '../../../core/rings/wide/index.js';
+import { widePlugin, type WideEngine } from '../../../core/rings/wide/index.js';
 import { RING_LINKS } from '../../../core/rings/wide/links.js';
 import { WIDE_LIST } from '../../../core/rings/wide/list.js';
 import { Random } from '../../../core/sim/random.js';
-import { RuleCluster } from '../../authority/rule-cluster.js';
-import type { RuleClusterOptions } from '../../authority/rule-cluster.js';
+import { RuleCluster, type RuleClusterOptions } from '../../authority/rule-cluster.js';
 import { W8 } from '../../rings/wide/checker.js';
 import { configurationOf } from '../../authority/authority-run.js';
 import type { ServiceRunResult } from '../../sim/cluster-run.js';

@@ -1,14 +1,11 @@
-import { partition } from '../../sim/harness/faulty-conditions.js';
-import type { NetworkFault } from '../../sim/harness/faulty-conditions.js';
+import { partition, type NetworkFault } from '../../sim/harness/faulty-conditions.js';
 import { Random } from '../../../core/sim/random.js';
-import { SimulatedRings } from '../../sim/harness/rings.js';
-import type { SimulatedRingsOptions } from '../../sim/harness/rings.js';
+import { SimulatedRings, type SimulatedRingsOptions } from '../../sim/harness/rings.js';
 import type { SimSegment } from '../../sim/harness/sim-segment.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import { W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';
 import { Member } from '../../rings/wide/member.js';
-import { QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
 const LOCAL = 'local';
 /** A local message takes no longer on a ring without faults. */

@@ -1,6 +1,5 @@
 import { Random } from '../../../core/sim/random.js';
-import { QUICK_RING } from '../../sim/cluster-run.js';
-import type { ServiceRunResult } from '../../sim/cluster-run.js';
+import { QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 import { RingsRun, SLOW_BACKBONE, nodeIdsOf } from './rings-run.js';
 
 const STEPS = 8;

@@ -1,13 +1,11 @@
 // @simulation
 import { expect } from 'chai';
 import { CsErrorCode } from '../../../core/base/errors.js';
-import { CpgClient } from '../../../core/client/cpg/client.js';
-import type { CpgEvent } from '../../../core/client/cpg/client.js';
+import { CpgClient, type CpgEvent } from '../../../core/client/cpg/client.js';
 import { cpgPlugin } from '../../../core/services/cpg/index.js';
 import { widePlugin } from '../../../core/rings/wide/index.js';
 import { INITIAL_WINDOWS_BYTES, MAX_NODE_PROCESSES } from '../../../core/rings/wide/limits.js';
-import { SimulatedRings } from '../../sim/harness/rings.js';
-import type { SimulatedRingsOptions } from '../../sim/harness/rings.js';
+import { SimulatedRings, type SimulatedRingsOptions } from '../../sim/harness/rings.js';
 import { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';

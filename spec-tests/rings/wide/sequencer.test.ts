@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { Admission, Claim } from '../../../core/rings/wide/messages.proto.js';
-import type { LastBatch } from '../../../core/rings/wide/messages.proto.js';
+import { Admission, Claim, type LastBatch } from '../../../core/rings/wide/messages.proto.js';
 import { Sequencer } from '../../../core/rings/wide/sequencer.js';
 import { Kind } from '../../../core/rings/wide/wire.js';
 import { Random } from '../../../core/sim/random.js';

@@ -1,8 +1,7 @@
 import { partition } from './faulty-conditions.js';
 import type { Random } from '../../../core/sim/random.js';
 import type { History } from './checker/history.js';
-import { Names } from './checker/violation.js';
-import type { Report } from './checker/violation.js';
+import { Names, type Report } from './checker/violation.js';
 import type { Episode, Plan } from './plan.js';
 
 /** Runs with the relay in which any set of directed paths is broken, and their progress properties. */

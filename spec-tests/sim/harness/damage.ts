@@ -1,5 +1,4 @@
-import type { Packet } from '../../../core/sim/packet.js';
-import { TYPE_AT } from '../../../core/sim/packet.js';
+import { TYPE_AT, type Packet } from '../../../core/sim/packet.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import type { Random } from '../../../core/sim/random.js';
 

@@ -1,12 +1,9 @@
-import { processName } from './checker/history.js';
-import type { History, HistoryEvent, InstallEvent } from './checker/history.js';
-import { FRAME_KINDS, styleOf } from './diagram-frames.js';
-import type { FrameKind, FrameStyle } from './diagram-frames.js';
+import { processName, type History, type HistoryEvent, type InstallEvent } from './checker/history.js';
+import { FRAME_KINDS, styleOf, type FrameKind, type FrameStyle } from './diagram-frames.js';
 import { axisStep, clipped, escape, hue, wrapped, STYLE } from './diagram-svg.js';
 import type { FrameTrace } from './frame-trace.js';
 import { faultText } from './diagram-faults.js';
-import { lastingCut } from './plan.js';
-import type { Episode, Plan } from './plan.js';
+import { lastingCut, type Episode, type Plan } from './plan.js';
 import type { RunResult } from './run.js';
 
 /** There is nothing to draw. */

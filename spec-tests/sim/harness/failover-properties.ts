@@ -1,6 +1,5 @@
 import type { HistoryEvent } from './checker/history.js';
-import { Names } from './checker/violation.js';
-import type { Property, Report } from './checker/violation.js';
+import { Names, type Property, type Report } from './checker/violation.js';
 import { PAUSE_MS, majorityProgresses, nobodyWaits } from './connectivity.js';
 import { CLOCK_SPREAD, FORMED_MS } from './failover.js';
 import type { Plan } from './plan.js';

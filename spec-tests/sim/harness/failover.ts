@@ -2,8 +2,7 @@ import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
 import { PacketType, partition } from './faulty-conditions.js';
 import { drawConnectivity, drawPaths, drawRelayDeaths } from './connectivity.js';
-import { without } from './plan.js';
-import type { Episode, Fault, Plan } from './plan.js';
+import { without, type Episode, type Fault, type Plan } from './plan.js';
 import type { Random } from '../../../core/sim/random.js';
 
 /**

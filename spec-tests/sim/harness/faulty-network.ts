@@ -1,5 +1,4 @@
-import { VirtualNetwork } from '../../../core/sim/network.js';
-import type { Latencies } from '../../../core/sim/network.js';
+import { VirtualNetwork, type Latencies } from '../../../core/sim/network.js';
 import type { Bottleneck } from './bottleneck.js';
 import type { FaultyConditions } from './faulty-conditions.js';
 import type { Packet } from '../../../core/sim/packet.js';

@@ -1,11 +1,8 @@
 import type { TuningLimits } from '../../../core/base/ring.js';
-import type { RingParameters } from '../../../core/totem/srp/parameters.js';
-import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
+import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../../core/totem/srp/parameters.js';
 import { queueFrames } from '../../../core/totem/srp/ring-state.js';
-import { forFailover } from './failover.js';
-import type { FailoverKind } from './failover.js';
-import { drawDiskTrouble, drawLies, EpisodeGenerator, withPausedHosts } from './generate-episodes.js';
-import type { FaultKind } from './generate-episodes.js';
+import { forFailover, type FailoverKind } from './failover.js';
+import { drawDiskTrouble, drawLies, EpisodeGenerator, withPausedHosts, type FaultKind } from './generate-episodes.js';
 import type { NetworkTraits } from './faulty-network.js';
 import { withOneBadLink } from './one-link.js';
 import type { Episode, Plan, PlannedHosts, PlannedNode, ServiceTraffic, Traffic } from './plan.js';

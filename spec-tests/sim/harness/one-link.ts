@@ -1,8 +1,7 @@
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
 import type { Property } from './checker/violation.js';
 import type { NetworkFault } from './faulty-conditions.js';
-import { without } from './plan.js';
-import type { Episode, Plan } from './plan.js';
+import { without, type Episode, type Plan } from './plan.js';
 import type { Random } from '../../../core/sim/random.js';
 
 /** By then the nodes have long been one ring, and their links are trusted. */

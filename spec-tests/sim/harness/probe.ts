@@ -1,6 +1,5 @@
 import type { MessageView } from '../../../core/base/message-view.js';
-import { definePlugin } from '../../../core/host/plugin.js';
-import type { Plugin } from '../../../core/host/plugin.js';
+import { definePlugin, type Plugin } from '../../../core/host/plugin.js';
 import { REQUEST_HEADER } from '../../../core/protocol/packet.js';
 import type { ServiceEngine, ServiceRing } from '../../../core/host/service-engine.js';
 import type { SyncParticipant } from '../../../core/sync/participant.js';

@@ -1,5 +1,4 @@
-import { formatRingId } from '../../../core/base/ring.js';
-import type { Configuration, RingId } from '../../../core/base/ring.js';
+import { formatRingId, type Configuration, type RingId } from '../../../core/base/ring.js';
 import type { History, HistoryEvent, MessageInfo, ProcessInfo } from './checker/history.js';
 import type { Violation } from './checker/violation.js';
 import { Digest } from './digest.js';

@@ -1,6 +1,5 @@
 import type { Violation } from './checker/violation.js';
-import { without } from './plan.js';
-import type { Episode, Fault, Plan, ServiceTraffic, Traffic } from './plan.js';
+import { without, type Episode, type Fault, type Plan, type ServiceTraffic, type Traffic } from './plan.js';
 import { runPlan } from './run.js';
 
 export interface ShrinkOptions {

@@ -1,15 +1,12 @@
 import { SLOT_BYTES } from '../../../core/sim/cluster.js';
 import type { RingParameters } from '../../../core/totem/srp/parameters.js';
-import { FaultyConditions } from './faulty-conditions.js';
-import type { NetworkFault } from './faulty-conditions.js';
+import { FaultyConditions, type NetworkFault } from './faulty-conditions.js';
 import { simulatedAddress } from '../../../core/sim/core-services.js';
-import { FaultyNetwork } from './faulty-network.js';
-import type { NetworkObserver } from './faulty-network.js';
+import { FaultyNetwork, type NetworkObserver } from './faulty-network.js';
 import type { NodeObserver } from '../../../core/sim/observer.js';
 import type { Random } from '../../../core/sim/random.js';
 import type { Scheduler } from '../../../core/sim/scheduler.js';
-import { SimNode } from '../../../core/sim/sim-node.js';
-import type { SimNodeDependencies } from '../../../core/sim/sim-node.js';
+import { SimNode, type SimNodeDependencies } from '../../../core/sim/sim-node.js';
 import { FaultyTransport } from './faulty-transport.js';
 
 /** The traits of the network of a SimulatedCluster, besides its latencies. */

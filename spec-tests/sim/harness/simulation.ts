@@ -3,12 +3,19 @@ import { tuningPlugin } from '../../../core/services/tuning/index.js';
 import { VirtualLinks } from './virtual-links.js';
 import { encodeRingSeq, ringIdKey } from '../../../core/totem/srp/ring-seq.js';
 import type { Ending, ProcessInfo } from './checker/history.js';
-import { FaultyConditions } from './faulty-conditions.js';
-import type { NetworkFault } from './faulty-conditions.js';
+import { FaultyConditions, type NetworkFault } from './faulty-conditions.js';
 import { FaultyNetwork } from './faulty-network.js';
 import type { Property } from './checker/violation.js';
-import { lastingCut, lastingGroups } from './plan.js';
-import type { Episode, Messages, NodeFault, Plan, ServiceTraffic, Traffic } from './plan.js';
+import {
+  lastingCut,
+  lastingGroups,
+  type Episode,
+  type Messages,
+  type NodeFault,
+  type Plan,
+  type ServiceTraffic,
+  type Traffic,
+} from './plan.js';
 import { Probe, probePlugin } from './probe.js';
 import { Random } from '../../../core/sim/random.js';
 import { Recorder } from './recorder.js';
@@ -18,8 +25,7 @@ import { cpgService } from './services/cpg-load.js';
 import { quorumService } from './services/quorum-load.js';
 import { ServicesInRun } from './services/services-in-run.js';
 import type { SimService } from './services/service-load.js';
-import { SimNode } from '../../../core/sim/sim-node.js';
-import type { LinkBindings } from '../../../core/sim/sim-node.js';
+import { SimNode, type LinkBindings } from '../../../core/sim/sim-node.js';
 import { LeaseRelay } from '../../../core/net/lease-relay.js';
 import { TuningWatch } from './tuning-watch.js';
 import { turn } from '../../../core/sim/turn.js';

@@ -1,6 +1,5 @@
 import type { LinkMode } from '../../../core/knet/link-choice.js';
-import { RING_RELAY } from '../../../core/knet/options.js';
-import type { KnetOptions } from '../../../core/knet/options.js';
+import { RING_RELAY, type KnetOptions } from '../../../core/knet/options.js';
 import { DATA_HEADER_BYTES, PacketType } from '../../../core/knet/packet.js';
 import { KnetTransport } from '../../../core/knet/transport.js';
 import { LARGE_FRAME_BYTES } from '../../../core/net/frame-memory.js';
@@ -9,8 +8,7 @@ import type { LoopBack } from '../../../core/net/loop-back.js';
 import type { FrameBatch, FrameReceiver } from '../../../core/net/transport.js';
 import type { Endpoint } from '../../../core/sim/network.js';
 import type { FaultyNetwork } from './faulty-network.js';
-import { copyFrame } from '../../../core/sim/packet.js';
-import type { Packet } from '../../../core/sim/packet.js';
+import { copyFrame, type Packet } from '../../../core/sim/packet.js';
 import type { Scheduler } from '../../../core/sim/scheduler.js';
 import type { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
 import type { LinkBindings, SimTransport } from '../../../core/sim/sim-node.js';

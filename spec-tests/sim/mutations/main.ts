@@ -1,8 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { recordSeed } from './known-seeds.js';
 import type { Mutation } from './mutation.js';
-import { searchAll } from './search.js';
-import type { Verdict } from './search.js';
+import { searchAll, type Verdict } from './search.js';
 import { catalogs, mutations } from './table.js';
 
 /** The bound within which each mutation has to be found. */

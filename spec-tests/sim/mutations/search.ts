@@ -1,12 +1,10 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { limitCpu } from '../harness/command/cpu-limit.js';
 import { COMPILER_OPTIONS, HEAP_OPTIONS, programFile } from '../../support/program-file.js';
 import { knownSeeds } from './known-seeds.js';
-import { ASSERTION } from './mutation.js';
-import type { Mutation } from './mutation.js';
+import { ASSERTION, type Mutation } from './mutation.js';
 import { Overlay } from './overlay.js';
 import { patchModule } from './patch.js';
 import type { WorkerResult, WorkerTask } from './worker.js';

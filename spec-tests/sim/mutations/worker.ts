@@ -1,7 +1,6 @@
 import type { ServiceRunResult } from '../cluster-run.js';
 import { mutations } from './table.js';
-import { ASSERTION } from './mutation.js';
-import type { Mutation } from './mutation.js';
+import { ASSERTION, type Mutation } from './mutation.js';
 
 /** One run of a seed, with the mutation's options. */
 export interface WorkerTask {

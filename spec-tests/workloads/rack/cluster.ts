@@ -1,10 +1,8 @@
 import { expect } from 'chai';
 import { Arbiter } from '../../interop/arbiter.js';
 import { eventually } from '../../support/wait.js';
-import { APPLICATIONS, NAMES, UNITS } from './applications.js';
-import type { Name } from './applications.js';
-import { AMF, OUTSIDE_ADDRESS } from './managers.js';
-import type { Manager } from './managers.js';
+import { APPLICATIONS, NAMES, UNITS, type Name } from './applications.js';
+import { AMF, OUTSIDE_ADDRESS, type Manager } from './managers.js';
 import { OUTSIDE_HOST, Rack } from './rack.js';
 
 export const PATIENCE_MS = 120_000;

@@ -1,9 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../support/wait.js';
-import { APPLICATIONS } from './applications.js';
-import type { Name } from './applications.js';
-import { PATIENCE_MS } from './cluster.js';
-import type { Cluster } from './cluster.js';
+import { APPLICATIONS, type Name } from './applications.js';
+import { PATIENCE_MS, type Cluster } from './cluster.js';
 import { CHECK_MS } from './judge.js';
 
 /** Three failures at this distance are slower than the specification's escalation notices. */

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { INTERVAL_S, NAMES } from './applications.js';
-import type { Name } from './applications.js';
+import { INTERVAL_S, NAMES, type Name } from './applications.js';
 import type { Cluster } from './cluster.js';
 
 /** The interval of a check, the 4 s in which a hanging one times out, and time to report its result. */

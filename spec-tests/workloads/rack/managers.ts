@@ -1,8 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { APPLICATIONS, INTERVAL_S, NAMES } from './applications.js';
-import type { Name } from './applications.js';
-import { OUTSIDE_HOST, PASSWORD } from './rack.js';
-import type { Rack } from './rack.js';
+import { APPLICATIONS, INTERVAL_S, NAMES, type Name } from './applications.js';
+import { OUTSIDE_HOST, PASSWORD, type Rack } from './rack.js';
 
 /** Of the power switch and the witness. */
 export const OUTSIDE_ADDRESS = `10.77.0.${OUTSIDE_HOST}`;

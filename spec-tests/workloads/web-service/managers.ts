@@ -6,8 +6,7 @@ import { addressOf } from '../../interop/lab-configuration.js';
 import type { Daemon } from '../../interop/lab.js';
 import { Pacemaker } from '../../interop/pacemaker.js';
 import { eventually } from '../../support/wait.js';
-import { ADDRESS, HOSTS } from './site.js';
-import type { Site } from './site.js';
+import { ADDRESS, HOSTS, type Site } from './site.js';
 
 const CHORALE = fileURLToPath(new URL('../../../dist/core/cli/chorale.js', import.meta.url));
 

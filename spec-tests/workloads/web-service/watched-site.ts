@@ -1,12 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { addressOf } from '../../interop/lab-configuration.js';
-import { Lab, namespaceOf } from '../../interop/lab.js';
-import type { Daemon } from '../../interop/lab.js';
+import { Lab, namespaceOf, type Daemon } from '../../interop/lab.js';
 import { HOSTS, NGINX_CONF } from './site.js';
 
 const CLIENT_HOST = 4;

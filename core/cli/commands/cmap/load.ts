@@ -1,12 +1,10 @@
 import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../../../base/text-encoding.js';
-import type { DecodedText } from '../../../base/text-encoding.js';
+import { decodeText, type DecodedText } from '../../../base/text-encoding.js';
 import type { CmapClient } from '../../../client/cmap/index.js';
 import { readTextFile } from '../../../config/text/read-file.js';
 import { firstInvisible } from '../../../config/text/invisible.js';
 import { CommandError, failed, usage } from '../../../command/context.js';
-import { checkKeyType, plainInput } from './input.js';
-import type { TypedInput } from './input.js';
+import { checkKeyType, plainInput, type TypedInput } from './input.js';
 import { removeKeys } from './remove.js';
 
 /** One line of a key file. */

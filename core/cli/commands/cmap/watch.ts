@@ -1,8 +1,7 @@
 import { deferred } from '../../../base/deferred.js';
 import type { CmapChange, CmapClient } from '../../../client/cmap/index.js';
 import type { Output } from '../../../command/context.js';
-import { show } from '../../../command/options.js';
-import type { CountOption, JsonOption } from '../../../command/options.js';
+import { show, type CountOption, type JsonOption } from '../../../command/options.js';
 import { entryLine, typeText, valueJson } from './entries.js';
 
 export interface WatchOptions extends JsonOption, CountOption {

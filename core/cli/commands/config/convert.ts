@@ -1,8 +1,7 @@
 import { fchmodSync, fstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/errors.js';
-import { convertConfig } from '../../../config/convert/convert.js';
-import type { ConfigFormat } from '../../../config/convert/convert.js';
+import { convertConfig, type ConfigFormat } from '../../../config/convert/convert.js';
 import { modeFor } from '../../../config/file-mode.js';
 import { thisHost } from '../../../config/host.js';
 import { parseClusterXml } from '../../../config/cluster-conf/xml.js';

@@ -3,11 +3,9 @@ import { differentSettings, effectiveSettings } from '../../../config/effective.
 import type { SettingValue } from '../../../config/directives/fields.js';
 import { shownDifference, withoutFingerprints } from '../../../config/fingerprint.js';
 import { thisHost } from '../../../config/host.js';
-import { loadConfig } from '../../../config/load.js';
-import type { LoadedConfig } from '../../../config/load.js';
+import { loadConfig, type LoadedConfig } from '../../../config/load.js';
 import { CommandExit } from '../../../command/exit-codes.js';
-import { show } from '../../../command/options.js';
-import type { JsonOption } from '../../../command/options.js';
+import { show, type JsonOption } from '../../../command/options.js';
 import type { CommandContext } from '../../../command/command-io.js';
 import { usable } from './usable.js';
 

@@ -1,11 +1,7 @@
-import { openCpg } from '../../../client/cpg/index.js';
-import type { CpgGroup } from '../../../client/cpg/index.js';
-import { readNodes } from '../../../command/cluster-nodes.js';
-import type { ClusterNode } from '../../../command/cluster-nodes.js';
-import { withService } from '../../../command/context.js';
-import type { DaemonChoice } from '../../../command/context.js';
-import { show } from '../../../command/options.js';
-import type { JsonOption } from '../../../command/options.js';
+import { openCpg, type CpgGroup } from '../../../client/cpg/index.js';
+import { readNodes, type ClusterNode } from '../../../command/cluster-nodes.js';
+import { withService, type DaemonChoice } from '../../../command/context.js';
+import { show, type JsonOption } from '../../../command/options.js';
 import { printableName } from '../../../base/printable.js';
 import type { CommandIo } from '../../../command/command-io.js';
 import { right, tableOf } from '../../../command/table.js';

@@ -1,11 +1,9 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { printable } from '../../../base/printable.js';
-import { openCpg } from '../../../client/cpg/index.js';
-import type { CpgEvent, CpgMember, CpgMemberChange } from '../../../client/cpg/index.js';
+import { openCpg, type CpgEvent, type CpgMember, type CpgMemberChange } from '../../../client/cpg/index.js';
 import type { CommandIo } from '../../../command/command-io.js';
-import { followService } from '../../../command/context.js';
-import type { DaemonChoice } from '../../../command/context.js';
+import { followService, type DaemonChoice } from '../../../command/context.js';
 import { plainJson } from '../../../base/plain-json.js';
 import type { CountOption, JsonOption } from '../../../command/options.js';
 

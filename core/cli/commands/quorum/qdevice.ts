@@ -1,7 +1,6 @@
 import { requestMessage, responseBody } from '../../../protocol/client-message.js';
 import { connect } from '../../../client/connect.js';
-import { withService, failed } from '../../../command/context.js';
-import type { DaemonChoice } from '../../../command/context.js';
+import { withService, failed, type DaemonChoice } from '../../../command/context.js';
 import { openVotes } from './status.js';
 
 const QDEVICE_UNREGISTER = 6;

@@ -1,14 +1,11 @@
 import { formatRingId } from '../../../base/ring.js';
 import { openQuorum } from '../../../client/quorum/index.js';
-import type { VotequorumInfo } from '../../../client/votequorum/index.js';
 import { openCfg } from '../../../client/cfg/index.js';
-import { openVotequorum } from '../../../client/votequorum/index.js';
+import { openVotequorum, type VotequorumInfo } from '../../../client/votequorum/index.js';
 import { flagNames } from '../../../protocol/votequorum.js';
-import { decisions } from './decisions.js';
-import type { QuorumDecision } from './decisions.js';
+import { decisions, type QuorumDecision } from './decisions.js';
 import { readNodes } from '../../../command/cluster-nodes.js';
-import { CommandError, withRemedy, withService } from '../../../command/context.js';
-import type { DaemonChoice } from '../../../command/context.js';
+import { CommandError, withRemedy, withService, type DaemonChoice } from '../../../command/context.js';
 import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableOf } from '../../../command/table.js';
 

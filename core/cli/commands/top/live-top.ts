@@ -5,8 +5,7 @@ import { InteractiveScreen } from '../interactive.js';
 import type { CountOption, JsonOption } from '../../../command/options.js';
 import type { CommandIo } from '../../../command/command-io.js';
 import { ratesBetween } from './rates.js';
-import { SORTS, topView } from './top-view.js';
-import type { TopModel } from './top-view.js';
+import { SORTS, topView, type TopModel } from './top-view.js';
 
 export interface TopOptions extends JsonOption, CountOption {
   /** Seconds. */

@@ -1,7 +1,6 @@
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
-import { workloadsOf } from '../../../protocol/overview.js';
-import type { Overview } from '../../../protocol/overview.js';
+import { workloadsOf, type Overview } from '../../../protocol/overview.js';
 import { formatTime } from '../../../log/line.js';
 import { short } from '../../../command/short-number.js';
 import { linkTable } from '../status/link-table.js';
@@ -9,8 +8,7 @@ import { quorumText, stateText } from '../status/status-text.js';
 import { warningsOf } from '../../../protocol/node-warnings.js';
 import type { Style } from '../../../command/style.js';
 import { right, tableOf } from '../../../command/table.js';
-import type { ClientRate, Rates } from './rates.js';
-import { IDLE } from './rates.js';
+import { IDLE, type ClientRate, type Rates } from './rates.js';
 
 /** Sort keys of clients and groups. */
 export const SORTS = ['requests', 'events', 'name'] as const;

@@ -1,13 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ControlClient } from '../../../client/control-client.js';
-import { explained, socketOf, timeoutOf } from '../../../command/context.js';
+import { explained, socketOf, timeoutOf, type DaemonChoice } from '../../../command/context.js';
 import type { Overview } from '../../../protocol/overview.js';
 import { plainJson } from '../../../base/plain-json.js';
-import type { DaemonChoice } from '../../../command/context.js';
 import { statusData } from '../status/status-text.js';
 import type { CommandIo } from '../../../command/command-io.js';
-import type { TopOptions } from './live-top.js';
-import { liveTop } from './live-top.js';
+import { liveTop, type TopOptions } from './live-top.js';
 import { ratesBetween } from './rates.js';
 import { topLine } from './top-view.js';
 

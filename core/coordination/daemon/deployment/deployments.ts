@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { messageOf } from '../../../base/errors.js';
-import { diskDirectoryOf } from '../../../base/service-disk.js';
-import type { ServiceDisk } from '../../../base/service-disk.js';
+import { diskDirectoryOf, type ServiceDisk } from '../../../base/service-disk.js';
 import { DEPLOYMENTS_SERVICE_ID, SERVICE_IDS } from '../../../base/service-table.js';
 import { capabilitiesPart, portsPart } from '../../../daemon/parts/machine.js';
 import type { Composition } from '../../../daemon/parts/part.js';
@@ -10,8 +9,7 @@ import type { CapabilityUser } from '../../../host/capabilities.js';
 import type { HostedService } from '../../../host/hosted-service.js';
 import { syncDirectory } from '../../../platform/durable-file.js';
 import { remove } from '../../../platform/file-system.js';
-import { DEPLOYMENTS } from '../../../protocol/deployment.js';
-import type { DeploymentCommand } from '../../../protocol/deployment.js';
+import { DEPLOYMENTS, type DeploymentCommand } from '../../../protocol/deployment.js';
 import type { DeploymentActions, DeploymentNode } from '../../deployment/contract.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import type { DeploymentEngine } from '../../deployment/engine.js';

@@ -8,8 +8,16 @@ import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
 import { membersLacking } from '../../../daemon/members-lacking.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
-import { CHUNK_BYTES, DEPLOYMENTS, MAX_BUNDLE_BYTES, describeBundle } from '../../../protocol/deployment.js';
-import type { Change, ChangeResult, DeploymentReply, DeploymentRequest } from '../../../protocol/deployment.js';
+import {
+  CHUNK_BYTES,
+  DEPLOYMENTS,
+  MAX_BUNDLE_BYTES,
+  describeBundle,
+  type Change,
+  type ChangeResult,
+  type DeploymentReply,
+  type DeploymentRequest,
+} from '../../../protocol/deployment.js';
 import { SERVICE_BY_NAME } from '../../../protocol/sessions.js';
 import type { Progress } from '../../deployment/coordinator.js';
 import { notDeployed } from '../../deployment/state.js';

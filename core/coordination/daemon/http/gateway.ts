@@ -1,6 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
-import { CsErrorCode, messageOf } from '../../../base/errors.js';
-import type { CsError } from '../../../base/errors.js';
+import { CsErrorCode, messageOf, type CsError } from '../../../base/errors.js';
 import { rethrowViolation } from '../../../base/invariant.js';
 import { notServedError } from '../../../client/session/errors.js';
 import type { SessionBindings } from '../../../client/session/session-client.js';

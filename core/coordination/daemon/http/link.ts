@@ -1,9 +1,7 @@
 import type { Timer } from '../../../base/clock.js';
-import { SessionClient } from '../../../client/session/session-client.js';
-import type { SessionBindings } from '../../../client/session/session-client.js';
+import { SessionClient, type SessionBindings } from '../../../client/session/session-client.js';
 import { ClusterError, Raw } from '../../../protocol/sessions.js';
-import { CALL_TIMEOUT_MS } from './messages.js';
-import type { EncodedCall } from './messages.js';
+import { CALL_TIMEOUT_MS, type EncodedCall } from './messages.js';
 
 /** Calls wait this long for a node that cannot serve, which covers a restart of the service. Then their callers should try another. */
 const GRACE_MS = 2000;

@@ -1,7 +1,5 @@
-import { definePart } from '../../../daemon/parts/part.js';
-import type { Part } from '../../../daemon/parts/part.js';
-import { readAccessTokens } from '../../../monitoring/http/access-tokens.js';
-import type { AccessTokens } from '../../../monitoring/http/access-tokens.js';
+import { definePart, type Part } from '../../../daemon/parts/part.js';
+import { readAccessTokens, type AccessTokens } from '../../../monitoring/http/access-tokens.js';
 import { nodeClock } from '../../../platform/node-clock.js';
 import { NodeEntropy } from '../../../platform/node-entropy.js';
 import { Gateway } from './gateway.js';

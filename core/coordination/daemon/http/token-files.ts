@@ -6,8 +6,8 @@ import {
   emptyFileWarnings,
   readAccessTokens,
   throwTokenFaults,
+  type AccessTokens,
 } from '../../../monitoring/http/access-tokens.js';
-import type { AccessTokens } from '../../../monitoring/http/access-tokens.js';
 import { checkMonitoringTokens, digestOf } from '../../../monitoring/http/secrets.js';
 import { readText } from '../../../platform/file-system.js';
 import { NODE } from '../../../protocol/node-conditions.js';

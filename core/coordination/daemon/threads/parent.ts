@@ -5,8 +5,15 @@ import threads from 'node:worker_threads';
 import { attempt } from '../../../base/errors.js';
 import { loadNative } from '../../../platform/native.js';
 import { packageFolder } from '../../../platform/package-folder.js';
-import { CONSOLE_TO_LOG, Field, PROGRESS_BYTES, PROGRESS_FD } from './messages.js';
-import type { FromThread, ProcessData, ThreadData } from './messages.js';
+import {
+  CONSOLE_TO_LOG,
+  Field,
+  PROGRESS_BYTES,
+  PROGRESS_FD,
+  type FromThread,
+  type ProcessData,
+  type ThreadData,
+} from './messages.js';
 
 /** The daemon, as a service's thread or process sees it. */
 export interface Parent extends Omit<ProcessData, 'daemonPid'> {

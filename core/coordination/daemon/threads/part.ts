@@ -1,12 +1,9 @@
 import { portsPart } from '../../../daemon/parts/machine.js';
-import { definePart } from '../../../daemon/parts/part.js';
-import type { Composition, Part } from '../../../daemon/parts/part.js';
+import { definePart, type Composition, type Part } from '../../../daemon/parts/part.js';
 import type { CapabilityUser } from '../../../host/capabilities.js';
 import { HeapPool } from '../../budget/heap-pool.js';
-import { SERVICE_ENVIRONMENT } from '../../defined/environment.js';
-import type { ServiceEnvironment } from '../../defined/environment.js';
-import { SERVICE_THREADS } from '../../defined/thread.js';
-import type { OpenThread } from '../../defined/thread.js';
+import { SERVICE_ENVIRONMENT, type ServiceEnvironment } from '../../defined/environment.js';
+import { SERVICE_THREADS, type OpenThread } from '../../defined/thread.js';
 
 /** Lets defined services open their threads. A replay runs no handler, because the recording has the threads' events. */
 export const serviceThreadsPart = definePart(

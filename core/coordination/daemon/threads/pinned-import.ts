@@ -6,8 +6,7 @@ import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { toBytes } from '../../../base/bytes.js';
 import { hashOf } from '../../protocol/defined.js';
 import type { ThreadData } from './messages.js';
-import { BUNDLE_URL, initialize, load, notBundled, resolve } from './source-hooks.js';
-import type { Sources } from './source-hooks.js';
+import { BUNDLE_URL, initialize, load, notBundled, resolve, type Sources } from './source-hooks.js';
 
 const OWN_CODE = new URL('../../../', import.meta.url).href;
 /** The thread's own bundle exports the SDK. */

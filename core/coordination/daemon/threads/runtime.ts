@@ -8,8 +8,18 @@ import { withLargerNewSpace } from '../../../daemon/process/v8-flags.js';
 import { optionalNative } from '../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
 import { packageFolder } from '../../../platform/package-folder.js';
-import { CONSOLE_TO_LOG, Field, Heap, PROGRESS_BYTES, PROGRESS_FD, exited, postBytes } from './messages.js';
-import type { FromThread, ProcessData, ThreadData } from './messages.js';
+import {
+  CONSOLE_TO_LOG,
+  Field,
+  Heap,
+  PROGRESS_BYTES,
+  PROGRESS_FD,
+  exited,
+  postBytes,
+  type FromThread,
+  type ProcessData,
+  type ThreadData,
+} from './messages.js';
 
 const MAIN = 'dist/core/coordination/daemon/threads/start.cjs';
 const LOADER_OPTION = /^(?:-r|--require|--import|--(?:experimental-)?loader|-C|--conditions)(=|$)/;

@@ -1,11 +1,8 @@
 import { attempt, messageOf } from '../../../base/errors.js';
-import { NO_TASK, SLOW_MS, timeoutCause } from '../../defined/thread.js';
-import type { ThreadEvent } from '../../defined/thread.js';
+import { NO_TASK, SLOW_MS, timeoutCause, type ThreadEvent } from '../../defined/thread.js';
 import type { ServiceLimits } from '../../protocol/definition.js';
-import { Field, Heap, IDLE_STEP_MS, Phase } from './messages.js';
-import type { FromThread, ImportResult, ThreadData } from './messages.js';
-import { fullHeap, hasLoader, startProcess, startThread } from './runtime.js';
-import type { Runtime } from './runtime.js';
+import { Field, Heap, IDLE_STEP_MS, Phase, type FromThread, type ImportResult, type ThreadData } from './messages.js';
+import { fullHeap, hasLoader, startProcess, startThread, type Runtime } from './runtime.js';
 
 /** The interval at which a thread with work is looked at. */
 const CHECK_MS = 50;

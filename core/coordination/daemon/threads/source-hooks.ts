@@ -1,6 +1,5 @@
 // Module hooks that remember what they find. Before Node.js 22.15 they run on a thread of their own, and return promises.
-import { isBuiltin } from 'node:module';
-import type { LoadFnOutput, ResolveFnOutput, ResolveHookContext } from 'node:module';
+import { isBuiltin, type LoadFnOutput, type ResolveFnOutput, type ResolveHookContext } from 'node:module';
 import type { MessagePort } from 'node:worker_threads';
 
 /** The answers of the module loaders, by question. */

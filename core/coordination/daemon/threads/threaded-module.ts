@@ -1,7 +1,6 @@
 import type { Thread, ThreadListener } from '../../defined/thread.js';
 import type { ThreadData } from './messages.js';
-import { ServiceWorker } from './service-worker.js';
-import type { WorkerEvent, WorkerLimits } from './service-worker.js';
+import { ServiceWorker, type WorkerEvent, type WorkerLimits } from './service-worker.js';
 
 /** The thread of the first import waits this long for an engine. There is none after a check or a refused upgrade. */
 const SPARE_MS = 30_000;

@@ -1,7 +1,6 @@
 import { Entry } from '../../engine/map/entry.js';
 import { hasFailed, own } from '../../protocol/defined.js';
-import { Invocation } from '../../protocol/defined.proto.js';
-import type { EffectHistory } from '../../protocol/defined.proto.js';
+import { Invocation, type EffectHistory } from '../../protocol/defined.proto.js';
 import { effectOf } from '../../protocol/timer-call.js';
 import { encodeValue } from '../../protocol/values.js';
 import type { EffectEnd } from '../jobs.proto.js';

@@ -4,8 +4,7 @@ import { own } from '../../protocol/defined.js';
 import type { ServiceDescription } from '../../protocol/definition.js';
 import type { EffectLimits } from '../../protocol/effect.js';
 import { EFFECT_PREFIX } from '../../protocol/timer-call.js';
-import { limitsOf } from '../thread.js';
-import type { Outline } from '../thread.js';
+import { limitsOf, type Outline } from '../thread.js';
 
 export const EFFECT_LIMITS = ['timeoutMs', 'concurrency', 'attempts', 'backoffMs', 'maxBackoffMs'] as const;
 export const EFFECT_HANDLERS = ['done', 'failed'] as const;

@@ -1,16 +1,13 @@
 import { attempt, messageOf } from '../../../base/errors.js';
 import { NO_BYTES, own } from '../../protocol/defined.js';
 import { Invocation } from '../../protocol/defined.proto.js';
-import { isPermanent } from '../../protocol/effect.js';
-import type { Effect, EffectContext } from '../../protocol/effect.js';
+import { isPermanent, type Effect, type EffectContext } from '../../protocol/effect.js';
 import { EFFECT_PREFIX, callOf } from '../../protocol/timer-call.js';
 import { encodeWithDates } from '../../protocol/values.js';
 import { HandlerLog } from '../handler-log.js';
-import { Job } from '../jobs.proto.js';
-import type { EffectEnd, EffectStart } from '../jobs.proto.js';
+import { Job, type EffectEnd, type EffectStart } from '../jobs.proto.js';
 import { hideSecrets, parseSettings } from '../settings.js';
-import { NO_TASK } from '../thread.js';
-import type { Definition, Thread, ThreadListener } from '../thread.js';
+import { NO_TASK, type Definition, type Thread, type ThreadListener } from '../thread.js';
 import { storableError } from '../timers.js';
 import { textOf } from './error-text.js';
 

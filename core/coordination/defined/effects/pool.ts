@@ -1,8 +1,7 @@
 import type { Timer } from '../../../base/clock.js';
 import { sum } from '../../../base/sum.js';
 import type { DefinedEngine } from '../engine.js';
-import { EffectThread } from './thread.js';
-import type { ThreadOwner, Work } from './thread.js';
+import { EffectThread, type ThreadOwner, type Work } from './thread.js';
 
 /** The threads for runs that may end theirs. Each may fill a heap, so there are few. */
 const MAX_SINGLE_THREADS = 4;

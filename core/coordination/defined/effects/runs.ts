@@ -7,8 +7,7 @@ import { Channel } from './channel.js';
 import { historyOf } from './completion.js';
 import { Handover } from './handover.js';
 import { EffectMember } from './member.js';
-import { EffectSupport } from './messages.proto.js';
-import type { EffectMessage, Report } from './messages.proto.js';
+import { EffectSupport, type EffectMessage, type Report } from './messages.proto.js';
 import { NeededSettings } from './needed-settings.js';
 import { EffectScheduler } from './scheduler.js';
 

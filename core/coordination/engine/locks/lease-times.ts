@@ -1,7 +1,6 @@
 import type { RingContact } from '../../../base/ring.js';
 import { MARGIN, NOTICE_MS } from '../../../replication/durable/epoch-lease.js';
-import { Loss } from './lock-table.js';
-import type { Claim } from './lock-table.js';
+import { Loss, type Claim } from './lock-table.js';
 
 /*
  * A holder's client has a lease: it aborts its signal unless its node confirms, again and again, that it still belongs to the ring that

@@ -3,8 +3,7 @@ import type { ListCell, PluginList } from '../../../host/plugin-monitoring.js';
 import type { ListedProcess } from '../../../protocol/lists.js';
 import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
 import { LockPart } from './lock-part.js';
-import { Loss } from './lock-table.js';
-import type { Claim, Lock } from './lock-table.js';
+import { Loss, type Claim, type Lock } from './lock-table.js';
 
 /** The locks for `chorale list` and the web page. */
 export const lockList: PluginList<SessionEngine> = {

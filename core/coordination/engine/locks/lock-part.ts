@@ -4,17 +4,17 @@ import type { RingContact } from '../../../base/ring.js';
 import type { Steps } from '../../../base/turns.js';
 import { ringExtension } from '../../../host/service-engine.js';
 import { LockNotices, LockOperations, MAX_CLAIMS, MAX_LEADER_VALUE_BYTES } from '../../protocol/locks.js';
-import { ClaimRecord } from '../../protocol/locks.proto.js';
-import type {
-  Acquire,
-  FindHolder,
-  FoundHolder,
-  Grant,
-  LockEntry,
-  LockList,
-  Party,
-  Release,
-  Renewal,
+import {
+  ClaimRecord,
+  type Acquire,
+  type FindHolder,
+  type FoundHolder,
+  type Grant,
+  type LockEntry,
+  type LockList,
+  type Party,
+  type Release,
+  type Renewal,
 } from '../../protocol/locks.proto.js';
 import { encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
@@ -23,8 +23,7 @@ import { invalid, limitExceeded } from '../../protocol/values.js';
 import { DueTimers } from '../due-timers.js';
 import { checkName } from '../names.js';
 import { stoppedAt } from './lease-times.js';
-import { LockTable, Loss } from './lock-table.js';
-import type { Claim } from './lock-table.js';
+import { LockTable, Loss, type Claim } from './lock-table.js';
 
 const LIST_PART_CLAIMS = 256;
 

@@ -1,7 +1,15 @@
 import { concat } from '../../../base/bytes.js';
 import { isCmapKey } from '../../../base/cmap-key.js';
-import { isNumeric, numberValue, readNumber, textOf, VALUE_LIMIT, ValueType } from '../../../protocol/cmap.js';
-import type { CmapValue, NumericType } from '../../../protocol/cmap.js';
+import {
+  isNumeric,
+  numberValue,
+  readNumber,
+  textOf,
+  VALUE_LIMIT,
+  ValueType,
+  type CmapValue,
+  type NumericType,
+} from '../../../protocol/cmap.js';
 import { quoted } from '../../protocol/map.js';
 import { ValueTag, encodeValue, invalid, limitExceeded } from '../../protocol/values.js';
 

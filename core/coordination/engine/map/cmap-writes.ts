@@ -1,18 +1,20 @@
-import { CsErrorCode } from '../../../base/errors.js';
-import type { CsErrorNumber } from '../../../base/errors.js';
+import { CsErrorCode, type CsErrorNumber } from '../../../base/errors.js';
 import type { ReadRoom } from '../../../host/causal/missing-entries.js';
 import { hasDisjointQuorums } from '../../../host/durability.js';
-import { adjustedValue, checkValue, sameValue, VALUE_LIMIT } from '../../../protocol/cmap.js';
-import type { CmapValue, ValueType } from '../../../protocol/cmap.js';
-import { FIXED_LIMITS } from '../../budget/budget.js';
-import type { Budget } from '../../budget/budget.js';
+import {
+  adjustedValue,
+  checkValue,
+  sameValue,
+  VALUE_LIMIT,
+  type CmapValue,
+  type ValueType,
+} from '../../../protocol/cmap.js';
+import { FIXED_LIMITS, type Budget } from '../../budget/budget.js';
 import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, CmapChangeKind, MapOperations, valueSize } from '../../protocol/map.js';
 import type { CmapChange, Import } from '../../protocol/map.proto.js';
-import { unavailable } from '../../../replication/durable/availability.js';
-import type { Availability } from '../../../replication/durable/availability.js';
+import { unavailable, type Availability } from '../../../replication/durable/availability.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
-import { cmapSize, cmapValue } from './cluster-keys.js';
-import type { ClusterKeys, DurableListener } from './cluster-keys.js';
+import { cmapSize, cmapValue, type ClusterKeys, type DurableListener } from './cluster-keys.js';
 import { fromCmap } from './cmap-values.js';
 import { Entry } from './entry.js';
 import type { MapState } from './state.js';

@@ -1,7 +1,6 @@
 import { Fifo } from '../../../base/fifo.js';
 import type { Gap, Item } from '../../protocol/map.proto.js';
-import { ChangeAllocator } from './change.js';
-import type { Change } from './change.js';
+import { ChangeAllocator, type Change } from './change.js';
 import { firstWhere } from './sorted-keys.js';
 
 /** Watches can resume within the latest changes, up to these limits. */

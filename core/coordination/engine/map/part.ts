@@ -2,13 +2,10 @@ import { invariant } from '../../../base/invariant.js';
 import { sortInSteps } from '../../../base/sort-in-steps.js';
 import type { Steps } from '../../../base/turns.js';
 import type { CmapValue } from '../../../protocol/cmap.js';
-import { TIMER_BYTES } from '../../budget/budget.js';
-import type { Budget, Usage } from '../../budget/budget.js';
+import { TIMER_BYTES, type Budget, type Usage } from '../../budget/budget.js';
 import { MapOperations } from '../../protocol/map.js';
-import { Action } from '../../protocol/map.proto.js';
-import type { Outcome, Step } from '../../protocol/map.proto.js';
-import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
-import type { Footprint } from '../../../replication/sessions/footprint.js';
+import { Action, type Outcome, type Step } from '../../protocol/map.proto.js';
+import { FOOTPRINT, type Footprint } from '../../../replication/sessions/footprint.js';
 import type { Part, PartHost, Session } from '../../../replication/sessions/part.js';
 import { isClusterKey } from './cmap-values.js';
 import { CmapWrites } from './cmap-writes.js';
@@ -16,8 +13,7 @@ import { Entry } from './entry.js';
 import { mapFootprint } from './footprint.js';
 import { MapReads } from './reads.js';
 import { MapState } from './state.js';
-import { checkTransaction } from './transaction.js';
-import type { CheckedTransaction, MapRoom } from './transaction.js';
+import { checkTransaction, type CheckedTransaction, type MapRoom } from './transaction.js';
 
 const NO_VALUE = new Uint8Array(0);
 /** The engine puts the part's id before the keys of its timers. */

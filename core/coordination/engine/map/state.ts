@@ -1,8 +1,7 @@
 import { concatenated, encodeEach } from '../../../replication/records.js';
 import { sessionKeyBytes } from '../../budget/budget.js';
 import { valueSize } from '../../protocol/map.js';
-import { MapRecord } from '../../protocol/map.proto.js';
-import type { Item } from '../../protocol/map.proto.js';
+import { MapRecord, type Item } from '../../protocol/map.proto.js';
 import { PagedTable, itemsOf } from '../../store/table.js';
 import type { Change } from './change.js';
 import { ClusterKeys } from './cluster-keys.js';

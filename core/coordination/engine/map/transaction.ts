@@ -1,9 +1,16 @@
 import type { CmapValue } from '../../../protocol/cmap.js';
-import { FIXED_LIMITS, StateFull, refusalOf, sessionKeyBytes, timerBytes } from '../../budget/budget.js';
-import type { Budget, Growth, Usage } from '../../budget/budget.js';
+import {
+  FIXED_LIMITS,
+  StateFull,
+  refusalOf,
+  sessionKeyBytes,
+  timerBytes,
+  type Budget,
+  type Growth,
+  type Usage,
+} from '../../budget/budget.js';
 import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, checkSizes, MAX_STEPS, quoted, valueSize } from '../../protocol/map.js';
-import { Action } from '../../protocol/map.proto.js';
-import type { Step } from '../../protocol/map.proto.js';
+import { Action, type Step } from '../../protocol/map.proto.js';
 import { ClusterError } from '../../../protocol/sessions.js';
 import { invalid, limitExceeded } from '../../protocol/values.js';
 import { cmapSize } from './cluster-keys.js';

@@ -2,8 +2,7 @@ import type { DelayOwner, DurableExpiries } from '../../../replication/deadlines
 import type { Outage } from '../../../replication/deadlines/outages.js';
 import type { PartHost } from '../../../replication/sessions/part.js';
 import type { DueTimers } from '../due-timers.js';
-import { JobState } from './job-table.js';
-import type { Job, JobTable } from './job-table.js';
+import { JobState, type Job, type JobTable } from './job-table.js';
 
 /**
  * The delays of jobs, which also run during outages. A node times each on its monotonic clock. For the nodes that restart, it is also a

@@ -2,8 +2,7 @@ import { first } from '../../../base/first.js';
 import { printable } from '../../../base/printable.js';
 import type { PluginList, PluginMetric } from '../../../host/plugin-monitoring.js';
 import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
-import { JobState } from './job-table.js';
-import type { JobTable } from './job-table.js';
+import { JobState, type JobTable } from './job-table.js';
 import { QueuePart } from './queue-part.js';
 
 const tableOf = (engine: SessionEngine): JobTable => engine.part(QueuePart).host.state;

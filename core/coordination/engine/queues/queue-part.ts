@@ -13,23 +13,22 @@ import {
   QueueNotices,
   QueueOperations,
 } from '../../protocol/queues.js';
-import { JobRecord } from '../../protocol/queues.proto.js';
-import type {
-  AddJob,
-  FailedList,
-  JobCount,
-  JobId,
-  ListFailed,
-  QueueEntry,
-  QueueList,
-  SelectJobs,
-  Take,
+import {
+  JobRecord,
+  type AddJob,
+  type FailedList,
+  type JobCount,
+  type JobId,
+  type ListFailed,
+  type QueueEntry,
+  type QueueList,
+  type SelectJobs,
+  type Take,
 } from '../../protocol/queues.proto.js';
 import { MAX_VALUE_BYTES, invalid, limitExceeded } from '../../protocol/values.js';
 import { concatenated, encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
-import { FOOTPRINT } from '../../../replication/sessions/footprint.js';
-import type { Footprint } from '../../../replication/sessions/footprint.js';
+import { FOOTPRINT, type Footprint } from '../../../replication/sessions/footprint.js';
 import type {
   ChangeContext,
   DetachCause,
@@ -42,8 +41,7 @@ import { DueTimers } from '../due-timers.js';
 import { firstWhere } from '../map/sorted-keys.js';
 import { checkName } from '../names.js';
 import { JobDelays } from './job-delays.js';
-import { JobState, JobTable, RECORD_BYTES } from './job-table.js';
-import type { Job, Worker } from './job-table.js';
+import { JobState, JobTable, RECORD_BYTES, type Job, type Worker } from './job-table.js';
 
 const MIB = 1024 * 1024;
 /** A page of failed jobs ends at either limit. */

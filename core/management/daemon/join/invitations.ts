@@ -4,13 +4,10 @@ import type { Logger } from '../../../base/logger.js';
 import type { ClusterConfig } from '../../../config/model.js';
 import { loadNative } from '../../../platform/native.js';
 import { atOrdinaryPriority } from '../../../platform/ordinary-priority.js';
-import { formatToken, newToken } from '../../protocol/join-channel.js';
-import type { JoinToken } from '../../protocol/join-channel.js';
-import { MAX_TOKENS } from '../../../protocol/management.js';
-import type { ManageReplies } from '../../../protocol/management.js';
+import { formatToken, newToken, type JoinToken } from '../../protocol/join-channel.js';
+import { MAX_TOKENS, type ManageReplies } from '../../../protocol/management.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
-import { JoinExchange, addressesOf } from './exchange.js';
-import type { Sponsor } from './exchange.js';
+import { JoinExchange, addressesOf, type Sponsor } from './exchange.js';
 
 const MAIN = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './main.js', import.meta.url);
 const MEMORY = { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 };

@@ -3,8 +3,7 @@ import type { Socket } from 'node:net';
 import type { Server, TLSSocket } from 'node:tls';
 import { messageOf } from '../../../base/errors.js';
 import { isPowerOfTwo } from '../../../base/log-limits.js';
-import { readLines, sendLine, tokenServer } from '../../protocol/join-channel.js';
-import type { JoinToken } from '../../protocol/join-channel.js';
+import { readLines, sendLine, tokenServer, type JoinToken } from '../../protocol/join-channel.js';
 import type { ListenerOrder, ListenerReport } from './messages.js';
 
 const HANDSHAKE_MS = 5000;

@@ -1,14 +1,12 @@
 /** The channel of a key rotation: the join channel's TLS on the ring's TCP port, with a pre-shared key that is derived from the ring's. */
 import { hkdfSync } from 'node:crypto';
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { withScope } from '../../../base/ip-address.js';
 import { KEY_REQUEST } from '../../../net/failure-detector/liveness-connections.js';
 import type { FailureDetectorLink } from '../../../net/failure-detector/options.js';
-import { connectWithToken, readLines, sendLine, tokenServer } from '../../protocol/join-channel.js';
-import type { JoinToken } from '../../protocol/join-channel.js';
+import { connectWithToken, readLines, sendLine, tokenServer, type JoinToken } from '../../protocol/join-channel.js';
 
 const HANDSHAKE_MS = 10_000;
 const ANSWER_MS = 45_000;

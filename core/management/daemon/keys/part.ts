@@ -1,8 +1,7 @@
 import { access } from 'node:fs/promises';
 import { KeyFile } from '../../../platform/key-file.js';
 import { failureDetectorPart } from '../../../daemon/parts/network.js';
-import { definePart } from '../../../daemon/parts/part.js';
-import type { Part } from '../../../daemon/parts/part.js';
+import { definePart, type Part } from '../../../daemon/parts/part.js';
 import type { Overview } from '../../../protocol/overview.js';
 import type { Rotations } from './rotations.js';
 

@@ -7,10 +7,8 @@ import { networkPart } from '../../../daemon/parts/network.js';
 import type { Composition } from '../../../daemon/parts/part.js';
 import { canonicalAddress } from '../../../net/failure-detector/options.js';
 import type { RotationReply, RotationRequest } from '../../../protocol/management.js';
-import { KeyCoordinator } from '../../keys/coordinator.js';
-import type { KeyHolder, KeyOrder, KeyState } from '../../keys/coordinator.js';
-import { acceptChannel, openChannel, tokenOf } from './channel.js';
-import type { Call, Channel } from './channel.js';
+import { KeyCoordinator, type KeyHolder, type KeyOrder, type KeyState } from '../../keys/coordinator.js';
+import { acceptChannel, openChannel, tokenOf, type Call, type Channel } from './channel.js';
 import { LocalKey } from './local-key.js';
 
 const KEY_BYTES = 256;

@@ -1,8 +1,7 @@
 import { sum } from '../../../base/sum.js';
 import type { NodeState } from '../../../protocol/node-status.js';
 import { conditionsOf, waitingNodes } from '../../../protocol/node-warnings.js';
-import { workloadsOf } from '../../../protocol/overview.js';
-import type { Overview } from '../../../protocol/overview.js';
+import { workloadsOf, type Overview } from '../../../protocol/overview.js';
 import type { NodeSnapshot } from '../queries.js';
 import type { Metric } from './exposition.js';
 import { counter, gauge, seconds } from './overview-metric.js';

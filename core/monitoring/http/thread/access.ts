@@ -4,8 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { ipBytes } from '../../../base/ip-address.js';
 import type { HttpConfig } from '../../../config/model.js';
 import { digestOf, readToken } from '../secrets.js';
-import { textReply } from './replies.js';
-import type { Reply } from './replies.js';
+import { textReply, type Reply } from './replies.js';
 
 const CHALLENGE = { 'www-authenticate': 'Bearer' };
 

@@ -13,8 +13,7 @@ import { RateLimiter } from './rate-limiter.js';
 import { followCertificates } from './certificates.js';
 import { Connections } from './connections.js';
 import type { Daemon } from './daemon-port.js';
-import { routesTo, textReply } from './replies.js';
-import type { Reply, RouteOf } from './replies.js';
+import { routesTo, textReply, type Reply, type RouteOf } from './replies.js';
 
 /** Longer than the usual scrape interval, so that Prometheus keeps its connection. */
 const KEEP_ALIVE_MS = 65_000;

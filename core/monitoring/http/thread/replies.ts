@@ -3,13 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { attempt } from '../../../base/errors.js';
 import { plainJson } from '../../../base/plain-json.js';
 import type { OperationRequest } from '../../../host/plugin-monitoring.js';
-import { exposition, EXPOSITION_TYPE } from '../metrics/exposition.js';
-import type { Sample } from '../metrics/exposition.js';
+import { exposition, EXPOSITION_TYPE, type Sample } from '../metrics/exposition.js';
 import { EXPORTER_METRICS } from '../metrics/exporter-metrics.js';
 import { NODE_METRICS } from '../metrics/node-metrics.js';
 import { PROCESS_METRICS } from '../metrics/process-metrics.js';
-import { REQUEST_METRICS } from '../metrics/request-metrics.js';
-import type { AnswerCounts } from '../metrics/request-metrics.js';
+import { REQUEST_METRICS, type AnswerCounts } from '../metrics/request-metrics.js';
 import type { Daemon } from './daemon-port.js';
 import { sharedAnswer, sharedSearches } from './shared-answer.js';
 

@@ -2,8 +2,7 @@ import type { Clock } from '../../../base/clock.js';
 import { Fifo } from '../../../base/fifo.js';
 import type { Voters } from '../messages.proto.js';
 import { quorumIndex } from '../voters.js';
-import { NO_LEADER } from './leader-choice.js';
-import type { LeaderChoice } from './leader-choice.js';
+import { NO_LEADER, type LeaderChoice } from './leader-choice.js';
 import type { Links } from './links.js';
 import { encode } from './messages.js';
 

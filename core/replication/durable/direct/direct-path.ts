@@ -8,10 +8,8 @@ import { Commits } from './commits.js';
 import { Forwarder } from './forwarder.js';
 import { LeaderChoice, NO_LEADER } from './leader-choice.js';
 import { Links } from './links.js';
-import { LogOrder } from './log-order.js';
-import type { Held } from './log-order.js';
-import { Kind, encode } from './messages.js';
-import type { CausalMessage, Message } from './messages.js';
+import { LogOrder, type Held } from './log-order.js';
+import { Kind, encode, type CausalMessage, type Message } from './messages.js';
 import { ReadIndex } from './read-index.js';
 import { StampedLinks } from './stamped-links.js';
 

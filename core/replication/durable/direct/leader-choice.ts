@@ -1,8 +1,7 @@
 import type { Timer } from '../../../base/clock.js';
 import type { EpochContext } from '../epoch.js';
 import type { EpochView } from '../epoch-view.js';
-import { isQuorum, votesOf } from '../voters.js';
-import type { Nodes } from '../voters.js';
+import { isQuorum, votesOf, type Nodes } from '../voters.js';
 import type { Links, Peer } from './links.js';
 import { encode } from './messages.js';
 

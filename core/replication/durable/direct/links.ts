@@ -3,8 +3,7 @@ import type { Timer } from '../../../base/clock.js';
 import { MalformedMessage } from '../../../base/message-view.js';
 import type { EpochContext } from '../epoch.js';
 import { Fn } from '../wire.js';
-import { NO_BYTES, copyOf, decode, joined, lengthAt } from './messages.js';
-import type { Message } from './messages.js';
+import { NO_BYTES, copyOf, decode, joined, lengthAt, type Message } from './messages.js';
 import { RoundTrips } from './round-trips.js';
 import { SendWindow } from './send-window.js';
 

@@ -2,8 +2,7 @@ import { u32At } from '../../../base/bytes.js';
 import { Fifo } from '../../../base/fifo.js';
 import type { Stamp } from '../../../host/causal/stamp.js';
 import { EntryField } from '../wire.js';
-import { Kind } from './messages.js';
-import type { Decision } from './messages.js';
+import { Kind, type Decision } from './messages.js';
 
 /** An ordered message that waits for the leader. Unless it `needsIndex`, it only follows the earlier ones. */
 export interface Held {

@@ -1,10 +1,8 @@
 import { Fifo } from '../../../base/fifo.js';
 import type { CausalLog } from '../../../host/causal/causal-log.js';
-import { decodePositions, encodePositions, merged } from '../../../host/causal/stamp.js';
-import type { Stamp } from '../../../host/causal/stamp.js';
+import { decodePositions, encodePositions, merged, type Stamp } from '../../../host/causal/stamp.js';
 import type { Links } from './links.js';
-import { Kind, encode } from './messages.js';
-import type { CausalMessage, StampMessage } from './messages.js';
+import { Kind, encode, type CausalMessage, type StampMessage } from './messages.js';
 
 interface Outgoing {
   readonly node: number;

@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../../base/clock.js';
-import { sameRing } from '../../../base/ring.js';
-import type { RingId } from '../../../base/ring.js';
+import { sameRing, type RingId } from '../../../base/ring.js';
 import type { KnetTransport } from '../../../knet/transport.js';
 import { ForwardingTransport } from '../../../net/forwarding-transport.js';
 import type { FrameBatch, Pacing } from '../../../net/transport.js';

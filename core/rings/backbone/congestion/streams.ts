@@ -1,6 +1,5 @@
 import type { KnetTransport } from '../../../knet/transport.js';
-import { Stream } from './stream.js';
-import type { StreamOwner } from './stream.js';
+import { Stream, type StreamOwner } from './stream.js';
 import { Data } from './wire.js';
 
 /** An item is a frame's number above the packet's `sites`. */

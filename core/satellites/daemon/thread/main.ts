@@ -2,8 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { NodeStreams } from '../../../platform/node-streams.js';
 import { nodeClock } from '../../../platform/node-clock.js';
 import { systemCipher } from '../../../platform/system-cipher.js';
-import { SatelliteServer } from '../../server/server.js';
-import type { ServerOptions } from '../../server/server.js';
+import { SatelliteServer, type ServerOptions } from '../../server/server.js';
 import type { ThreadOrder } from '../server-thread.js';
 
 const port = parentPort!;

@@ -1,6 +1,5 @@
 import { CommandError, CommandExit, SectorDevice, blockDevices, messageOf } from 'chorale/sdk/cli';
-import { blocksOf, labelOf } from '../index.js';
-import type { Damage, DiskLabel, NodeBlock, Settings } from '../index.js';
+import { blocksOf, labelOf, type Damage, type DiskLabel, type NodeBlock, type Settings } from '../index.js';
 
 /** A quorum disk and its device path. */
 export interface FoundDisk extends DiskLabel {

@@ -1,12 +1,9 @@
-import { InvalidArgumentError, withExamples, withJson } from 'chorale/sdk/cli';
-import type { CommandFamily, JsonOption } from 'chorale/sdk/cli';
+import { InvalidArgumentError, withExamples, withJson, type CommandFamily, type JsonOption } from 'chorale/sdk/cli';
 import { listDisks } from './list.js';
 import { MOST_LABEL_BYTES } from '../index.js';
-import { makeQuorumDisk } from './make.js';
-import type { MakeOptions } from './make.js';
+import { makeQuorumDisk, type MakeOptions } from './make.js';
 import { runQuorumDisk } from './run.js';
-import { settingOptions } from './settings.js';
-import type { SettingOptions } from './settings.js';
+import { settingOptions, type SettingOptions } from './settings.js';
 
 /** The equivalent of mkqdisk and qdiskd. */
 const qdiskFamily: CommandFamily = (program, { io, daemon, finish }) => {

@@ -1,9 +1,6 @@
-import { CommandExit, duration, show, tableLines } from 'chorale/sdk/cli';
-import type { CommandIo, Finish, JsonOption } from 'chorale/sdk/cli';
-import { DiskState, stateName } from '../index.js';
-import type { Damage, NodeBlock } from '../index.js';
-import { findDisks, probeDevice } from './find.js';
-import type { FoundDisk } from './find.js';
+import { CommandExit, duration, show, tableLines, type CommandIo, type Finish, type JsonOption } from 'chorale/sdk/cli';
+import { DiskState, stateName, type Damage, type NodeBlock } from '../index.js';
+import { findDisks, probeDevice, type FoundDisk } from './find.js';
 
 /** A node that has not written for longer has stopped, whatever its last state was. */
 const SILENT_MS = 60_000;

@@ -1,6 +1,13 @@
 import { hostname } from 'node:os';
-import { CommandError, CommandExit, SectorDevice, done, messageOf } from 'chorale/sdk/cli';
-import type { CommandIo, JsonOption } from 'chorale/sdk/cli';
+import {
+  CommandError,
+  CommandExit,
+  SectorDevice,
+  done,
+  messageOf,
+  type CommandIo,
+  type JsonOption,
+} from 'chorale/sdk/cli';
 import { contentOf, makeDisk } from '../index.js';
 
 export interface MakeOptions extends JsonOption {

@@ -10,18 +10,17 @@ import {
   processControl,
   rebootMachine,
   socketOf,
+  type CommandIo,
+  type DaemonChoice,
+  type ProcessControl,
 } from 'chorale/sdk/cli';
-import type { CommandIo, DaemonChoice, ProcessControl } from 'chorale/sdk/cli';
 import type { Logger } from 'chorale/sdk/engine';
-import { CsError, CsErrorCode } from 'chorale/sdk/library';
-import type { ConnectOptions } from 'chorale/sdk/library';
+import { CsError, CsErrorCode, type ConnectOptions } from 'chorale/sdk/library';
 import { CmanClient } from '../../index.js';
-import { KeeperError, statusText, useQuorumDisk } from '../index.js';
-import type { Report, Settings } from '../index.js';
+import { KeeperError, statusText, useQuorumDisk, type Report, type Settings } from '../index.js';
 import { deviceWith } from './find.js';
 import { HeuristicPrograms } from './heuristic-programs.js';
-import { readSettingsOf } from './settings.js';
-import type { SettingOptions } from './settings.js';
+import { readSettingsOf, type SettingOptions } from './settings.js';
 
 const RETRY_MS = 500;
 /** The time to wait for a hung disk on exit. */

@@ -1,10 +1,8 @@
 import { openCmap } from 'chorale/cmap';
-import { Option, socketOf } from 'chorale/sdk/cli';
-import type { DaemonChoice } from 'chorale/sdk/cli';
+import { Option, socketOf, type DaemonChoice } from 'chorale/sdk/cli';
 import { CLUSTER_DOCUMENT_KEY } from 'chorale/sdk/engine';
 import type { CmanClient } from '../../index.js';
-import { readClusterDocument, readSettings } from '../index.js';
-import type { GivenSettings, Settings } from '../index.js';
+import { readClusterDocument, readSettings, type GivenSettings, type Settings } from '../index.js';
 
 /** Attributes of the element `quorumd`, which are options too: `master_wins` is `--master-wins`. */
 const SETTINGS: readonly (readonly [attribute: string, value: string, meaning: string])[] = [

@@ -1,5 +1,4 @@
-import { Message } from '../layout-status.js';
-import type { NodeBlock } from '../layout-status.js';
+import { Message, type NodeBlock } from '../layout-status.js';
 import type { Peer } from './peer.js';
 
 /**

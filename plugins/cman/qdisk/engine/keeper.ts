@@ -2,12 +2,16 @@ import type { Clock, Logger, Timer } from 'chorale/sdk/engine';
 import { messageOf } from 'chorale/sdk/library';
 import { numbers } from '../../libcman/fields.js';
 import { NodeState } from '../../libcman/protocol.js';
-import { DiskState, idleBlock, readNodeBlock, writeNodeBlock } from '../layout-status.js';
-import type { NodeBlock } from '../layout-status.js';
-import { DiskOperation, neededScore } from './contracts.js';
-import type { ClusterManager, Rules, Score, SharedDisk } from './contracts.js';
-import { Member } from './member.js';
-import type { Turn } from './member.js';
+import { DiskState, idleBlock, readNodeBlock, writeNodeBlock, type NodeBlock } from '../layout-status.js';
+import {
+  DiskOperation,
+  neededScore,
+  type ClusterManager,
+  type Rules,
+  type Score,
+  type SharedDisk,
+} from './contracts.js';
+import { Member, type Turn } from './member.js';
 import type { Report } from './report.js';
 import { Wait } from './wait.js';
 

@@ -1,11 +1,9 @@
 import type { Logger } from 'chorale/sdk/engine';
 import type { Damage } from '../layout-block.js';
-import { DiskState } from '../layout-status.js';
-import type { NodeBlock } from '../layout-status.js';
+import { DiskState, type NodeBlock } from '../layout-status.js';
 import { MAX_NODES } from '../layout.js';
 import { Bidding } from './bidding.js';
-import { neededScore } from './contracts.js';
-import type { Rules, Score } from './contracts.js';
+import { neededScore, type Rules, type Score } from './contracts.js';
 import { Peer } from './peer.js';
 
 /** The input of one cycle: the disk, cman's members and the heuristics. */

@@ -1,6 +1,5 @@
 import type { Damage } from '../layout-block.js';
-import { DiskState } from '../layout-status.js';
-import type { NodeBlock } from '../layout-status.js';
+import { DiskState, type NodeBlock } from '../layout-status.js';
 import type { Rules } from './contracts.js';
 
 /** A change of another node's state in one cycle. */

@@ -1,8 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { Random } from '../../../../core/sim/random.js';
-import { AdminOperation } from '../../../../plugins/amf/states.js';
-import { AdminState, HaState, Presence } from '../../../../plugins/amf/states.js';
+import { AdminOperation, AdminState, HaState, Presence } from '../../../../plugins/amf/states.js';
 import { seeds } from '../../../support/effort.js';
 import { World, range } from './world.js';
 

@@ -2,12 +2,10 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'chorale';
-import { DURABLE_STORES } from '../history.js';
-import type { StoreName } from '../history.js';
+import { DURABLE_STORES, type StoreName } from '../history.js';
 import { HOST, history } from './common.js';
 import ledger from './service.js';
-import { checkpointStore, durableStores, messageStore } from './stores.js';
-import type { MemoryStore, Store } from './stores.js';
+import { checkpointStore, durableStores, messageStore, type MemoryStore, type Store } from './stores.js';
 
 const WRITE_INTERVAL_MS = 500;
 const READ_INTERVAL_MS = 4000;

@@ -1,8 +1,7 @@
 import type { Files } from 'chorale/sdk';
 import type { Capabilities } from '../../../../core/host/capabilities.js';
 import { HaState } from '../../../../plugins/amf/index.js';
-import { AmfMachine } from '../../../ais/amf/machine.js';
-import type { ComponentProgram } from '../../../ais/amf/machine.js';
+import { AmfMachine, type ComponentProgram } from '../../../ais/amf/machine.js';
 import type { ProcedureCluster } from '../cluster.js';
 import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';

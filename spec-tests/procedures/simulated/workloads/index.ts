@@ -1,5 +1,4 @@
-import { connect } from '../../../../core/coordination/client/index.js';
-import type { Cluster } from '../../../../core/coordination/client/index.js';
+import { connect, type Cluster } from '../../../../core/coordination/client/index.js';
 import type { Equipment, ProcedureCluster } from '../cluster.js';
 import type { Daemon } from '../daemon.js';
 import type { Outages } from '../outages.js';

@@ -1,7 +1,6 @@
 import type { Processes } from '../../../../core/base/processes.js';
 import type { CapabilityUser } from '../../../../core/host/capabilities.js';
-import { SimulatedProcesses } from '../../../../core/sim/processes.js';
-import type { SimulatedProcess } from '../../../../core/sim/processes.js';
+import { SimulatedProcesses, type SimulatedProcess } from '../../../../core/sim/processes.js';
 import type { ProcedureCluster } from '../cluster.js';
 import { Property } from '../properties.js';
 

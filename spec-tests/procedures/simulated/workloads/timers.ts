@@ -2,8 +2,7 @@ import type { Cluster } from '../../../../core/coordination/client/index.js';
 import type { ProcedureCluster } from '../cluster.js';
 import type { Daemon } from '../daemon.js';
 import { Property } from '../properties.js';
-import { TODAY } from '../release.js';
-import type { Release } from '../release.js';
+import { TODAY, type Release } from '../release.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
 
 /** They end all over a procedure, also after the restart of every node that saw them start. */

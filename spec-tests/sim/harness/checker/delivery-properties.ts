@@ -1,7 +1,5 @@
-import { messagesOf, placesOf } from './epochs.js';
-import type { Analysis, Epoch } from './epochs.js';
-import { Names } from './violation.js';
-import type { Property } from './violation.js';
+import { messagesOf, placesOf, type Analysis, type Epoch } from './epochs.js';
+import { Names, type Property } from './violation.js';
 
 /** A message is delivered after it was sent: nothing has an effect before its cause. */
 export const sendBeforeDelivery: Property = {

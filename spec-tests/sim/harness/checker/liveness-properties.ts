@@ -1,8 +1,6 @@
-import { messagesOf } from './epochs.js';
-import type { Epoch } from './epochs.js';
+import { messagesOf, type Epoch } from './epochs.js';
 import { list } from './membership-properties.js';
-import { Names } from './violation.js';
-import type { Property } from './violation.js';
+import { Names, type Property } from './violation.js';
 
 /** Once faults have stopped, nodes that can reach each other form one ring within the bound and stay in it. */
 export const oneRing: Property = {

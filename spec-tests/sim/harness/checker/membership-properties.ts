@@ -1,7 +1,6 @@
 import type { Epoch } from './epochs.js';
 import type { InstallEvent } from './history.js';
-import { Names } from './violation.js';
-import type { CheckContext, Property, Report } from './violation.js';
+import { Names, type CheckContext, type Property, type Report } from './violation.js';
 
 /** Events of a process belong to the last configuration that it installed. */
 export const eventsBelongToConfiguration: Property = {

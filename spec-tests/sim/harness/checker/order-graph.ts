@@ -1,6 +1,5 @@
 import type { Analysis } from './epochs.js';
-import type { History, HistoryEvent } from './history.js';
-import { messageName, processName } from './history.js';
+import { messageName, processName, type History, type HistoryEvent } from './history.js';
 
 /** A vertex of the graph. Events of one place have the same logical time. */
 type Place = number;

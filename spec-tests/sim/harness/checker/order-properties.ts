@@ -1,10 +1,8 @@
 import { isComplete } from './delivery-properties.js';
-import { placesOf } from './epochs.js';
-import type { Analysis, Epoch } from './epochs.js';
+import { placesOf, type Analysis, type Epoch } from './epochs.js';
 import type { History } from './history.js';
 import { OrderGraph } from './order-graph.js';
-import { Names } from './violation.js';
-import type { Property } from './violation.js';
+import { Names, type Property } from './violation.js';
 
 /**
  * All deliveries of a message, all installs of a configuration and all marks of a key have one logical time, which increases along

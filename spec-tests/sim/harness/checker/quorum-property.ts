@@ -1,6 +1,5 @@
 import type { InstallEvent } from './history.js';
-import { Names } from './violation.js';
-import type { Property } from './violation.js';
+import { Names, type Property } from './violation.js';
 
 /** A node's ring, and its quorum state as its clients see it. */
 interface Side {

@@ -1,5 +1,4 @@
-import type { Ending, History } from './history.js';
-import { messageName, processName } from './history.js';
+import { messageName, processName, type Ending, type History } from './history.js';
 import type { Analysis, Epoch } from './epochs.js';
 
 /** A property that a run violated. */

@@ -1,5 +1,4 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { limitCpu } from './cpu-limit.js';
 import type { SeedOrder, SeedReport } from './worker.js';
 import type { FailoverKind } from '../failover.js';

@@ -2,20 +2,40 @@ import { fromMilliseconds, SA_TIME_END, SA_TIME_ONE_SECOND } from '../../../../c
 import { AisLibrary } from '../../../../core/client/ais/library.js';
 import { TrackFlags } from '../../../../core/client/ais/track.js';
 import { A_01_01, B_01_01 } from '../../../../core/protocol/ais/version.js';
-import { CkptLibrary, CreationFlags as CkptFlags, OpenFlags as CkptOpen } from '../../../../plugins/ckpt/index.js';
-import type { Ckpt, CkptCheckpoint } from '../../../../plugins/ckpt/index.js';
-import { ClmLibrary, ClusterChange } from '../../../../plugins/clm/index.js';
-import type { Clm } from '../../../../plugins/clm/index.js';
-import { ChannelOpenFlags, EvtLibrary, FilterType, SA_EVT_EVENTID_LOST } from '../../../../plugins/evt/index.js';
-import type { Evt, EvtChannel, EvtEvent } from '../../../../plugins/evt/index.js';
-import { Lck, LckLibrary, LockMode, LockStatus, ResourceOpenFlags } from '../../../../plugins/lck/index.js';
-import type { LckResource } from '../../../../plugins/lck/index.js';
-import { CreationFlags as MsgFlags, MsgLibrary, OpenFlags as MsgOpen } from '../../../../plugins/msg/index.js';
-import type { Msg, MsgQueue } from '../../../../plugins/msg/index.js';
-import { TimeType, TmrLibrary } from '../../../../plugins/tmr/index.js';
-import type { Tmr } from '../../../../plugins/tmr/index.js';
-import { AisClient } from './ais-client.js';
-import type { AisLog } from './ais-client.js';
+import {
+  CkptLibrary,
+  CreationFlags as CkptFlags,
+  OpenFlags as CkptOpen,
+  type Ckpt,
+  type CkptCheckpoint,
+} from '../../../../plugins/ckpt/index.js';
+import { ClmLibrary, ClusterChange, type Clm } from '../../../../plugins/clm/index.js';
+import {
+  ChannelOpenFlags,
+  EvtLibrary,
+  FilterType,
+  SA_EVT_EVENTID_LOST,
+  type Evt,
+  type EvtChannel,
+  type EvtEvent,
+} from '../../../../plugins/evt/index.js';
+import {
+  Lck,
+  LckLibrary,
+  LockMode,
+  LockStatus,
+  ResourceOpenFlags,
+  type LckResource,
+} from '../../../../plugins/lck/index.js';
+import {
+  CreationFlags as MsgFlags,
+  MsgLibrary,
+  OpenFlags as MsgOpen,
+  type Msg,
+  type MsgQueue,
+} from '../../../../plugins/msg/index.js';
+import { TimeType, TmrLibrary, type Tmr } from '../../../../plugins/tmr/index.js';
+import { AisClient, type AisLog } from './ais-client.js';
 import type { ServiceTraffic } from '../plan.js';
 import type { ServiceLife } from './service-load.js';
 

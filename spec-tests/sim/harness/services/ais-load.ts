@@ -5,11 +5,9 @@ import lckPlugin from '../../../../plugins/lck/index.js';
 import msgPlugin from '../../../../plugins/msg/index.js';
 import tmrPlugin from '../../../../plugins/tmr/index.js';
 import type { ServiceTraffic } from '../plan.js';
-import { AisLog } from './ais-client.js';
-import type { AisClient } from './ais-client.js';
+import { AisLog, type AisClient } from './ais-client.js';
 import { CkptUser, ClmUser, EvtUser, LckUser, MsgUser, TmrUser } from './ais-clients.js';
-import { aisProperties } from './ais-properties.js';
-import type { AisEnd } from './ais-properties.js';
+import { aisProperties, type AisEnd } from './ais-properties.js';
 import type { ServiceLife, ServiceUsers, SimService } from './service-load.js';
 
 /** The SA Forum services. Each node runs one client with a library handle of each. */

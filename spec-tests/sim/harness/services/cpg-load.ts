@@ -1,12 +1,10 @@
 import { CsError } from '../../../../core/base/errors.js';
 import { MessageView } from '../../../../core/base/message-view.js';
 import { cpgPlugin } from '../../../../core/services/cpg/index.js';
-import { CpgClient } from '../../../../core/client/cpg/client.js';
-import type { CpgEvent } from '../../../../core/client/cpg/client.js';
+import { CpgClient, type CpgEvent } from '../../../../core/client/cpg/client.js';
 import type { ServiceTraffic } from '../plan.js';
 import { decodeProbeMessage, encodeProbeMessage } from '../probe-message.js';
-import { CpgLog, memberName, membersText, sessionName } from './cpg-log.js';
-import type { Segment, GroupSession } from './cpg-log.js';
+import { CpgLog, memberName, membersText, sessionName, type Segment, type GroupSession } from './cpg-log.js';
 import { cpgProperties } from './cpg-properties.js';
 import type { ServiceLife, ServiceLog, ServiceUsers, SimService } from './service-load.js';
 

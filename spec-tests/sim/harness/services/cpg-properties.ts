@@ -1,7 +1,6 @@
 import type { Analysis } from '../checker/epochs.js';
 import type { CheckContext, Property, Report } from '../checker/violation.js';
-import { memberName, sessionName } from './cpg-log.js';
-import type { Segment, CpgLog, GroupSession } from './cpg-log.js';
+import { memberName, sessionName, type Segment, type CpgLog, type GroupSession } from './cpg-log.js';
 import type { ServiceLog } from './service-load.js';
 
 export function cpgProperties(cpg: CpgLog, log: ServiceLog): Property[] {

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const LOST = ['AIS quorum: no acknowledged', 'AIS quorum: no persistent'];
 const mutation = mutationsOf('ais', 'core/replication', 'ais-quorum', LOST);

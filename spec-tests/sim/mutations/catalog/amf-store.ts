@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('amf-store', 'plugins/amf', 'amf-store', ['amf store: a']);
 const ofAbsence = mutationsOf('amf-absence', 'plugins/amf/storage', 'amf-absence', ['amf absence: a node']);

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const ONE_OWNER = ['amf: work has one owner'];
 const ofHandover = mutationsOf('amf', 'plugins/amf', 'handover');

@@ -1,6 +1,5 @@
 import { crashAfterLoss, sharedRecovery } from '../changes.js';
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('backbone', 'core', 'lines');
 const DISTRIBUTOR = 'rings/backbone/congestion/distributor.ts';

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const rule = mutationsOf('causal', 'core', 'causal', ['causal order: what']);
 const episode = mutationsOf('causal', 'core', 'causal-episodes', ['causal order: ']);

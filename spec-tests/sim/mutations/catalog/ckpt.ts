@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const plugin = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a read sees']);
 const follower = mutationsOf('ckpt', 'plugins/ckpt', 'checkpoints', ['ckpt: a follower']);

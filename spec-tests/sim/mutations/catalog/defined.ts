@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('defined', 'core/coordination/defined', 'defined', ['defined: once and in order']);
 const ofHandlers = mutationsOf('defined', 'core/coordination/defined', 'handlers');

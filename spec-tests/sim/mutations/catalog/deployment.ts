@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('deployment', 'core', 'deployment', ['deployment: the deployed code serves']);
 const ofReplica = mutationsOf('replica', 'core', 'replica', ['replica: wherever the map']);

@@ -1,6 +1,5 @@
 import { PacketType, partition } from '../../harness/faulty-conditions.js';
-import { without } from '../../harness/plan.js';
-import type { Episode, Plan } from '../../harness/plan.js';
+import { without, type Episode, type Plan } from '../../harness/plan.js';
 import { FrameType } from '../../../../core/totem/wire/header.js';
 import type { Mutation } from '../mutation.js';
 

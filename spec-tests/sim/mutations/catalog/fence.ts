@@ -1,6 +1,5 @@
 import { CLEARS_VICTIMS } from '../cleared-victims.js';
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('fence', 'plugins', 'fence');
 const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence: exactly one side']);

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const names = mutationsOf('names', 'core/host', 'names', ['names: nothing passes']);
 const pin = mutationsOf('pin', 'core/client/session', 'pin', ['clients: a client stays']);

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('join', 'core/replication', 'joins', ['join: all members', 'join: each call']);
 const PUNCTUAL = ['join: deadlines'];

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const told = mutationsOf('lck', 'plugins/lck', 'lck-leases', ['lck: a holder is told']);
 const keeps = mutationsOf('lck', 'plugins/lck', 'lck-leases', ['lck: a holder keeps']);

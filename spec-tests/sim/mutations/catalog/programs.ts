@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const busy = mutationsOf('busy-holder', 'core/coordination/client', 'programs', ['busy holder: ']);
 const close = mutationsOf('close', 'core/coordination/client', 'programs', ['close: ']);

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 import { CLEARS_VICTIMS } from '../cleared-victims.js';
 
 const ONE = ['rgmanager: no resource runs on two'];

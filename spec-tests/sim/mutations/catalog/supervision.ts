@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 import { RULES } from '../../../workloads/supervision-rules.js';
 
 const ofAmf = mutationsOf('stack', 'plugins/amf', 'stacks');

@@ -1,5 +1,4 @@
-import { mutationsOf } from '../mutation.js';
-import type { Mutation } from '../mutation.js';
+import { mutationsOf, type Mutation } from '../mutation.js';
 
 const EVIDENCE = ['fence: a node counts as fenced'];
 const SPARED = ['fence: a watchdog resets no'];

@@ -12,13 +12,11 @@ import { ClusterError } from '../../../../protocol/cluster-error.js';
 import { invalid } from '../../../protocol/values.js';
 import { announcedBytes, readBody } from './body.js';
 import { HttpError, errorReply, jsonReply } from './errors.js';
-import { execute } from './execute.js';
-import type { Caller } from './execute.js';
+import { execute, type Caller } from './execute.js';
 import { GatewayPort } from './gateway-port.js';
 import type { IdempotencyKey } from './idempotency.js';
 import { parseRequest } from './parse.js';
-import { Quota } from './quota.js';
-import type { OpenRequest } from './quota.js';
+import { Quota, type OpenRequest } from './quota.js';
 
 const IDEMPOTENCY_KEY = /^[\x20-\x7e]{1,255}$/;
 const CONDITIONS = ['if-match', 'if-none-match', 'if-unmodified-since'];

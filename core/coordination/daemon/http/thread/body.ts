@@ -2,8 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../../../../base/errors.js';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
 import { parseJsonInput } from '../../../protocol/json-input.js';
-import { invalid } from '../../../protocol/values.js';
-import type { JsonValue } from '../../../protocol/values.js';
+import { invalid, type JsonValue } from '../../../protocol/values.js';
 
 /** The largest value fits in base64. */
 export const MAX_BODY_BYTES = 2 * 1024 * 1024;

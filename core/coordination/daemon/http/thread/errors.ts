@@ -1,8 +1,7 @@
 import { messageOf } from '../../../../base/errors.js';
 import type { Reply } from '../../../../monitoring/http/thread/replies.js';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
-import { HANDLER_FAILED, THROWN } from '../../../protocol/defined.js';
-import type { Thrown } from '../../../protocol/defined.js';
+import { HANDLER_FAILED, THROWN, type Thrown } from '../../../protocol/defined.js';
 import { KEY_REUSED, TOO_MANY_KEYS } from '../../../protocol/idempotency.js';
 
 /** The status for each code of an error. */

@@ -1,16 +1,13 @@
 import { lacksProtocolOperation } from '../../../../protocol/released-texts.js';
-import { ClusterError, MAX_REQUEST_BYTES } from '../../../../protocol/sessions.js';
-import type { SessionOperation } from '../../../../protocol/sessions.js';
+import { ClusterError, MAX_REQUEST_BYTES, type SessionOperation } from '../../../../protocol/sessions.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, decodeOptional } from '../../../protocol/defined.js';
 import { Invocation } from '../../../protocol/defined.proto.js';
 import { CHOOSE_SPELLING, KEPT_WITHOUT_QUOTES, KeyedOperations } from '../../../protocol/idempotency.js';
 import type { Idempotency } from '../../../protocol/idempotency.proto.js';
 import { MapOperations, quoted } from '../../../protocol/map.js';
-import { Transaction } from '../../../protocol/map.proto.js';
-import type { Item, Outcome, Page, Range, Step } from '../../../protocol/map.proto.js';
+import { Transaction, type Item, type Outcome, type Page, type Range, type Step } from '../../../protocol/map.proto.js';
 import { COORDINATION_SERVICE } from '../../../protocol/service.js';
-import { idempotencyOf } from './idempotency.js';
-import type { IdempotencyKey } from './idempotency.js';
+import { idempotencyOf, type IdempotencyKey } from './idempotency.js';
 import type { Command } from './parse.js';
 
 /** The cluster as the sender of one request reaches it. */

@@ -1,7 +1,13 @@
 import type { MessagePort } from 'node:worker_threads';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
-import { CALL_TIMEOUT_MS } from '../messages.js';
-import type { CallMessage, CallOutcome, EncodedCall, GatewayMessage, Grants } from '../messages.js';
+import {
+  CALL_TIMEOUT_MS,
+  type CallMessage,
+  type CallOutcome,
+  type EncodedCall,
+  type GatewayMessage,
+  type Grants,
+} from '../messages.js';
 
 /** The gateway ends every call before this, unless the daemon's event loop has stalled. */
 const STALLED_MS = CALL_TIMEOUT_MS + 5000;

@@ -1,7 +1,6 @@
 import { attempt } from '../../../../base/errors.js';
 import { ClusterError } from '../../../../protocol/cluster-error.js';
-import { transactionStep } from '../../../client/map.js';
-import type { MapStep } from '../../../client/map.js';
+import { transactionStep, type MapStep } from '../../../client/map.js';
 import { checkName } from '../../../client/options.js';
 import { invocationOf } from '../../../protocol/defined.js';
 import type { Invocation } from '../../../protocol/defined.proto.js';
