@@ -1,6 +1,6 @@
 /**
- * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it. The other parts of
- * the SDK keep the internal names that they were released with, and get no new ones.
+ * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it.
+ * The other parts of the SDK keep the internal names that they were released with, and get no new ones.
  */
 export { OVERHEAD_BYTES } from '../base/ais-limits.js';
 export { listsService } from '../base/configuration.js';
