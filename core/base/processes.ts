@@ -81,7 +81,7 @@ export interface ProgramState {
    * - `dead`: it has not returned. This is repeated every few seconds for as long as it is true.
    */
   readonly kind: 'running' | 'none' | 'ended' | 'missing' | 'dead';
-  /** How it has ended. */
+  /** A description of the program's end. */
   readonly text: string;
   /** With `dead`: it was killed by a signal that an orderly stop does not use. */
   readonly hasCrashed?: boolean;

@@ -9,7 +9,7 @@ export class Packet {
   from = 0;
   /** Copies that are still on their way. */
   copies = 0;
-  /** How often each of its fragments was sent. */
+  /** The number of times that each fragment of the packet was sent. */
   fragmentCopies = 1;
 
   readonly bytes: Uint8Array;

@@ -11,7 +11,7 @@ export const NO_POSITION = -1;
 const MESSAGE_BYTES = 128;
 const QUESTION = { timeoutMs: Infinity, perConnection: true, background: true, isUnordered: true };
 
-/** How far one watch has got. Its positions are revisions of the map, or indexes in the log of a defined service. */
+/** The progress of one watch. Its positions are revisions of the map, or indexes in the log of a defined service. */
 export interface Cursor {
   /** Undefined for the map. */
   readonly service: string | undefined;
