@@ -1,6 +1,6 @@
 /**
  * Measures round trips of short messages between two nodes in alternating runs: chorale/direct in C and TypeScript, and plain UDP and
- * TCP sockets. See docs/programming/direct.md.
+ * TCP sockets. See docs/reference/libraries/direct.md.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

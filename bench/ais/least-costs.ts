@@ -1,4 +1,4 @@
-/** The measured calls, and the minimum cost of any service with the same guarantees (docs/internals/performance-mechanisms.md). */
+/** The measured calls, and the minimum cost of any service with the same guarantees (core/totem/performance.md). */
 export const MIN_COSTS = {
   'queue message': { requests: 2, ringMessages: 2 },
   'checkpoint write': { requests: 1, ringMessages: 1 },

@@ -3,7 +3,7 @@ import type { TuningLimits } from '../base/ring.js';
 import { framePoolOf } from '../net/frame-pool.js';
 import type { Transport } from '../net/transport.js';
 
-/** A larger window gains nothing on small rings; on large ones each member needs its share (docs/internals/performance-mechanisms.md). */
+/** A larger window gains nothing on small rings; on large ones each member needs its share (core/totem/performance.md). */
 const MAX_SMALL_RING_WINDOW = 160;
 const WINDOW_PER_PEER = 80;
 /** The kernel's maximum overhead per frame, in the unit of the reported socket buffer size. */

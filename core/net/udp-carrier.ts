@@ -10,7 +10,7 @@ import type { Carrier, SendingSockets } from './carrier.js';
 import { headerBytes, type TransportOptions } from './options.js';
 import type { Peer } from './transport.js';
 
-/** Room for the windows of large rings (docs/internals/performance-mechanisms.md), if the kernel grants it. It takes memory only when used. */
+/** Room for the windows of large rings (core/totem/performance.md), if the kernel grants it. It takes memory only when used. */
 const RECEIVE_BUFFER = 8 * 1024 * 1024;
 
 /** Carries frames over UDP sockets. `udpu` and `udp` differ in their sockets and destinations. */

@@ -1,7 +1,7 @@
 import type { VerbsPlace } from '../platform/native-verbs.js';
 
 /**
- * The handshake datagram in which a node announces the address of its RDMA queues; docs/internals/wire-formats.md has the format. An
+ * The handshake datagram in which a node announces the address of its RDMA queues; core/net/wire-formats.md has the format. An
  * incarnation is a random number that changes with each queue pair.
  */
 export interface Handshake {

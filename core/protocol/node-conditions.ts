@@ -230,7 +230,7 @@ export const NODE = defineConditions({
   'plugin-warning': {
     severity: 'warning',
     text: '{text}',
-    notes: 'A plugin has given a plain text instead of [a condition](../programming/plugin-integration.md#conditions).',
+    notes: 'A plugin has given a plain text instead of [a condition](../reference/plugins/integration.md#conditions).',
   },
 });
 

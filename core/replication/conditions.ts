@@ -75,12 +75,13 @@ export const REPLICATION = defineConditions({
   'memory-state-unavailable': {
     severity: 'critical',
     text: 'service {name} is unavailable: {cause}',
-    notes: 'The node has quorum, but CKPT, EVT, LCK or MSG [waits](../programming/ais.md#when-a-quorate-node-waits).',
+    notes:
+      'The node has quorum, but CKPT, EVT, LCK or MSG [waits](../reference/ais/common.md#when-a-quorate-node-waits).',
   },
   'quorum-not-required': {
     severity: 'info',
     text: 'service {name} would serve without quorum on {nodes}; set ais.require_quorum there, or finish the upgrade',
-    notes: 'The [guarantees of that setting](../programming/ais.md#quorum) need it on all nodes.',
+    notes: 'The [guarantees of that setting](../reference/ais/common.md#quorum) need it on all nodes.',
   },
   'limit-differs': {
     severity: 'warning',

@@ -43,7 +43,7 @@ async function assignments(cluster: AmfCluster): Promise<string[]> {
 describe('the redundancy models', () => {
   for (const file of readdirSync(MODELS)) {
     it(`${file} assigns as the manual says, before and after the loss of n1`, async () => {
-      const row = tableRows(sectionOf('programming/amf.md', 'The model')).find(([model]) =>
+      const row = tableRows(sectionOf('reference/ais/amf.md', 'The model')).find(([model]) =>
         model!.includes(`/${file}`),
       );
       const cluster = await start(file);

@@ -1,4 +1,4 @@
-# The SA Forum's C libraries, for programs of openais and of OpenSAF: docs/programming/ais-c.md. Needs libqb's headers (Debian: libqb-dev).
+# The SA Forum's C libraries, for programs of openais and of OpenSAF: docs/reference/ais/c-libraries.md. Needs libqb's headers (Debian: libqb-dev).
 #   make             builds the libraries of both families
 #   make install     puts libraries, headers and pkg-config files under PREFIX; then run ldconfig
 #   FAMILY=openais, or opensaf: only that family

@@ -1,4 +1,4 @@
-# Corosync 1's libconfdb: docs/programming/corosync1-c.md. Needs the headers of libqb and Corosync (Debian: libqb-dev, libcorosync-common-dev).
+# Corosync 1's libconfdb: docs/reference/libraries/corosync1-c.md. Needs the headers of libqb and Corosync (Debian: libqb-dev, libcorosync-common-dev).
 #   make                  builds it
 #   make install          puts the library, its header, pkg-config file and man pages under PREFIX; then run ldconfig
 NAME = confdb

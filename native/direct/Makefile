@@ -1,4 +1,4 @@
-# Short messages between nodes, for programs in C: docs/programming/direct.md. Needs a C++17 compiler and Corosync's libcpg, libcfg and libcmap.
+# Short messages between nodes, for programs in C: docs/reference/libraries/direct.md. Needs a C++17 compiler and Corosync's libcpg, libcfg and libcmap.
 #   make                  builds it
 #   make install          installs the library and its header; then run ldconfig
 PREFIX ?= /usr/local

@@ -1,5 +1,5 @@
 /*
- * Short, ordered messages from one cluster node to another, each reported as delivered or failed. See docs/programming/direct.md.
+ * Short, ordered messages from one cluster node to another, each reported as delivered or failed. See docs/reference/libraries/direct.md.
  *
  * Programs that open the same name find each other; there is one per node. Any thread may send. One thread reads events.
  */

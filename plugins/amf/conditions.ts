@@ -31,7 +31,7 @@ export const AMF = defineConditions({
   'amf-proxy-missing': {
     severity: 'warning',
     text: 'AMF has no proxy for {components}: start the proxy, or correct proxyWork',
-    notes: 'See [proxies](../programming/amf.md#proxies).',
+    notes: 'See [proxies](../reference/ais/amf.md#proxies).',
   },
   'amf-passwords-recorded': {
     severity: 'warning',

@@ -87,7 +87,7 @@ describe('libconfdb and libevs', function () {
   it('libevs joins, sends and dispatches as in Corosync 1', () => execute(file('evs'), []));
 
   it('run the examples of the manual', async () => {
-    const page = readFileSync(join(CHECKOUT, 'docs/programming/corosync1-c.md'), 'utf8');
+    const page = readFileSync(join(CHECKOUT, 'docs/reference/libraries/corosync1-c.md'), 'utf8');
     const examples = [...page.matchAll(/```c\n(#include <corosync\/(\w+).*?)```\s+```text\n(.*?)```/gs)];
     expect(examples).to.have.length(2);
     for (const [, source, name, output] of examples) {

@@ -124,7 +124,7 @@ describe('connect() on real daemons', () => {
       const schedule = (token) => say('leads', token > 0), write = (token) => say('locks', token > 0);
       const use = say, work = say, show = (members) => (say(members.map(({ name }) => name)), process.exit());`;
     // The loops are endless, so each is left after its first round.
-    const tour = programsOf('docs/programming/applications.md')[0]!
+    const tour = programsOf('docs/guides/writing-an-application.md')[0]!
       .replace('use(change.value);', '{ use(change.value); break; }')
       .replace('job.done();', 'job.done(); break;');
     const { lines, closed } = program(SATELLITE, given + tour);
@@ -134,7 +134,7 @@ describe('connect() on real daemons', () => {
 
   it('lets a program exit that waits for nothing, and deletes its session keys', async () => {
     const reader = await client(2);
-    const topics = programsOf('docs/programming/connection.md')[1]!;
+    const topics = programsOf('docs/reference/client/connection.md')[1]!;
     for (const node of [1, SATELLITE]) {
       const { lines, closed } = program(
         node,
@@ -152,7 +152,7 @@ describe('connect() on real daemons', () => {
   it("runs the manual's program that follows a key, and closes it with SIGTERM", async () => {
     const writer = await client(2);
     await writer.map.set('color', 'red');
-    const { child, lines, closed } = program(1, programsOf('docs/programming/connection.md')[0]!);
+    const { child, lines, closed } = program(1, programsOf('docs/reference/client/connection.md')[0]!);
     await lines.find(/the color is red/);
     child.kill('SIGTERM');
     expect([await closed, lines.all]).to.deep.equal([0, ['connected to node 1', 'the color is red', 'closed']]);

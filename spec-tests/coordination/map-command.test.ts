@@ -53,8 +53,8 @@ describe('cli: map', () => {
     );
   });
 
-  it('runs the first example of docs/programming/map.md', async () => {
-    const page = readFileSync(new URL('../../docs/programming/map.md', import.meta.url), 'utf8');
+  it('runs the first example of docs/reference/client/map.md', async () => {
+    const page = readFileSync(new URL('../../docs/reference/client/map.md', import.meta.url), 'utf8');
     const example = /```js\n(.*?)```/s.exec(page)![1]!.replace('connect()', "connect({ instance: 'n1' })");
     const options = {
       cwd: new URL('../../', import.meta.url),

@@ -11,9 +11,9 @@ interface Serial {
   openSerial(bindings: unknown): Promise<{ next(): Promise<number> }>;
 }
 
-describe('docs/programming/session-engine.md', () => {
+describe('docs/reference/plugins/session-engine.md', () => {
   it('has a plugin whose numbers have no gap and no repetition across a power loss', async () => {
-    const page = readFileSync(join(ROOT, 'docs/programming/session-engine.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/reference/plugins/session-engine.md'), 'utf8');
     const file = join(ROOT, `.docs-${process.pid}-serial.ts`);
     writeFileSync(file, /```js\n\/\/ serial.mjs\n([^]*?)```/.exec(page)![1]!);
     const serial = (await import(file).finally(() => rmSync(file))) as Serial;

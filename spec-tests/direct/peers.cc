@@ -3,7 +3,7 @@
  *
  *   peers FIRST COUNT      runs so many seeds; says which one broke which promise, and ends with 1
  *
- * What is promised (docs/programming/direct.md): each message is told once, delivered or failed, in the order of sending; who receives gets messages once,
+ * What is promised (docs/reference/libraries/direct.md): each message is told once, delivered or failed, in the order of sending; who receives gets messages once,
  * whole and in that order, and none after its sender was told that it failed; what is lost is sent again; who has nothing to send is silent.
  */
 #include "../../native/direct/peer.h"

@@ -53,7 +53,7 @@ function methodsOf(statements: ts.Statement[], type: string, prefix: string): Me
 function tableOf(service: string, heading: string): { inC: string[]; signatures: string[] }[] {
   const signatureOf = (call: string): string =>
     call.replace(/\((.*)\)$/, (_, list: string) => `/${list.match(/\w+/g)?.length ?? 0}`);
-  return tableRows(sectionOf(`programming/${service.toLowerCase()}.md`, heading))
+  return tableRows(sectionOf(`reference/ais/${service.toLowerCase()}.md`, heading))
     .filter(([first]) => /^(`|none$)/.test(first!))
     .map(([inC, calls]) => ({ inC: quotedIn(inC!), signatures: quotedIn(calls!).map(signatureOf) }));
 }

@@ -28,7 +28,7 @@ describe("the programs of the SA Forum services' pages", () => {
   });
   after(() => stop().then(() => rmSync(directory, { recursive: true })));
 
-  for (const page of ['ais', ...AIS_SERVICES]) {
+  for (const page of ['common', ...AIS_SERVICES]) {
     it(`of ${page}.md print what it says`, async () => {
       const examples = programsOnPage(page);
       expect(examples).to.have.length.above(0);

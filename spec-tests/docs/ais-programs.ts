@@ -11,8 +11,8 @@ export interface PageProgram {
   readonly output: string;
 }
 
-/** The programs of a page in docs/programming. */
+/** The programs of a page in docs/reference/ais. */
 export function programsOnPage(page: string): PageProgram[] {
-  const text = readFileSync(new URL(`../../docs/programming/${page}.md`, import.meta.url), 'utf8');
+  const text = readFileSync(new URL(`../../docs/reference/ais/${page}.md`, import.meta.url), 'utf8');
   return [...text.matchAll(EXAMPLE)].map(([, file, code, output]) => ({ file: file!, code: code!, output: output! }));
 }

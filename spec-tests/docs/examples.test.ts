@@ -8,16 +8,15 @@ import { expect } from 'chai';
 /** The pages whose example needs no daemon. */
 const PAGES = [
   'concepts/guarantees.md',
-  'programming/embedded.md',
-  'programming/flight-recorder.md',
-  'programming/ipc.md',
-  'programming/low-level-engine.md',
-  'programming/plugin-configuration.md',
-  'programming/replicated-engine.md',
-  'programming/durable-engine.md',
-  'programming/session-engine.md',
-  'programming/simulated-configuration.md',
-  'programming/testing-services.md',
+  'reference/client/embedded.md',
+  'reference/libraries/flight-recorder.md',
+  'reference/libraries/ipc.md',
+  'reference/plugins/low-level-engine.md',
+  'reference/plugins/integration.md',
+  'reference/plugins/replicated-engine.md',
+  'reference/plugins/durable-engine.md',
+  'reference/plugins/session-engine.md',
+  'reference/simulator.md',
 ];
 /** A file of a page, and the output that follows it if it is the program. */
 const FILE = /```js\n(\/\/ (\S+)\n[^]*?)```\n(?:\n```text\n([^]*?)```)?/g;
@@ -32,9 +31,11 @@ describe('the examples of the manual', () => {
     it(`print what docs/${page} shows`, async () => {
       const files = [...readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8').matchAll(FILE)];
       for (const [, code, name] of files) writeFileSync(join(directory, name!), code!);
-      const [, , program, output] = files.at(-1)!;
+      const programs = files.filter(([, , , output]) => output !== undefined);
+      expect(programs).to.have.length.above(0);
       const options = { cwd: directory, env: { ...process.env, NO_COLOR: '1' } };
-      expect((await promisify(execFile)(process.execPath, [program!], options)).stdout).to.equal(output);
+      for (const [, , program, output] of programs)
+        expect((await promisify(execFile)(process.execPath, [program!], options)).stdout).to.equal(output);
     });
   }
 });

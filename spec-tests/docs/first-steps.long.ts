@@ -53,9 +53,9 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
 
   const projects = [
     ['README.md'],
-    ['docs/programming/plugin-tutorial.md'],
-    ['docs/programming/service-files.md', 'docs/programming/services.md'],
-    ['docs/programming/service-tutorial.md'],
+    ['docs/guides/plugin-tutorial.md'],
+    ['docs/reference/services/deploying.md', 'docs/reference/services/definition.md'],
+    ['docs/guides/service-tutorial.md'],
   ];
   for (const [index, pages] of projects.entries()) {
     it(`runs ${pages.join(' and ')}`, async () => {

@@ -17,7 +17,7 @@ function filesIn(folder: string): string[] {
 
 const FILES = FOLDERS.flatMap((folder) => filesIn(`/${folder}`));
 const PAGES = [...readdirSync(ROOT), ...FILES.map((file) => file.slice(1))].filter((file) => file.endsWith('.md'));
-const PROJECT_PATH = new RegExp(`(?<![\\w./-])(?:${FOLDERS.join('|')})/[\\w./*-]*[\\w*]`, 'g');
+const PROJECT_PATH = new RegExp(`(?<![\\w./-]|\\]\\()(?:${FOLDERS.join('|')})/[\\w./*-]*[\\w*]`, 'g');
 
 const textOf = (page: string): string => readFileSync(join(ROOT, page), 'utf8');
 /** Without programs and what they print: those have files of their own. */
@@ -73,6 +73,6 @@ describe('names in the documents', () => {
     const linked = [...textOf('docs/README.md').matchAll(/\]\(([^)#]+)/g)].map(([, path]) => join('docs', path!));
     const pages = PAGES.filter((page) => page.startsWith('docs/') && page !== 'docs/README.md');
     expect(pages).to.have.length.above(30);
-    expect(linked).to.include.members(pages);
+    expect(linked).to.include.members(pages.filter((page) => !textOf(page).startsWith('This page has moved')));
   });
 });

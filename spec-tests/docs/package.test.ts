@@ -36,7 +36,7 @@ describe('the npm package', () => {
   after(() => rmSync(folder, { recursive: true }));
 
   it('contains the reference of every service and the examples, without their tests', () => {
-    const services = ['ais', 'ckpt', 'evt', 'lck', 'msg', 'amf'].map((name) => `docs/programming/${name}.md`);
+    const services = ['common', 'ckpt', 'evt', 'lck', 'msg', 'amf'].map((name) => `docs/reference/ais/${name}.md`);
     services.push('docs/operating/cman/cman.md', 'docs/operating/fencing.md', 'docs/operating/resource-manager.md');
     const examples = readdirSync(join(ROOT, 'examples'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())

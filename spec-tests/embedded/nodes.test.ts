@@ -188,8 +188,8 @@ describe('embedded nodes', () => {
   });
 
   it('have a page on simulated tests whose example runs', async () => {
-    const [, example] = /## Testing\n.*?```js\n(.*?)```/s.exec(
-      readFileSync(new URL('docs/programming/connection.md', CHECKOUT), 'utf8'),
+    const [, example] = /```js\n(.*?)```/s.exec(
+      readFileSync(new URL('docs/reference/simulator.md', CHECKOUT), 'utf8'),
     )!;
     expect((await runProgram(`${example}console.log('done');`)).stdout).to.equal('done\n');
   });

@@ -2,7 +2,7 @@ import { timeText, type Bounds, type Copy, type History } from './history.js';
 import { overlap, pairs, runningMs, withoutPauses } from './spans.js';
 
 /**
- * Two copies of the application run at a time only in the windows that docs/programming/amf.md admits: while both sides of a partition
+ * Two copies of the application run at a time only in the windows that docs/reference/ais/amf.md admits: while both sides of a partition
  * may be quorate, around a frozen host, and, without leases, while a daemon is stopped. On one node they never do.
  */
 export function twoCopies(history: History, { overlapMs, wakingMs, hasLeases }: Bounds): string[] {

@@ -10,9 +10,9 @@ import { PLUGIN_ERROR_CODES } from '../../core/host/errors.js';
 import { importPlugin } from '../../core/host/import-plugin.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const ENGINES = ['low-level', 'replicated', 'durable', 'session'].map((kind) => `${kind}-engine`);
-const TEXT = ['service-files', 'services', 'plugins', 'plugin-integration', ...ENGINES]
-  .map((page) => readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8'))
+const ENGINES = ['low-level', 'replicated', 'durable', 'session'].map((kind) => `plugins/${kind}-engine`);
+const TEXT = ['services/deploying', 'services/definition', 'plugins/common', 'plugins/integration', ...ENGINES]
+  .map((page) => readFileSync(join(ROOT, `docs/reference/${page}.md`), 'utf8'))
   .join('\n');
 
 const PACKAGE = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
@@ -33,7 +33,7 @@ function writeBlocks(directory: string): void {
 
 /** Writes the TypeScript programs of other pages that show how the package is used. */
 function writePrograms(directory: string): void {
-  for (const page of ['docs/programming/clients.md', 'docs/programming/cluster-map.md']) {
+  for (const page of ['docs/reference/libraries/clients.md', 'docs/reference/libraries/cluster-map.md']) {
     const programs = [...readFileSync(join(ROOT, page), 'utf8').matchAll(/```ts\n([^]*?)```/g)];
     expect(programs, page).to.not.have.length(0);
     for (const [at, [, program]] of programs.entries()) {
@@ -92,7 +92,7 @@ describe('the plugin reference', () => {
         filter: (path) => !path.endsWith('.test.ts'),
       });
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-      // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as plugin-integration.md says.
+      // Every export and the declarations that it reaches, except `sdk/cli`: its API has Node's streams, as integration.md says.
       const names = Object.keys(PACKAGE.exports).filter((name) => !name.endsWith('.json') && name !== './sdk/cli');
       expect(names).to.include('./sdk');
       const imports = names.map((name, i) => `import * as library${i} from 'chorale${name.slice(1)}';`);

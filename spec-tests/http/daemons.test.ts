@@ -48,7 +48,7 @@ describe('JSON over HTTP on real daemons', function () {
 
   it('runs the programs of the manual', async () => {
     const output = async (command: string, heading: string, URL = api.url(1)): Promise<string[]> => {
-      const code = /```\w+\n([^]*?)```/.exec(sectionOf('programming/http.md', heading))![1]!;
+      const code = /```\w+\n([^]*?)```/.exec(sectionOf('reference/client/http.md', heading))![1]!;
       const env = { ...process.env, URL, TOKEN: TOKENS.shop, no_proxy: '*' };
       return (await promisify(execFile)(command, ['-c', code], { env })).stdout.trimEnd().split('\n');
     };

@@ -135,7 +135,7 @@ describe('the parser of HTTP requests', () => {
   });
 
   it('has the statuses of the manual', () => {
-    for (const [status, code] of rowsOf(sectionOf('programming/http.md', 'Errors'))) {
+    for (const [status, code] of rowsOf(sectionOf('reference/client/http.md', 'Errors'))) {
       const error = new ClusterError(code!.replaceAll('`', ''), '{}');
       expect(errorReply(error).status, code).to.equal(Number(status));
     }

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { ControlClient } from '../../core/client/control-client.js';
 import { Lab, needsLab, type Daemon } from './lab.js';
 
-/** docs/internals/performance-mechanisms.md, with real daemons. */
+/** core/totem/performance.md, with real daemons. */
 describe('the windows of a ring', function () {
   this.timeout(180_000);
   needsLab(this);

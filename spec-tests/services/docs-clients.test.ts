@@ -13,7 +13,7 @@ import { createLogging } from '../../core/log/logging.js';
 import { reservePort } from '../../core/platform/free-port.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const DOCS = readFileSync(join(ROOT, 'docs/programming/clients.md'), 'utf8');
+const DOCS = readFileSync(join(ROOT, 'docs/reference/libraries/clients.md'), 'utf8');
 const run = promisify(execFile);
 
 /** Each program of the page, with what it prints. */
@@ -21,13 +21,13 @@ const examples = [...DOCS.matchAll(/^## (\S+)\n[^]*?```ts\n([^]*?)```\n\n```text
   ([, name, program, output]) => ({ name: name!, program: program!, output: output! }),
 );
 /** Other pages that begin with such a program. */
-const firstExamples = ['cluster-map', 'locks', 'queues'].map((page) => {
-  const text = readFileSync(join(ROOT, `docs/programming/${page}.md`), 'utf8');
+const firstExamples = ['libraries/cluster-map', 'client/locks', 'client/queues'].map((page) => {
+  const text = readFileSync(join(ROOT, `docs/reference/${page}.md`), 'utf8');
   const [, program, output] = /```[jt]s\n([^]*?)```\n\n```text\n([^]*?)```/.exec(text)!;
   return { name: `${page}.md`, program: program!, output: output! };
 });
 
-describe('docs/programming/clients.md', () => {
+describe('docs/reference/libraries/clients.md', () => {
   let directory: string;
   let daemon: Daemon;
 

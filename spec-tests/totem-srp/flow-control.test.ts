@@ -145,7 +145,7 @@ describe('totem srp: flow control', () => {
   });
 });
 
-describe('what clients may queue of long frames (docs/internals/performance-mechanisms.md)', () => {
+describe('what clients may queue of long frames (core/totem/performance.md)', () => {
   const KNET_FRAME = 65_446;
 
   it("is half a program's shared memory, and a share of that beside other senders", () => {

@@ -13,7 +13,7 @@ import { bodiesOf, recordsOf } from '../../replication/storage/snapshot-file.js'
 import { CommandError } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 
-// The format is described in docs/internals/durable-storage.md.
+// The format is described in core/replication/storage/README.md.
 
 const NAME = 'chorale backup ';
 const MAGIC = Buffer.from(`${NAME}1`.padEnd(BLOCK_HEADER_BYTES - 1) + '\n');

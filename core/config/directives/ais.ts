@@ -18,7 +18,7 @@ export const AIS_QUORUM_DIRECTIVES = directivesOf('ais', {
     values: ['yes', 'at_start', 'no'],
     default: 'at_start; yes in a cluster.conf',
     meaning:
-      'Whether the calls of CKPT, EVT, LCK and MSG wait while the node has no quorum. With `at_start` they wait only until the node has had quorum or has received the state. See docs/programming/ais.md.',
+      'Whether the calls of CKPT, EVT, LCK and MSG wait while the node has no quorum. With `at_start` they wait only until the node has had quorum or has received the state. See docs/reference/ais/common.md.',
     own: true,
   },
 });

@@ -173,7 +173,7 @@ export const OTHER_DIRECTIVES = tableOf([
   ...directivesOf('service_settings.*', {
     '*': {
       meaning:
-        'A [setting](../programming/service-settings.md) of the defined service with that name. It is not stored in cmap.',
+        'A [setting](../reference/services/definition.md#settings) of the defined service with that name. It is not stored in cmap.',
       own: true,
     },
   }),

@@ -89,14 +89,14 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     field: 'clusterMap',
     value: true,
     meaning:
-      'Replicate the cmap keys under `cluster.` to all nodes. Must be the same on every node. See docs/programming/cluster-map.md.',
+      'Replicate the cmap keys under `cluster.` to all nodes. Must be the same on every node. See docs/reference/libraries/cluster-map.md.',
     own: true,
   },
   coordination: {
     field: 'coordination',
     value: true,
     meaning:
-      'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/programming/applications.md.',
+      'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/guides/writing-an-application.md.',
     own: true,
   },
   manage_config: {
@@ -118,7 +118,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   flight_recorder: {
     default: 'no',
     meaning:
-      'Record all inputs of this node, including message contents, for `chorale replay`: `yes` for `flight-recorder` in the state directory, or a path. See docs/internals/recorder.md.',
+      'Record all inputs of this node, including message contents, for `chorale replay`: `yes` for `flight-recorder` in the state directory, or a path. See docs/reference/record-and-replay.md.',
     own: true,
   },
   flight_recorder_limit: {
@@ -171,7 +171,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     max: 1000000,
     default: '1000',
     meaning:
-      'Requests per second that this node takes from each `access` section with a token. See docs/programming/http.md.',
+      'Requests per second that this node takes from each `access` section with a token. See docs/reference/client/http.md.',
     own: true,
   },
   http_idempotency_timeout: {

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { viewOf } from '../../base/bytes.js';
 import { SECTOR_BYTES } from '../../base/service-disk.js';
 
-// Logs and snapshots are sequences of checksummed blocks: see docs/internals/durable-storage.md.
+// Logs and snapshots are sequences of checksummed blocks: see core/replication/storage/README.md.
 
 /** Also the alignment of blocks, so that no header spans two sectors. */
 export const BLOCK_HEADER_BYTES = 32;

@@ -1,6 +1,6 @@
 import { viewOf } from '../../base/bytes.js';
 
-// The names of a log's files, and the records in its blocks: see docs/internals/durable-storage.md.
+// The names of a log's files, and the records in its blocks: see core/replication/storage/README.md.
 
 export const FORMAT_VERSION = 1;
 

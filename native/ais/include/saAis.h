@@ -1,6 +1,6 @@
 /*
  * Types common to all AIS services. SA_AIS_OPENSAF selects OpenSAF's types where they differ from openais's:
- * docs/programming/ais-c.md.
+ * docs/reference/ais/c-libraries.md.
  */
 #ifndef SA_AIS_H
 #define SA_AIS_H

@@ -1,4 +1,4 @@
-/* Locates the sockets of the local daemon: docs/programming/ais-c.md. */
+/* Locates the sockets of the local daemon: docs/reference/ais/c-libraries.md. */
 #pragma once
 
 #include <stdbool.h>

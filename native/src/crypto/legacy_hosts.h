@@ -9,7 +9,7 @@
 namespace chorale {
 
 /**
- * The hosts that need the legacy form of an inline key (docs/internals/cryptography.md). Each host is answered in the form that it uses, so that
+ * The hosts that need the legacy form of an inline key (core/net/cryptography.md). Each host is answered in the form that it uses, so that
  * earlier versions of Chorale and Corosync both understand this node.
  */
 class LegacyHosts {

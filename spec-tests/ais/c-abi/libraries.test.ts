@@ -131,7 +131,7 @@ describe('the C libraries of the AIS services', function () {
   }
 
   it('lack the functions that the manual lists as missing', () => {
-    const page = readFileSync(join(C_SOURCES, '../../docs/programming/ais-c.md'), 'utf8');
+    const page = readFileSync(join(C_SOURCES, '../../docs/reference/ais/c-libraries.md'), 'utf8');
     const missing = /## What is missing\n([^#]*)/.exec(page)![1]!.match(/(?<=`)sa\w+(?=`)/g)!;
     const { numbers, headers } = FAMILIES.OpenSAF;
     const exported = Object.keys(numbers).flatMap((service) => functionsOf(service, headers));

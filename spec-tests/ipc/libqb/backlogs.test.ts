@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Backlogs } from '../../../core/ipc/backlogs.js';
 
-describe('pauses for clients with a backlog (docs/internals/performance-mechanisms.md)', () => {
+describe('pauses for clients with a backlog (core/totem/performance.md)', () => {
   let backlogs: Backlogs<typeof client>;
   let isBusy: boolean;
   /** The bytes that the client reads per pause, and the free bytes in its buffer. */

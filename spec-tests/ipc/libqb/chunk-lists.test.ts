@@ -77,7 +77,7 @@ class Ring {
   }
 }
 
-describe('lists and the chunks of a libqb ring buffer (docs/internals/performance-mechanisms.md)', () => {
+describe('lists and the chunks of a libqb ring buffer (core/totem/performance.md)', () => {
   it('expands a list into the events that are written one by one, across the end of a full ring', () => {
     let expanded = 0;
     fc.assert(

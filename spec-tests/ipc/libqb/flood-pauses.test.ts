@@ -31,7 +31,7 @@ class Machine {
   }
 }
 
-describe('pauses of a daemon with real-time priority (docs/internals/performance-mechanisms.md)', () => {
+describe('pauses of a daemon with real-time priority (core/totem/performance.md)', () => {
   it('let the requests of a flood gather, and end with it', () => {
     const machine = new Machine(100);
     expect(machine.pausesIn(1000)).to.be.above(700);

@@ -1,4 +1,4 @@
-/* Internal declarations of libSaCkpt. docs/programming/ckpt.md describes the behaviour. */
+/* Internal declarations of libSaCkpt. docs/reference/ais/ckpt.md describes the behaviour. */
 #pragma once
 
 #include "arguments.h"

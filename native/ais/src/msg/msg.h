@@ -1,4 +1,4 @@
-/* Internal declarations of libSaMsg. docs/programming/msg.md describes the behaviour. */
+/* Internal declarations of libSaMsg. docs/reference/ais/msg.md describes the behaviour. */
 #pragma once
 
 #include "arguments.h"

@@ -6,7 +6,7 @@ const stale = mutationsOf('ais', 'core/replication', 'stale-writer', ['AIS handl
 const STALE = 'quorum/stale-clients.ts';
 const GATE = 'quorum/service-quorum.ts';
 
-/** Bugs in the quorum of the SA Forum services (docs/programming/ais.md). */
+/** Bugs in the quorum of the SA Forum services (docs/reference/ais/common.md). */
 export const aisQuorumMutations: readonly Mutation[] = [
   mutation('without-quorum', 'calls wait without quorum', GATE, "this.isRequired = value === 'yes';", '', [
     ...LOST,

@@ -4,7 +4,7 @@ const ONE_OWNER = ['amf: work has one owner'];
 const ofHandover = mutationsOf('amf', 'plugins/amf', 'handover');
 const ofAgents = mutationsOf('amf', 'plugins/amf', 'agents', ['amf: a resource starts only']);
 
-/** Bugs in the Availability Management Framework (docs/programming/amf.md). */
+/** Bugs in the Availability Management Framework (docs/reference/ais/amf.md). */
 export const applicationMutations: readonly Mutation[] = [
   {
     id: 'cut-off-node-works-on',

@@ -8,7 +8,7 @@ const LOADER = 'coordination/deployment/loader.ts';
 const UNCHANGED = ['deployment: a refused bundle'];
 const REMOVED = ['deployment: a removed state'];
 
-/** Bugs in the deployment of services (docs/programming/deploying.md). */
+/** Bugs in the deployment of services (docs/reference/services/deploying.md). */
 export const deploymentMutations: readonly Mutation[] = [
   mutation('commits-untried', 'every member tries a bundle', COORDINATOR, 'trying.length > 0', 'false', UNCHANGED),
   mutation('accepts-lower-version', 'a state never goes back', LOADER, 'version >= needed', 'true', UNCHANGED),

@@ -15,7 +15,7 @@ const ofLowLevel = breaking('the last copy of a low-level engine is not restarte
 
 const [AGREEMENT, MODE] = ['replication/handler-exceptions.ts', 'replication/memory-mode.ts'];
 
-/** Bugs with which an exception costs an engine in memory its state (docs/programming/replicated-engine.md). */
+/** Bugs with which an exception costs an engine in memory its state (docs/reference/plugins/replicated-engine.md). */
 export const exceptionMutations = [
   ofCall('always-isolate', AGREEMENT, 'allReport ? sequence : Infinity', 'Infinity'),
   ofOne('answer-at-once', AGREEMENT, 'this.engine.clients.suspend();', ''),

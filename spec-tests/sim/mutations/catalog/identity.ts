@@ -5,7 +5,7 @@ const pin = mutationsOf('pin', 'core/client/session', 'pin', ['clients: a client
 const WARNED = ['names: the status'];
 const RETURNS = ['clients: a client recognizes'];
 
-/** Bugs that confuse two services (docs/reference/service-ids.md) or two clusters (docs/programming/connection.md). */
+/** Bugs that confuse two services (docs/reference/service-ids.md) or two clusters (docs/reference/client/connection.md). */
 export const identityMutations: readonly Mutation[] = [
   names('routes-by-id', 'a message reaches only its own service', 'router.ts', 'tag !== this.tags[service]', 'false'),
   names(

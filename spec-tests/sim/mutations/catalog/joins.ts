@@ -3,7 +3,7 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 const mutation = mutationsOf('join', 'core/replication', 'joins', ['join: all members', 'join: each call']);
 const PUNCTUAL = ['join: deadlines'];
 
-/** Bugs in the transfer of a state to a joining node (docs/programming/replicated-engine.md). */
+/** Bugs in the transfer of a state to a joining node (docs/reference/plugins/replicated-engine.md). */
 export const joinMutations: readonly Mutation[] = [
   mutation('stops-all', 'a join stops only the joiner', 'state-transfer.ts', 'fetches: true', 'fetches: false', [
     'join: no call',

@@ -3,7 +3,7 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 const told = mutationsOf('lck', 'plugins/lck', 'lck-leases', ['lck: a holder is told']);
 const keeps = mutationsOf('lck', 'plugins/lck', 'lck-leases', ['lck: a holder keeps']);
 
-/** Bugs in the holder lease of the Lock Service (docs/programming/lck.md). */
+/** Bugs in the holder lease of the Lock Service (docs/reference/ais/lck.md). */
 export const lckLeaseMutations: readonly Mutation[] = [
   told(
     'released-with-node',

@@ -4,7 +4,7 @@ const LOCKS = 'core/coordination/engine/locks';
 const QUEUES = 'core/coordination/engine/queues';
 const ONE_HOLDER = { properties: ['locks: one live holder'], runs: 'locks' } as const;
 
-/** Bugs in locks and work queues (docs/programming/locks.md, queues.md). */
+/** Bugs in locks and work queues (docs/reference/client/locks.md, queues.md). */
 export const lockMutations: readonly Mutation[] = [
   {
     id: 'lock-passes-on-without-waiting-for-the-lease',

@@ -164,7 +164,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'taken-message-is-read',
-    breaks: "a message is the queue's until its reader has got it (docs/programming/msg.md)",
+    breaks: "a message is the queue's until its reader has got it (docs/reference/ais/msg.md)",
     file: 'plugins/msg/space.ts',
     find: 'if (kept) queue.keep(message, windows);',
     replace: 'void kept;',
@@ -174,7 +174,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'killed-reader-keeps-message',
-    breaks: "a reader's death loses no message (docs/programming/msg.md)",
+    breaks: "a reader's death loses no message (docs/reference/ais/msg.md)",
     file: 'plugins/msg/space.ts',
     find: '  queue.holdAll();',
     replace: '',
@@ -183,7 +183,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'last-confirmation-forgotten',
-    breaks: 'a confirmed message does not return (docs/programming/msg.md)',
+    breaks: 'a confirmed message does not return (docs/reference/ais/msg.md)',
     file: 'plugins/msg/engine.ts',
     find: 'exited: { owner, got,',
     replace: 'exited: { owner, got: [],',
@@ -192,7 +192,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'stop-without-handover',
-    breaks: 'a planned stop neither loses nor repeats a message (docs/programming/msg.md)',
+    breaks: 'a planned stop neither loses nor repeats a message (docs/reference/ais/msg.md)',
     file: 'plugins/msg/handover.ts',
     find: 'if (readers.size === 0) return',
     replace: 'if (readers.size >= 0) return',
@@ -201,7 +201,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'revoked-message-received',
-    breaks: 'a busy reader does not get what has returned to its queue (docs/programming/msg.md)',
+    breaks: 'a busy reader does not get what has returned to its queue (docs/reference/ais/msg.md)',
     file: 'plugins/msg/msg-queue.ts',
     find: 'isRevoked = true',
     replace: 'isRevoked = false',
@@ -210,7 +210,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'message-lost-with-daemon',
-    breaks: 'the unconfirmed messages of a PERSISTENT queue return (docs/programming/msg.md)',
+    breaks: 'the unconfirmed messages of a PERSISTENT queue return (docs/reference/ais/msg.md)',
     file: 'plugins/msg/space.ts',
     find: 'if (queue.persistent && ',
     replace: 'if (!doubted && queue.persistent && ',
@@ -219,7 +219,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'every-queue-redelivers',
-    breaks: 'a queue without PERSISTENT delivers at most once (docs/programming/msg.md)',
+    breaks: 'a queue without PERSISTENT delivers at most once (docs/reference/ais/msg.md)',
     file: 'plugins/msg/space.ts',
     find: 'if (queue.persistent && ',
     replace: 'if (',
@@ -228,7 +228,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'message-identity-wraps',
-    breaks: 'a handle may make any number of calls (docs/programming/ais.md)',
+    breaks: 'a handle may make any number of calls (docs/reference/ais/common.md)',
     file: 'plugins/msg/eras.ts',
     find: 'if (call <= sender.call) sender.era = ++this.highest;',
     replace: '',
@@ -237,7 +237,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'number-in-use-reused',
-    breaks: 'a handle may make any number of calls (docs/programming/ais.md)',
+    breaks: 'a handle may make any number of calls (docs/reference/ais/common.md)',
     file: 'core/client/ais/library.ts',
     find: 'nextNumber(this.lastCall, this.calls,',
     replace: 'nextNumber(this.lastCall, new Set(),',
@@ -246,7 +246,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'empty-section-is-free',
-    breaks: 'byte limits bound the memory (docs/programming/ais.md)',
+    breaks: 'byte limits bound the memory (docs/reference/ais/common.md)',
     file: 'plugins/ckpt/checkpoint.ts',
     find: 'this.room.checkOverhead(overheadOf(wanted));',
     replace: '',
@@ -255,7 +255,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'joiner-counts-no-overhead',
-    breaks: 'all members refuse the same calls (docs/programming/ais.md)',
+    breaks: 'all members refuse the same calls (docs/reference/ais/common.md)',
     file: 'plugins/msg/engine.ts',
     find: 'this.state.countOverhead();',
     replace: '',
@@ -264,7 +264,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'restarted-side-wins',
-    breaks: 'what nodes write that have lost their memory undoes nothing of who has it (docs/programming/ckpt.md)',
+    breaks: 'what nodes write that have lost their memory undoes nothing of who has it (docs/reference/ais/ckpt.md)',
     file: 'plugins/ckpt/merge.ts',
     find: '(a.since === b.since ? 0 : a.since - b.since) ||',
     replace: '',
@@ -273,7 +273,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'sections-not-united',
-    breaks: 'sections that one side alone has made are there after the merge (docs/programming/ais-merges.md)',
+    breaks: 'sections that one side alone has made are there after the merge (docs/reference/ais/common.md)',
     file: 'plugins/ckpt/merge.ts',
     find: 'const sections = sectionsCreatedElsewhere(kept, versions);',
     replace: 'const sections: Section[] = [];',
@@ -282,7 +282,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'orphan-forgotten-by-its-node',
-    breaks: 'a node that was restarted does not know what its clients have left (docs/programming/lck.md)',
+    breaks: 'a node that was restarted does not know what its clients have left (docs/reference/ais/lck.md)',
     file: 'plugins/lck/merge.ts',
     find: 'const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, branches);',
     replace: 'const isLeft = mayBeOrphan(lock) && !mayLive(lock.owner, []);',
@@ -291,7 +291,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'conflicting-grants-kept',
-    breaks: 'of locks that two sides of a partition granted apart one stays (docs/programming/lck.md)',
+    breaks: 'of locks that two sides of a partition granted apart one stays (docs/reference/ais/lck.md)',
     file: 'plugins/lck/merge.ts',
     find: 'if (kept !== undefined && conflict(kept.mode, lock.mode)) {',
     replace: 'if (kept !== undefined && conflict(kept.mode, lock.mode) && kept.mode < 0) {',
@@ -301,7 +301,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'patient-request-refused',
-    breaks: 'a patient request waits also where it closes a circle (docs/programming/lck.md)',
+    breaks: 'a patient request waits also where it closes a circle (docs/reference/ais/lck.md)',
     file: 'plugins/lck/lock-space.ts',
     find: 'const mayClose = !patient && ',
     replace: 'const mayClose = ',
@@ -310,7 +310,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'loss-behind-its-notice',
-    breaks: 'what is lost after a loss notice was read has a notice of its own (docs/programming/evt.md)',
+    breaks: 'what is lost after a loss notice was read has a notice of its own (docs/reference/ais/evt.md)',
     file: 'plugins/evt/subscriber.ts',
     find: 'if (lastLossAt !== undefined) this.notifyLoss',
     replace: 'if (lastLossAt === -1) this.notifyLoss',
@@ -319,7 +319,7 @@ export const serviceMutations: readonly Mutation[] = [
   },
   {
     id: 'loss-told-twice',
-    breaks: 'one notice tells of all that was lost before it was read (docs/programming/evt.md)',
+    breaks: 'one notice tells of all that was lost before it was read (docs/reference/ais/evt.md)',
     file: 'plugins/evt/client.ts',
     find: 'this.clock.now() - ageMs < subscription.lossReadAt',
     replace: 'ageMs < 0',

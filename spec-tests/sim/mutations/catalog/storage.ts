@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-/** Bugs in the log (docs/internals/durable-storage.md). */
+/** Bugs in the log (core/replication/storage/README.md). */
 export const storageMutations: readonly Mutation[] = [
   {
     id: 'storage-takes-a-torn-tail-for-damage',

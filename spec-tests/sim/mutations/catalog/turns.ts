@@ -2,7 +2,7 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('turns', 'core', 'turns', ['turns:']);
 
-/** Bugs in the division of long work into turns (docs/programming/plugins.md). */
+/** Bugs in the division of long work into turns (docs/reference/plugins/common.md). */
 export const turnMutations: readonly Mutation[] = [
   mutation(
     'message-overtakes',

@@ -8,7 +8,7 @@ const WINDOWS = ['windows', 'service state'];
 export const windowMutations: readonly Mutation[] = [
   {
     id: 'windows-before-all-agreed',
-    breaks: 'a ring is tuned when all its members have said what they can (docs/internals/performance-mechanisms.md)',
+    breaks: 'a ring is tuned when all its members have said what they can (core/totem/performance.md)',
     file: ENGINE,
     find: 'if (this.announcements.size === configuration.members.length) this.agree(configuration);',
     replace: 'this.agree(configuration);',
@@ -17,7 +17,7 @@ export const windowMutations: readonly Mutation[] = [
   },
   {
     id: 'windows-of-one-alone',
-    breaks: 'all members use the same values (docs/internals/performance-mechanisms.md)',
+    breaks: 'all members use the same values (core/totem/performance.md)',
     file: ENGINE,
     find: 'windowSize: Math.min(...all.map(({ windowSize }) => windowSize)),',
     replace: 'windowSize: this.announcements.get(dependencies.ring.nodeId)!.windowSize,',
@@ -25,7 +25,7 @@ export const windowMutations: readonly Mutation[] = [
   },
   {
     id: 'windows-outlive-their-ring',
-    breaks: 'each ring begins with the configured values (docs/internals/performance-mechanisms.md)',
+    breaks: 'each ring begins with the configured values (core/totem/performance.md)',
     file: 'core/totem/srp/flow-control.ts',
     find: 'this.alone = ALONE_VISITS;\n    this.agreed = undefined;',
     replace: 'this.alone = ALONE_VISITS;',
