@@ -81,7 +81,7 @@ function run() {
     return others.map(crossBuild).find((wrong) => wrong);
   }
   if (process.platform === 'linux' && process.arch in COMPILERS) return build(HERE, process.arch);
-  console.warn(`The native addon is for Linux on x86-64 and arm64, so this build lacks it: see docs/operating/installing.md.`);
+  console.warn(`The native addon is for Linux on x86-64 and arm64, so this build lacks it: see docs/reference/node/installation.md.`);
   return undefined;
 }
 

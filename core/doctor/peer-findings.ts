@@ -11,7 +11,7 @@ const SAME_KEY =
   'copy one key file to all nodes, give them the same transport, crypto_cipher and crypto_hash, and restart';
 const OTHER_NODELIST =
   'if it has removed this node, as "chorale recover" does, and both sides are quorate, this is a split brain: power one side off, ' +
-  'and see docs/operating/lost-quorum.md. Otherwise make the nodelist the same on all nodes, and run "chorale cfg reload"';
+  'and see docs/guides/operators/repair.md. Otherwise make the nodelist the same on all nodes, and run "chorale cfg reload"';
 const SAME_FILE = 'copy its file here, and compare the two with "chorale config FILE FILE"';
 
 /** Interprets the observations of the peers. */

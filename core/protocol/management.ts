@@ -83,4 +83,4 @@ export const MAX_TOKENS = 64;
 
 export const NOT_MANAGED =
   'this node does not manage its configuration: add "system { manage_config: yes }" to the file of every ring node and restart ' +
-  'them one at a time, or edit the files by hand (docs/operating/files-by-hand.md)';
+  'them one at a time, or edit the files by hand (docs/reference/cluster/files-by-hand.md)';

@@ -16,12 +16,12 @@ export const MEMBERSHIP = defineConditions({
   'quorum-lost': {
     severity: 'critical',
     text: 'not quorate: {votes} of {needed} votes needed; start or reach more nodes',
-    notes: 'See [lost quorum](lost-quorum.md).',
+    notes: 'See [lost quorum](../guides/operators/repair.md).',
   },
   'quorum-awaits-all-nodes': {
     severity: 'critical',
     text: 'not quorate: {votes} of {needed} votes needed; wait_for_all waits for every node once',
-    notes: 'Start them, or [force quorum](lost-quorum.md#force-quorum-without-the-missing-nodes).',
+    notes: 'Start them, or [force quorum](../guides/operators/repair.md#force-quorum-without-the-missing-nodes).',
   },
   'quorum-lost-in-plugin': {
     severity: 'critical',
@@ -31,7 +31,7 @@ export const MEMBERSHIP = defineConditions({
   'config-unsafe': {
     severity: 'critical',
     text: 'the configuration is unsafe: {hazard}',
-    notes: 'The running file [allows two quorums](running.md#validation). Correct it, and push it.',
+    notes: 'The running file [allows two quorums](node/daemon.md#validation). Correct it, and push it.',
   },
   'two-node-without-fencing': {
     severity: 'warning',
@@ -44,7 +44,7 @@ export const MEMBERSHIP = defineConditions({
     severity: 'critical',
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',
     notes:
-      'See [split brain](lost-quorum.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
+      'See [split brain](../guides/operators/repair.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
       'on this multicast address. The warning lasts a minute.',
   },
   'satellite-without-parent': {
@@ -62,7 +62,7 @@ export const MEMBERSHIP = defineConditions({
     text: 'the quorum device {device} gives this node no vote: check that corosync-qnetd runs on the witness, and that this node reaches it',
     notes:
       '`corosync-qdevice-tool -sv` shows the connection. The witness also withholds its vote if it has chosen another ' +
-      'partition. See [two nodes](two-nodes.md#other-failures).',
+      'partition. See [two nodes](../guides/operators/two-nodes.md#other-failures).',
   },
   'quorum-device-unregistered': {
     severity: 'warning',
@@ -72,7 +72,7 @@ export const MEMBERSHIP = defineConditions({
   'packets-undecryptable': {
     severity: 'warning',
     text: 'packets of node {nodes} cannot be decrypted: give all nodes the same key, crypto_cipher and crypto_hash',
-    notes: 'Only Corosync then needs a [reload](encryption.md#key-rotation).',
+    notes: 'Only Corosync then needs a [reload](network/encryption.md#key-rotation).',
   },
   'key-rotation-interrupted': {
     severity: 'warning',
@@ -92,9 +92,7 @@ export const MEMBERSHIP = defineConditions({
   'node-flapping': {
     severity: 'warning',
     text: 'node {nodeId} waits because it lost its lease twice within a minute, and rejoins after {seconds} s more without a fault; check its network and its CPU time',
-    notes:
-      'See [flapping nodes](../concepts/failure-detection.md#a-flapping-node-waits). A restart of its daemon ends ' +
-      'the wait.',
+    notes: 'See [flapping nodes](network/leases.md#a-flapping-node-waits). A restart of its daemon ends ' + 'the wait.',
   },
   'merge-failing': {
     severity: 'warning',
@@ -145,20 +143,20 @@ export const NODE = defineConditions({
   'state-directory-unwritable': {
     severity: 'critical',
     text: 'cannot write to the state directory: {cause}; free, mount or repair the disk of system.state_dir',
-    notes: 'See [disk failures](running.md#disk-failures).',
+    notes: 'See [disk failures](node/daemon.md#disk-failures).',
   },
   'service-failed': {
     severity: 'critical',
     text: 'service {service} has failed ({failure}): {remedy}',
     notes:
       'Its clients get errors. The remedy is `chorale plugin restart …`, except after a [failed ' +
-      'entry](diverged-state.md#a-failed-entry). The log has the stack trace, even for `no reason`.',
+      'entry](data/diverged-state.md#a-failed-entry). The log has the stack trace, even for `no reason`.',
   },
   'service-id-shared': {
     severity: 'critical',
     text: 'service {name} has id {id} on node {nodeId}, like {others}; they share no calls and no state, and no node can run both: {remedy}',
     notes:
-      'See [two services with one id](../reference/service-ids.md#two-services-with-one-id). The line `name not ' +
+      'See [two services with one id](service-ids.md#two-services-with-one-id). The line `name not ' +
       'compared` with `(earlier release)` is no warning.',
   },
   'service-id-differs': {
@@ -169,7 +167,7 @@ export const NODE = defineConditions({
   'restart-pending': {
     severity: 'warning',
     text: 'a restart is pending for {settings}: restart this node, or all nodes together for a new transport, port or cluster name',
-    notes: 'See [reloading](../reference/configuration.md#reloading).',
+    notes: 'See [reloading](configuration.md#reloading).',
   },
   'http-unbound': {
     severity: 'warning',
@@ -180,7 +178,7 @@ export const NODE = defineConditions({
     severity: 'warning',
     text: 'a grant is not in effect: {problem}',
     notes:
-      'The node runs without it; see [a grant that cannot be resolved](access.md#a-grant-that-cannot-be-resolved).',
+      'The node runs without it; see [a grant that cannot be resolved](node/access.md#a-grant-that-cannot-be-resolved).',
   },
   'token-file-changed': {
     severity: 'warning',
@@ -190,7 +188,7 @@ export const NODE = defineConditions({
   'token-like-comment': {
     severity: 'warning',
     text: 'line {line} of {file} begins like a comment, but the whole line is a valid token: only "#" before it revokes it',
-    notes: 'If the token is in use, [replace it](access.md#comments-in-token-files). Then run `chorale reload`.',
+    notes: 'If the token is in use, [replace it](node/access.md#comments-in-token-files). Then run `chorale reload`.',
   },
   'service-left-out': {
     severity: 'critical',
@@ -205,7 +203,7 @@ export const NODE = defineConditions({
   'client-slow': {
     severity: 'warning',
     text: '{queued} events wait for process {pid} ({program}), which does not read them fast enough',
-    notes: 'It may be [disconnected](tuning.md#many-or-slow-clients).',
+    notes: 'It may be [disconnected](node/tuning.md#many-or-slow-clients).',
   },
   'log-lines-lost': {
     severity: 'warning',
@@ -220,7 +218,7 @@ export const NODE = defineConditions({
     notes:
       'The other service `had its id`. A state from a backup or an earlier release has no known id, and is named ' +
       'if it `is not loaded` and this service is empty. See ' +
-      '[renaming](../reference/service-ids.md#renaming-a-service).',
+      '[renaming](service-ids.md#renaming-a-service).',
   },
   'monitoring-hook-failed': {
     severity: 'warning',
@@ -230,7 +228,7 @@ export const NODE = defineConditions({
   'plugin-warning': {
     severity: 'warning',
     text: '{text}',
-    notes: 'A plugin has given a plain text instead of [a condition](../reference/plugins/integration.md#conditions).',
+    notes: 'A plugin has given a plain text instead of [a condition](plugins/integration.md#conditions).',
   },
 });
 
@@ -246,18 +244,18 @@ export const NETWORK = defineConditions({
   'relay-beside-drbd': {
     severity: 'critical',
     text: 'the relay hides a broken path on which DRBD stops replicating, so work can move to outdated data; set totem.relay to no',
-    notes: 'See [programs with their own connections](links.md#programs-with-their-own-connections).',
+    notes: 'See [programs with their own connections](network/links.md#programs-with-their-own-connections).',
   },
   'leases-beside-sbd': {
     severity: 'warning',
     text: 'leases are in force beside sbd, so resources can run twice if a killed daemon restarts within the watchdog timeout; remove totem.host_timeout',
-    notes: 'See [Pacemaker and sbd](../concepts/failure-detection.md#pacemaker-and-sbd).',
+    notes: 'See [Pacemaker and sbd](network/leases.md#pacemaker-and-sbd).',
   },
   'ring-tcp-blocked': {
     severity: 'warning',
     text: "there is no TCP connection to node {nodes}; open the ring's ports for TCP",
     notes:
-      'Without [these ports](ports.md), empty nodes cannot ask an absent node for its state, and only a timeout detects ' +
+      'Without [these ports](network/ports.md), empty nodes cannot ask an absent node for its state, and only a timeout detects ' +
       'a killed daemon. Without `host_timeout`, only `chorale doctor` reports this.',
   },
   'path-broken': {
@@ -300,7 +298,7 @@ export const NETWORK = defineConditions({
   'token-slow': {
     severity: 'warning',
     text: 'the token takes {rotationMs} of {tokenTimeoutMs} ms: a node is slow, or totem.token too short',
-    notes: 'See [tuning](tuning.md#token-timeout).',
+    notes: 'See [tuning](node/tuning.md#token-timeout).',
   },
 });
 

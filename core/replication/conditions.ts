@@ -6,19 +6,20 @@ export const REPLICATION = defineConditions({
     text: 'service {name} is unavailable: {cause}',
     notes:
       'An absent node or a lost disk may have the latest changes: see [when a service ' +
-      'waits](durable-state.md#when-a-service-waits). This is the only loss that `chorale recover` accepts.',
+      'waits](data/durable-state.md#when-a-service-waits). This is the only loss that `chorale recover` accepts.',
   },
   'durable-states-conflict': {
     severity: 'critical',
     text: 'service {name} is unavailable: {cause}',
     notes:
       'The states of the members do not descend from each other: [choose ' +
-      'one](durable-state.md#when-a-service-waits). If this node has diverged, [repair it](diverged-state.md).',
+      'one](data/durable-state.md#when-a-service-waits). If this node has diverged, [repair it](data/diverged-state.md).',
   },
   'durable-unavailable': {
     severity: 'critical',
     text: 'service {name} is unavailable: {cause}',
-    notes: 'See [when a service waits](durable-state.md#when-a-service-waits). If too few nodes run it, upgrade them.',
+    notes:
+      'See [when a service waits](data/durable-state.md#when-a-service-waits). If too few nodes run it, upgrade them.',
   },
   'durable-diverged': {
     severity: 'critical',
@@ -28,12 +29,12 @@ export const REPLICATION = defineConditions({
   'durable-states-differ': {
     severity: 'critical',
     text: 'service {name} has diverged, since {difference}; choose one, and run on the others: chorale plugin repair {name} --from NODE',
-    notes: 'See [nodes that differ](diverged-state.md#nodes-that-differ).',
+    notes: 'See [nodes that differ](data/diverged-state.md#nodes-that-differ).',
   },
   'durable-replay-differs': {
     severity: 'critical',
     text: 'service {name} may have diverged, since {doubt}; restore the previous code, or run: chorale plugin repair {name} --keep',
-    notes: 'A [replay](diverged-state.md#a-replay-that-changes-history) gave another result.',
+    notes: 'A [replay](data/diverged-state.md#a-replay-that-changes-history) gave another result.',
   },
   'durable-refuses-changes': {
     severity: 'critical',
@@ -48,7 +49,7 @@ export const REPLICATION = defineConditions({
   'durable-upgrade-unfinished': {
     severity: 'warning',
     text: 'service {name} can lose changes in a partition under this quorum rule: finish the rolling upgrade',
-    notes: 'See [earlier releases](rolling-upgrade.md#beside-earlier-releases).',
+    notes: 'See [earlier releases](cluster/mixed-releases.md#beside-earlier-releases).',
   },
   'durable-state-damaged': {
     severity: 'warning',
@@ -58,49 +59,48 @@ export const REPLICATION = defineConditions({
   'durable-disk-failing': {
     severity: 'warning',
     text: 'the disk of service {name} on node {nodeId} is {state}, so the node does not count towards commits; free space or check the disk',
-    notes: 'The node [serves from memory](durable-state.md#a-lost-damaged-full-or-slow-disk).',
+    notes: 'The node [serves from memory](data/durable-state.md#a-lost-damaged-full-or-slow-disk).',
   },
   'durable-member-not-counting': {
     severity: 'warning',
     text: 'a member does not count for service {name}: {cause}; see the status there',
     notes:
       'Its disk fails, or the service has failed or is not loaded there. [Fewer nodes may ' +
-      'fail](maintenance.md#how-many-nodes-may-fail) meanwhile.',
+      'fail](cluster/drains.md#how-many-nodes-may-fail) meanwhile.',
   },
   'durable-disk-nearly-full': {
     severity: 'warning',
     text: 'the state of service {name} nearly fills the disk of node {nodeId}; delete data or add space',
-    notes: 'Additions will be [refused](durable-state.md#a-state-that-fills-the-disks).',
+    notes: 'Additions will be [refused](data/durable-state.md#a-state-that-fills-the-disks).',
   },
   'memory-state-unavailable': {
     severity: 'critical',
     text: 'service {name} is unavailable: {cause}',
-    notes:
-      'The node has quorum, but CKPT, EVT, LCK or MSG [waits](../reference/ais/common.md#when-a-quorate-node-waits).',
+    notes: 'The node has quorum, but CKPT, EVT, LCK or MSG [waits](ais/common.md#when-a-quorate-node-waits).',
   },
   'quorum-not-required': {
     severity: 'info',
     text: 'service {name} would serve without quorum on {nodes}; set ais.require_quorum there, or finish the upgrade',
-    notes: 'The [guarantees of that setting](../reference/ais/common.md#quorum) need it on all nodes.',
+    notes: 'The [guarantees of that setting](ais/common.md#quorum) need it on all nodes.',
   },
   'limit-differs': {
     severity: 'warning',
     text: '{setting} is {values}; {value} applies: set the same value on all nodes',
-    notes: 'The members have different limits for CKPT, EVT, LCK or MSG, or different [budgets](budgets.md).',
+    notes: 'The members have different limits for CKPT, EVT, LCK or MSG, or different [budgets](data/budgets.md).',
   },
   'budget-nearly-full': {
     severity: 'warning',
     text: '{subject} uses {percent} % of its {limit}',
-    notes: 'It begins at 80 % of the [budget](budgets.md). At 100 %, changes that need more room are refused.',
+    notes: 'It begins at 80 % of the [budget](data/budgets.md). At 100 %, changes that need more room are refused.',
   },
   'budget-awaits-upgrade': {
     severity: 'info',
     text: '{setting} has no effect until all nodes have a release after 0.5.0',
-    notes: 'The [earlier limits](rolling-upgrade.md#from-050) apply meanwhile.',
+    notes: 'The [earlier limits](cluster/mixed-releases.md#from-050) apply meanwhile.',
   },
   'limit-awaits-upgrade': {
     severity: 'info',
     text: '{setting} is {values}; {value} applies until {nodes} has a release after 0.4.0',
-    notes: 'Finish the [rolling upgrade](rolling-upgrade.md).',
+    notes: 'Finish the [rolling upgrade](../guides/operators/upgrade.md).',
   },
 });

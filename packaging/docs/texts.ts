@@ -35,13 +35,13 @@ const MAIN_CALLS: Readonly<Record<string, readonly string[]>> = {
   'reference/ais/msg': ['chorale/msg MsgLibrary'],
   'reference/ais/tmr': ['chorale/tmr TmrLibrary'],
   'reference/ais/amf': ['chorale/amf runComponent'],
-  'operating/fencing': ['chorale/fence openFence'],
-  'operating/resource-manager': ['chorale/rgmanager openResourceManager'],
-  'operating/several-rings': ['chorale/rings openRings'],
-  'operating/satellites': ['chorale/satellites openSatellites'],
+  'reference/failover/fencing': ['chorale/fence openFence'],
+  'reference/failover/resource-manager': ['chorale/rgmanager openResourceManager'],
+  'reference/network/several-rings': ['chorale/rings openRings'],
+  'reference/network/satellites': ['chorale/satellites openSatellites'],
   'reference/libraries/flight-recorder': ['chorale/log openFlightRecorder'],
   'reference/libraries/ipc': ['chorale/ipc listenIpc', 'chorale/ipc connectIpc'],
-  'operating/logs': ['chorale/log readLog'],
+  'reference/node/logs': ['chorale/log readLog'],
 };
 
 /** A program, and its output if that follows at once. */

@@ -10,7 +10,7 @@ groups:
           summary: '{{ $labels.code }} on {{ $labels.instance }}'
           description: >-
             Work is down, or data or mutual exclusion is at risk.
-            Run "chorale status" there, and see {{ $labels.code }} in docs/operating/warnings.md.
+            Run "chorale status" there, and see {{ $labels.code }} in docs/reference/warnings.md.
       - alert: ChoraleWarning
         expr: chorale_warning{severity="warning"} == 1
         for: 5m
@@ -18,7 +18,7 @@ groups:
           summary: '{{ $labels.code }} on {{ $labels.instance }}'
           description: >-
             The cluster works, but needs a repair.
-            Run "chorale status" there, and see {{ $labels.code }} in docs/operating/warnings.md.
+            Run "chorale status" there, and see {{ $labels.code }} in docs/reference/warnings.md.
       - alert: ChoraleInfo
         expr: chorale_warning{severity="info"} == 1
         for: 60m
@@ -26,7 +26,7 @@ groups:
           summary: '{{ $labels.code }} on {{ $labels.instance }}'
           description: >-
             Planned work, or a state that usually ends by itself.
-            Run "chorale status" there, and see {{ $labels.code }} in docs/operating/warnings.md.
+            Run "chorale status" there, and see {{ $labels.code }} in docs/reference/warnings.md.
       - alert: ChoraleDown
         expr: up{job="chorale"} == 0
         for: 1m

@@ -5,7 +5,7 @@ export const AMF = defineConditions({
     severity: 'critical',
     text: 'AMF starts nothing on this node, because {obstacle}',
     notes:
-      "Either [another partition may be active](durable-state.md#when-a-service-waits), or the start records' disk " +
+      "Either [another partition may be active](data/durable-state.md#when-a-service-waits), or the start records' disk " +
       'fails.',
   },
   'amf-component-failed': {
@@ -16,12 +16,12 @@ export const AMF = defineConditions({
   'amf-leftover-active': {
     severity: 'critical',
     text: '{components} may still be active on {host}: stop it by hand, or run chorale fence node {host}',
-    notes: 'Its [work waits](../concepts/supervision.md#leftovers-in-amf).',
+    notes: 'Its [work waits](failover/applications.md#leftovers-in-amf).',
   },
   'amf-change-not-stored': {
     severity: 'warning',
     text: 'a change of AMF is not stored, and would be lost if all nodes stopped: {cause}',
-    notes: 'See [what is stored](applications.md#what-is-stored).',
+    notes: 'See [what is stored](failover/applications.md#what-is-stored).',
   },
   'amf-crash-loop': {
     severity: 'warning',
@@ -31,7 +31,7 @@ export const AMF = defineConditions({
   'amf-proxy-missing': {
     severity: 'warning',
     text: 'AMF has no proxy for {components}: start the proxy, or correct proxyWork',
-    notes: 'See [proxies](../reference/ais/amf.md#proxies).',
+    notes: 'See [proxies](ais/amf.md#proxies).',
   },
   'amf-passwords-recorded': {
     severity: 'warning',

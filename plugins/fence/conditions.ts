@@ -4,7 +4,7 @@ export const FENCE = defineConditions({
   'fence-stuck': {
     severity: 'critical',
     text: 'fencing of {name} is stuck after attempt {attempt}: {error}. Repair the device, or switch the node off and run "chorale fence ack {name}"',
-    notes: '[Every method has failed](fencing.md#when-fencing-is-stuck).',
+    notes: '[Every method has failed](../guides/operators/failover.md#when-fencing-is-stuck).',
   },
   'fence-pending': {
     severity: 'critical',
@@ -34,17 +34,18 @@ export const FENCE = defineConditions({
   'fence-quorum-unsafe': {
     severity: 'critical',
     text: 'two partitions can stay quorate, and run the same work despite fencing: {overlap}',
-    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+    notes: 'See [fencing and quorum](failover/fencing.md#quorum-rules-for-fencing).',
   },
   'fence-port-closed': {
     severity: 'warning',
     text: "this node's fabric port is closed, and stays so while it has no quorum, or has work, lockspaces or mounts",
-    notes: 'See [after fabric fencing](fencing.md#after-fabric-fencing).',
+    notes: 'See [after fabric fencing](failover/fencing.md#after-fabric-fencing).',
   },
   'fence-watchdog-unused': {
     severity: 'warning',
     text: 'the watchdog is not used, because both sides of a partition could be quorate: {obstacle}',
-    notes: 'Use a quorum rule that [the watchdog](watchdog.md) accepts, or fence devices instead.',
+    notes:
+      'Use a quorum rule that [the watchdog](failover/fencing.md#watchdog-self-fencing) accepts, or fence devices instead.',
   },
   'fence-device-failing': {
     severity: 'warning',
@@ -55,13 +56,14 @@ export const FENCE = defineConditions({
     severity: 'warning',
     text: 'fencing is misconfigured: {problem}',
     notes:
-      'That part is not used, unless it `counts without` [evidence](fence-devices.md#evidence). Correct it and ' +
+      'That part is not used, unless it `counts without` [evidence](failover/fencing.md#evidence). Correct it and ' +
       'reload.',
   },
   'fence-method-missing': {
     severity: 'warning',
     text: 'no fence method for {nodes}: after a failure, work waits for "chorale fence ack"',
-    notes: 'Configure a [method](fence-devices.md) that counts, or a [watchdog](watchdog.md).',
+    notes:
+      'Configure a [method](failover/fencing.md#fence-devices) that counts, or a [watchdog](failover/fencing.md#watchdog-self-fencing).',
   },
   'fence-service-missing': {
     severity: 'warning',
@@ -83,17 +85,17 @@ export const FENCE = defineConditions({
     text: 'work waits {wait}. To go on now, run "chorale fence node {name}", or "chorale fence ack {name}" if it is off',
     notes:
       'An absent node gets `startup_wait` to boot: see [starting a stopped ' +
-      'cluster](fencing.md#starting-a-stopped-cluster). One of two nodes also waits [for a peer that it has ' +
-      'fenced](fencing-and-quorum.md#after-the-victim-has-booted).',
+      'cluster](failover/fencing.md#starting-a-stopped-cluster). One of two nodes also waits [for a peer that it has ' +
+      'fenced](failover/fencing.md#after-the-victim-has-booted).',
   },
   'fence-fabric-race': {
     severity: 'warning',
     text: 'both nodes can stay quorate, and cut each other off with their fabric devices: {overlap}, or use power devices',
-    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+    notes: 'See [fencing and quorum](failover/fencing.md#quorum-rules-for-fencing).',
   },
   'fence-restart-loop': {
     severity: 'warning',
     text: 'with two_node, a fenced node that restarts in a partition fences the survivor: remove "wait_for_all: 0"',
-    notes: 'See [fencing and quorum](fencing-and-quorum.md).',
+    notes: 'See [fencing and quorum](failover/fencing.md#quorum-rules-for-fencing).',
   },
 });

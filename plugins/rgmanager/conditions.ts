@@ -33,7 +33,7 @@ export const RGMANAGER = defineConditions({
   'rgmanager-without-fencing': {
     severity: 'warning',
     text: 'the services of a failed node will not move: load chorale/fence, or set <rm fencing="no">',
-    notes: 'See the [setup](resource-manager.md#setting-it-up).',
+    notes: 'See the [setup](failover/resource-manager.md#setting-it-up).',
   },
   'rgmanager-config-invalid': {
     severity: 'warning',
@@ -48,8 +48,7 @@ export const RGMANAGER = defineConditions({
   'rgmanager-node-ineligible': {
     severity: 'warning',
     text: '{node} cannot run {services}, because {reason}',
-    notes:
-      'That node is [ineligible](../concepts/supervision.md#records-of-the-resource-manager) until the cause ends.',
+    notes: 'That node is [ineligible](failover/applications.md#records-of-the-resource-manager) until the cause ends.',
   },
   'rgmanager-locked': {
     severity: 'info',

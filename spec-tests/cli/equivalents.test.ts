@@ -48,21 +48,21 @@ function checkLine(text: string): void {
 }
 
 const HOW_TOS = [
-  'changing-a-cluster',
-  'first-cluster',
-  'installing',
-  'migrating',
-  'monitoring',
-  'rolling-upgrade',
-  'troubleshooting',
-  'tuning',
-  'warnings',
+  'reference/cluster/changes',
+  'guides/operators/first-cluster',
+  'reference/node/installation',
+  'guides/operators/from-corosync',
+  'reference/cluster/monitoring',
+  'guides/operators/upgrade',
+  'reference/troubleshooting',
+  'reference/node/tuning',
+  'reference/warnings',
 ];
 
 describe('cli: how-tos', () => {
   for (const page of HOW_TOS) {
-    it(`docs/operating/${page}.md names only commands and options that there are`, () => {
-      const text = readFileSync(new URL(`../../docs/operating/${page}.md`, import.meta.url), 'utf8');
+    it(`docs/${page}.md names only commands and options that there are`, () => {
+      const text = readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8');
       const inBlocks = [...text.matchAll(/^ *(chorale .*?)(?: +[#>].*)?$/gm)].map(([, line]) => line!);
       const inText = [...text.matchAll(/`(chorale [^`…]+)`/g)].map(([, line]) => line!);
       const lines = [...inBlocks, ...inText].filter((line) => !line.includes('`'));

@@ -33,14 +33,14 @@ stable code, which scripts should use instead of the text. \`chorale status --js
 [{ "code": "node-left", "severity": "info", "text": "node 2 left 22 s ago" }]
 \`\`\`
 
-The same codes are in \`chorale doctor --json\`, in [notifications](notifications.md#warnings), on the status page, and in
+The same codes are in \`chorale doctor --json\`, in [notifications](cluster/notifications.md#warnings), on the status page, and in
 the metric \`chorale_warning\`. \`chorale status --check\` fails for every severity.
 
-| severity | meaning | [alert](monitoring.md#alerts) after |
+| severity | meaning | [alert](cluster/monitoring.md#alerts) after |
 | --- | --- | --- |
 ${SEVERITIES.map((one) => `| ${one} | ${LEVELS[one].meaning} | ${LEVELS[one].minutes} min |`).join('\n')}
 
-Below, \`…\` stands for a number, a name or a reason. For more detail, read the [log](logs.md) of the node that warns and
+Below, \`…\` stands for a number, a name or a reason. For more detail, read the [log](node/logs.md) of the node that warns and
 of the node that it names.
 
 ${sections.join('\n')}
@@ -55,7 +55,7 @@ function ruleOf(severity: ConditionSeverity): string {
           summary: '{{ $labels.code }} on {{ $labels.instance }}'
           description: >-
             ${LEVELS[severity].meaning}
-            Run "chorale status" there, and see {{ $labels.code }} in docs/operating/warnings.md.
+            Run "chorale status" there, and see {{ $labels.code }} in docs/reference/warnings.md.
 `;
 }
 
@@ -74,4 +74,4 @@ ${SEVERITIES.map(ruleOf).join('')}      - alert: ChoraleDown
 `;
 
 /** By path: the files that follow from the tables. */
-export const GENERATED = { 'docs/operating/warnings.md': PAGE, 'packaging/prometheus/alerts.yml': ALERTS };
+export const GENERATED = { 'docs/reference/warnings.md': PAGE, 'packaging/prometheus/alerts.yml': ALERTS };

@@ -11,7 +11,7 @@ import { eventually } from '../support/wait.js';
 
 const MIB = 1024 * 1024;
 
-describe('the memory for backlogs (docs/operating/slow-readers.md)', () => {
+describe('the memory for backlogs (docs/reference/node/slow-readers.md)', () => {
   const limitsOf = (memoryMib: number, system = {}) => backlogLimits({ system } as ClusterConfig, memoryMib * MIB);
 
   it('is a share of the memory, unless a limit is written', () => {

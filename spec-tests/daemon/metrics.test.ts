@@ -115,7 +115,7 @@ describe('daemon: metrics', () => {
     const asked = [
       textOf('packaging/grafana/dashboard.json'),
       textOf('packaging/prometheus/alerts.yml'),
-      textOf('docs/operating/monitoring.md'),
+      textOf('docs/reference/cluster/monitoring.md'),
     ].flatMap((text) => [...text.matchAll(/\b(?:chorale|process)_[a-z_]+\b/g)]);
     expect(asked).to.have.length.above(20);
     for (const [name] of asked) expect(names, name).to.include(name.replace(/_(bucket|sum|count)$/, ''));

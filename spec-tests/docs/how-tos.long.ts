@@ -24,7 +24,7 @@ describe('how-tos, by the commands of their pages', function () {
 
   /** A machine with everything that a node needs, and no daemon that runs. */
   async function prepare(host: number): Promise<void> {
-    const [, install] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
+    const [, install] = blocksOf('reference/node/installation.md', 'Debian and Ubuntu')[0]!.split('\n');
     await hosts.exec(host, `cd /mnt && ${install}`);
     // The hosts are copies of this machine, which may have sbd for other tests. Unconfigured, it keeps Pacemaker from starting.
     await hosts.exec(host, 'systemctl disable sbd || true');
@@ -46,36 +46,36 @@ describe('how-tos, by the commands of their pages', function () {
     await Promise.all(HOSTS.map((host) => hosts.write(host, file, CIB)));
     await Promise.all(HOSTS.map((host) => hosts.exec(host, `${owned} && systemctl start corosync pacemaker`)));
     await hosts.untilShown(1, 'crm_mon -1', 'Online: [ n1 n2 n3 ]');
-    const [commands] = blocksOf('migrating.md', 'Replacing Corosync');
+    const [commands] = blocksOf('guides/operators/from-corosync.md', 'Replacing Corosync');
     for (const host of HOSTS) await hosts.follow(host, commands!);
   });
 
   it('a node goes back to Corosync, and to Chorale again', async () => {
-    const [back] = blocksOf('migrating.md', 'Rolling back to Corosync');
-    const [forth] = blocksOf('migrating.md', 'Replacing Corosync');
+    const [back] = blocksOf('guides/operators/from-corosync.md', 'Rolling back to Corosync');
+    const [forth] = blocksOf('guides/operators/from-corosync.md', 'Replacing Corosync');
     await hosts.follow(1, back!);
     await hosts.follow(1, forth!);
   });
 
   it('a node is upgraded', async () => {
     hosts.packageAgain(2);
-    const [, install] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
+    const [, install] = blocksOf('reference/node/installation.md', 'Debian and Ubuntu')[0]!.split('\n');
     const pid = await hosts.exec(1, 'systemctl show --property MainPID choraled');
     expect(await hosts.exec(1, `cd /mnt && ${install}`)).to.include('drain && systemctl restart choraled');
     expect(await hosts.exec(1, 'systemctl show --property MainPID choraled'), 'the running daemon').to.equal(pid);
-    const [commands] = blocksOf('rolling-upgrade.md', 'Upgrading a node');
+    const [commands] = blocksOf('guides/operators/upgrade.md', 'Upgrading a node');
     await hosts.follow(1, commands!);
     await hosts.untilShown(1, 'crm_mon -1', 'Online: [ n1 n2 n3 ]');
     await Promise.all(HOSTS.map((host) => hosts.exec(host, 'systemctl stop pacemaker')));
   });
 
   it('a node is removed, and added again', async () => {
-    const [leave, fewer] = blocksOf('files-by-hand.md', 'Removing a node by hand');
+    const [leave, fewer] = blocksOf('reference/cluster/files-by-hand.md', 'Removing a node by hand');
     await hosts.follow(3, leave!);
     await configure(2, [1, 2]);
     await hosts.follow(1, fewer!);
-    const [more] = blocksOf('files-by-hand.md', 'Adding a node by hand');
-    const [join] = blocksOf('files-by-hand.md', 'Starting or replacing a node by hand');
+    const [more] = blocksOf('reference/cluster/files-by-hand.md', 'Adding a node by hand');
+    const [join] = blocksOf('reference/cluster/files-by-hand.md', 'Starting or replacing a node by hand');
     await configure(3);
     await hosts.follow(1, more!);
     await hosts.follow(3, join!);
@@ -86,24 +86,24 @@ describe('how-tos, by the commands of their pages', function () {
     await hosts.boot(3);
     await prepare(3);
     await configure(3, [3]);
-    const [commands] = blocksOf('files-by-hand.md', 'Starting or replacing a node by hand');
+    const [commands] = blocksOf('reference/cluster/files-by-hand.md', 'Starting or replacing a node by hand');
     await hosts.follow(3, commands!);
   });
 
   it('quorum is lost, and comes back with a missing node', async () => {
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl stop choraled')));
-    const [seen] = blocksOf('lost-quorum.md', 'Recovering from lost quorum');
+    const [seen] = blocksOf('guides/operators/repair.md', 'Recovering from lost quorum');
     await hosts.untilShown(1, 'chorale status', seen!);
-    const [look] = blocksOf('lost-quorum.md', 'Find a quorate partition');
+    const [look] = blocksOf('guides/operators/repair.md', 'Find a quorate partition');
     await hosts.follow(1, look!);
-    const [start] = blocksOf('lost-quorum.md', 'Start the missing nodes');
+    const [start] = blocksOf('guides/operators/repair.md', 'Start the missing nodes');
     await hosts.follow(2, start!);
   });
 
   it('quorum is lost, and the node that is left goes on without the others', async () => {
     await hosts.exec(2, 'systemctl stop choraled');
     await hosts.untilShown(1, 'chorale quorum status', 'no:');
-    const [goOn, cancel, after] = blocksOf('lost-quorum.md', 'Force quorum without the missing nodes');
+    const [goOn, cancel, after] = blocksOf('guides/operators/repair.md', 'Force quorum without the missing nodes');
     await hosts.follow(1, goOn!);
     await hosts.follow(1, cancel!);
     await Promise.all([2, 3].map((host) => hosts.exec(host, 'systemctl start choraled')));

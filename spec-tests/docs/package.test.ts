@@ -37,7 +37,11 @@ describe('the npm package', () => {
 
   it('contains the reference of every service and the examples, without their tests', () => {
     const services = ['common', 'ckpt', 'evt', 'lck', 'msg', 'amf'].map((name) => `docs/reference/ais/${name}.md`);
-    services.push('docs/operating/cman/cman.md', 'docs/operating/fencing.md', 'docs/operating/resource-manager.md');
+    services.push(
+      'docs/reference/compatibility/cman.md',
+      'docs/reference/failover/fencing.md',
+      'docs/reference/failover/resource-manager.md',
+    );
     const examples = readdirSync(join(ROOT, 'examples'), { withFileTypes: true })
       .filter((entry) => entry.isDirectory())
       .map(({ name }) => `examples/${name}/README.md`);

@@ -71,12 +71,12 @@ function stateFilesOf(sources: ReadonlyMap<string, string>): string[] {
 const fits = (pattern: string, name: string): boolean =>
   new RegExp(`^(?:\\w+\\.)?${pattern.replaceAll('.', '\\.').replaceAll('*', '\\w+')}$`).test(name);
 
-describe('the state files of docs/operating/running.md', () => {
+describe('the state files of docs/reference/node/daemon.md', () => {
   let documented: string[];
   let used: string[];
 
   before(() => {
-    const [table] = /^\| file in the state directory [^]*?\n\n/m.exec(textOf('docs/operating/running.md'))!;
+    const [table] = /^\| file in the state directory [^]*?\n\n/m.exec(textOf('docs/reference/node/daemon.md'))!;
     documented = [...table.matchAll(/^\| `(.*?)` \|/gm)].flatMap(([, cell]) => cell!.split('`, `'));
     const files = ['core', 'plugins']
       .flatMap((folder) =>

@@ -199,7 +199,7 @@ describe('the Debian package, on Debian 12', function () {
     });
 
     it('sets up a cluster by the commands of the manual', async () => {
-      const [each, one] = blocksOf('pcs-and-crmsh.md', 'With pcs');
+      const [each, one] = blocksOf('reference/compatibility/pcs-and-crmsh.md', 'With pcs');
       await Promise.all(HOSTS.map((host) => hosts.follow(host, each!)));
       await hosts.follow(1, one!.replace('-u hacluster', `$& -p ${PASSWORD}`));
       await expectChoraleCluster();
@@ -259,7 +259,7 @@ describe('the Debian package, on Debian 12', function () {
     });
 
     it('creates a cluster with "init" and "join", by the commands of the manual', async () => {
-      const [each, repairs, list] = blocksOf('pcs-and-crmsh.md', 'With crmsh');
+      const [each, repairs, list] = blocksOf('reference/compatibility/pcs-and-crmsh.md', 'With crmsh');
       await Promise.all(HOSTS.map((host) => hosts.follow(host, `${each}\n${repairs}`)));
       await run('crm cluster init -y -n shop -i eth0');
       for (const host of [2, 3]) {

@@ -19,7 +19,7 @@ export const UNCOMPRESSED =
 
 /** The blocks below a heading of a page, as somebody copies them from there. */
 export function blocksOf(page: string, heading: string): string[] {
-  const text = readFileSync(resolve(import.meta.dirname, '../../docs/operating', page), 'utf8');
+  const text = readFileSync(resolve(import.meta.dirname, '../../docs', page), 'utf8');
   const [, section] = text.split(new RegExp(`^#+ ${heading}\n`, 'm'));
   expect(section, `"${heading}" in ${page}`).not.to.equal(undefined);
   const blocks = section!.split('\n## ')[0]!.matchAll(/^( *)```(?:sh)?\n([^]*?)\n *```$/gm);

@@ -64,8 +64,8 @@ describe("the Debian package without a runtime, on Debian 13 with Debian's Node.
     await run('systemctl stop pacemaker');
   });
 
-  it('runs as its own user with the lines of docs/operating/installing.md, and serves others all the same', async () => {
-    const page = readFileSync(resolve(import.meta.dirname, '../../docs/operating/installing.md'), 'utf8');
+  it('runs as its own user with the lines of docs/reference/node/installation.md, and serves others all the same', async () => {
+    const page = readFileSync(resolve(import.meta.dirname, '../../docs/reference/node/installation.md'), 'utf8');
     const unit = /^```\n(\[Service\]\n[^]*?)^```/m.exec(page)![1]!;
     await run('mkdir -p /etc/systemd/system/choraled.service.d');
     await hosts.write(1, '/etc/systemd/system/choraled.service.d/override.conf', unit);

@@ -35,7 +35,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
   const onAll = (line: string): Promise<string[]> => Promise.all(members.map((host) => hosts.exec(host, line)));
 
   async function install(host: number, folder: string): Promise<void> {
-    const [, line] = blocksOf('installing.md', 'Debian and Ubuntu')[0]!.split('\n');
+    const [, line] = blocksOf('reference/node/installation.md', 'Debian and Ubuntu')[0]!.split('\n');
     await hosts.exec(host, `cd ${folder} && ${line}`);
   }
 
@@ -107,7 +107,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
   });
 
   it('is upgraded node by node, and shows how far it has come', async () => {
-    const [first, further] = blocksOf('rolling-upgrade.md', 'From 0.4.0');
+    const [first, further] = blocksOf('reference/cluster/old-releases.md', 'From 0.4.0');
     const [drain, restart] = further!.split('\n');
     for (const host of HOSTS) {
       await install(host, '/mnt');
@@ -173,7 +173,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
   it('is restored onto new hosts, with every write that was acknowledged before the backup', async () => {
     const saved = new Set(workloads.acknowledged.map);
     await hosts.exec(1, 'mkdir -p /srv/backups');
-    await hosts.follow(1, blocksOf('backup.md', 'Taking a backup')[0]!);
+    await hosts.follow(1, blocksOf('guides/operators/backup.md', 'Taking a backup')[0]!);
     const backup = await hosts.exec(1, 'gzip < /srv/backups/cluster.backup | base64');
     writeFileSync(join(hosts.files, 'backup.gz'), backup, 'base64');
     await powerOff(...HOSTS);
@@ -182,7 +182,7 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
     await hosts.boot(...members);
     await Promise.all(members.map((host) => prepare(host)));
     await hosts.exec(4, 'mkdir -p /srv/backups && zcat /mnt/backup.gz > /srv/backups/cluster.backup');
-    const [init] = blocksOf('backup.md', 'Restoring onto new hosts');
+    const [init] = blocksOf('guides/operators/backup.md', 'Restoring onto new hosts');
     const output = await hosts.exec(4, `${init} --link 10.78.0.4 ${TIMEOUTS}`);
     await push((text) => text + SERVICES);
     await joinAll([5, 6], output);

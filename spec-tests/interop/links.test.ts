@@ -103,7 +103,7 @@ describe('two links between Chorale and Corosync 3.1.7', function () {
   });
 
   for (const transport of ['knet', 'udpu', 'udp'] as const) {
-    it(`Chorale's own cipher on ${transport}: a flood, and another key in the middle of it (docs/operating/encryption.md)`, async () => {
+    it(`Chorale's own cipher on ${transport}: a flood, and another key in the middle of it (docs/reference/network/encryption.md)`, async () => {
       const encryption = ['aes256-gcm', 'none'] as const;
       const settings = {
         nodes: 2,

@@ -9,7 +9,7 @@ import { Rack } from '../workloads/rack/rack.js';
 const PATIENCE_MS = 180_000;
 const NODES = 'n1 addr=10.77.0.1 n2 addr=10.77.0.2 n3 addr=10.77.0.3';
 const CRASH = 'kill -KILL $(pgrep -x postgres)';
-const blocks = (heading: string): string[] => blocksOf('replicated-postgresql.md', heading);
+const blocks = (heading: string): string[] => blocksOf('reference/failover/replicated-postgresql.md', heading);
 
 describe("the manual's replicated PostgreSQL, under Pacemaker on Chorale", function () {
   this.timeout(900_000);

@@ -71,7 +71,7 @@ const laterPacket = (cipher: string, packet: Uint8Array, counter: number): Uint8
 const prefixOf = (packet: Uint8Array): number => Buffer.from(packet).readUInt32BE(8) >>> 4;
 
 for (const cipher of CIPHERS) {
-  describe(`net: packets sealed with ${cipher} (docs/operating/encryption.md)`, () => {
+  describe(`net: packets sealed with ${cipher} (docs/reference/network/encryption.md)`, () => {
     it('are taken once their sender has proven that it is there', () => {
       const [a, b] = [new Life(cipher), new Life(cipher)];
       for (const text of ['1', '2', '3']) b.hear(a.say(text), a);

@@ -142,7 +142,7 @@ describe('a webhook', () => {
   });
 
   it('signs with the key that Standard Webhooks libraries derive from the secret of the manual', () => {
-    const manual = readFileSync(join(import.meta.dirname, '../../docs/operating/notifications.md'), 'utf8');
+    const manual = readFileSync(join(import.meta.dirname, '../../docs/reference/cluster/notifications.md'), 'utf8');
     const text = execFileSync('sh', ['-c', /`([^`]*openssl rand[^`]*) > FILE`/.exec(manual)![1]!], {
       encoding: 'utf8',
     });

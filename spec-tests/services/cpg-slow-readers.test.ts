@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { EPISODES, runReaders } from './readers-run.js';
 import { seeds } from '../support/effort.js';
 
-describe('a flooded group with slow readers (docs/operating/slow-readers.md)', function () {
+describe('a flooded group with slow readers (docs/reference/node/slow-readers.md)', function () {
   this.timeout(600_000);
 
   EPISODES.forEach((episode, index) => {

@@ -57,7 +57,7 @@ async function targetOf(name: string | undefined, { daemon }: CommandContext): P
   if (!overview.status.services.some(({ service }) => service === 'maintenance')) {
     throw failed(
       'this daemon has no maintenance service, as in releases up to 0.4.0: name this node in the command on an upgraded one, ' +
-        'and see docs/operating/rolling-upgrade.md',
+        'and see docs/guides/operators/upgrade.md',
     );
   }
   return { ...overview, nodeId: name === undefined ? overview.status.nodeId : await nodeIdOf(daemon(), name) };

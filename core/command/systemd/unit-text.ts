@@ -13,11 +13,11 @@ export function packagedUnit(folder: string, unit: UnitName = 'choraled'): strin
 /** Returns a packaged unit with the paths of the installation in `folder`. */
 export function systemdUnit(node: string, folder: string, unit: UnitName = 'choraled'): string {
   const program = (name: string): string => [node, join(folder, 'dist/core/cli', name)].map(quoted).join(' ');
-  const page = unit === 'choraled' ? 'running' : 'notifications';
+  const page = unit === 'choraled' ? 'node/daemon' : 'cluster/notifications';
   return packagedUnit(folder, unit)
     .replace(
       /^Documentation=.*/m,
-      () => `Documentation=file://${encodeURI(folder).replaceAll('%', '%%')}docs/operating/${page}.md`,
+      () => `Documentation=file://${encodeURI(folder).replaceAll('%', '%%')}docs/reference/${page}.md`,
     )
     .replace(/^(Exec\w+)=(choraled?)\b/gm, (_, key: string, name: string) => `${key}=${program(`${name}.js`)}`);
 }

@@ -4,7 +4,7 @@ const list = { default: '-', own: true } as const;
 
 /** The `access` sections. Each key except `token_file` takes a list of words, and may be repeated. */
 export const ACCESS_DIRECTIVES = directivesOf('access', {
-  uid: { ...list, meaning: 'The users, by name or number, whose programs get the [grant](../operating/access.md).' },
+  uid: { ...list, meaning: 'The users, by name or number, whose programs get the [grant](node/access.md).' },
   gid: { ...list, meaning: 'The groups whose members get it, as their primary or a supplementary group.' },
   token_file: { ...list, meaning: 'A file with a bearer token. HTTP requests with that token get the grant.' },
   services: {

@@ -12,7 +12,7 @@ export const BUDGET_DIRECTIVES: DirectiveAt<'budget.map' | 'budget.services.*'>[
     ...SIZE,
     path: MAP_BUDGET,
     default: sizeText(BUDGET_BYTES.default),
-    meaning: "Bytes of the map's keys, values and idempotency results. See docs/operating/budgets.md.",
+    meaning: "Bytes of the map's keys, values and idempotency results. See docs/reference/data/budgets.md.",
   },
   {
     ...SIZE,

@@ -13,7 +13,7 @@ export const INTERFACE_DIRECTIVES = directivesOf('totem.interface', {
   },
   bindnetaddr: {
     default: "the local node's ring0_addr",
-    meaning: 'Network or address to bind to, in a [file without a nodelist](../operating/openais.md).',
+    meaning: 'Network or address to bind to, in a [file without a nodelist](compatibility/openais.md).',
     status: 'ignored',
     note: "The local node's ring0_addr from the nodelist is used instead; remove it.",
   },
@@ -93,7 +93,7 @@ export const INTERFACE_DIRECTIVES = directivesOf('totem.interface', {
   },
   'member.memberaddr': {
     default: '-',
-    meaning: 'A member, in a [file without a nodelist](../operating/openais.md).',
+    meaning: 'A member, in a [file without a nodelist](compatibility/openais.md).',
     status: 'ignored',
     note: 'The nodelist defines the members; remove the member sections.',
   },

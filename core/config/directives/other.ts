@@ -147,7 +147,7 @@ export const OTHER_DIRECTIVES = tableOf([
       form: 'name',
       default: '-',
       meaning:
-        'A user, by name or number, who is an [operator](../operating/access.md#operators). Stored as `uidgid.config.uid.NUMBER`.',
+        'A user, by name or number, who is an [operator](node/access.md#operators). Stored as `uidgid.config.uid.NUMBER`.',
     },
     gid: {
       form: 'name',

@@ -9,7 +9,7 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
     form: 'name',
     default: 'none; required',
     meaning:
-      'Name of this ring: up to 32 letters, digits, dots, hyphens and underscores. This section joins the ring to the other rings of the cluster; see docs/operating/several-rings.md.',
+      'Name of this ring: up to 32 letters, digits, dots, hyphens and underscores. This section joins the ring to the other rings of the cluster; see docs/reference/network/several-rings.md.',
     ...atStart,
   },
   keyfile: {

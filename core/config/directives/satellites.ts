@@ -8,7 +8,7 @@ export const SATELLITES_DIRECTIVES = directivesOf('satellites', {
   keyfile: {
     default: 'none; required',
     meaning:
-      'File with the master key from which satellite keys are derived, the same on every ring node. This section makes the node accept satellites; see docs/operating/satellites.md.',
+      'File with the master key from which satellite keys are derived, the same on every ring node. This section makes the node accept satellites; see docs/reference/network/satellites.md.',
     ...own,
   },
   second_keyfile: {
@@ -90,7 +90,7 @@ export const SATELLITE_DIRECTIVES = directivesOf('satellite', {
     max: 2_147_483_647,
     default: 'none; required',
     meaning:
-      'Node id of this satellite. This section makes the node a satellite instead of a ring member; see docs/operating/satellites.md.',
+      'Node id of this satellite. This section makes the node a satellite instead of a ring member; see docs/reference/network/satellites.md.',
     ...atStart,
   },
   keyfile: {

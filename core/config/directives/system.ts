@@ -103,7 +103,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     field: 'manageConfig',
     value: false,
     meaning:
-      'Let `chorale join`, `chorale node` and `chorale config push` rewrite this file. Must be the same on every node. See docs/operating/changing-a-cluster.md.',
+      'Let `chorale join`, `chorale node` and `chorale config push` rewrite this file. Must be the same on every node. See docs/reference/cluster/changes.md.',
     own: true,
   },
   join_port: {
@@ -134,7 +134,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   http: {
     default: 'none: off',
     meaning:
-      'Address and port for metrics, health checks and the status page, such as `127.0.0.1:9165`. A non-loopback address requires `http_token_file` or `http_ca_file`. See docs/operating/monitoring.md.',
+      'Address and port for metrics, health checks and the status page, such as `127.0.0.1:9165`. A non-loopback address requires `http_token_file` or `http_ca_file`. See docs/reference/cluster/monitoring.md.',
     own: true,
   },
   http_token_file: {

@@ -288,7 +288,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     value: false,
     own: true,
     meaning:
-      'Send through a third node when the direct path to a member, or to a gateway of another ring, is broken. Programs with their own connections, such as DRBD, do not benefit. See docs/operating/links.md.',
+      'Send through a third node when the direct path to a member, or to a gateway of another ring, is broken. Programs with their own connections, such as DRBD, do not benefit. See docs/reference/network/links.md.',
     ...followedKnet,
   },
   knet_pmtud_interval: {
@@ -331,7 +331,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
   nodeid: {
     type: 'u32',
     default: '-',
-    meaning: 'The node id, in a [file without a nodelist](../operating/openais.md).',
+    meaning: 'The node id, in a [file without a nodelist](compatibility/openais.md).',
     status: 'ignored',
     note: 'The node id comes from the nodelist; set "nodeid" there.',
   },

@@ -20,36 +20,34 @@ export const DEFINED = defineConditions({
     severity: 'warning',
     text: '{warning}',
     notes:
-      'It reads `version … lacks the handler …`. Such [timers](../reference/services/definition.md#timers) wait, and use ' +
+      'It reads `version … lacks the handler …`. Such [timers](services/definition.md#timers) wait, and use ' +
       'no attempt.',
   },
   'defined-timers-retried': {
     severity: 'warning',
     text: '{timers} will be tried again, such as one of {example}',
-    notes: 'It lasts while [timers](../reference/services/definition.md#timers) wait for another attempt.',
+    notes: 'It lasts while [timers](services/definition.md#timers) wait for another attempt.',
   },
   'defined-timers-failed': {
     severity: 'warning',
     text: '{timers} failed, such as one of {example}: see "chorale service failed {name}"',
-    notes: 'It lasts while failed [timers](../reference/services/definition.md#timers) are kept.',
+    notes: 'It lasts while failed [timers](services/definition.md#timers) are kept.',
   },
   'defined-settings-missing': {
     severity: 'warning',
     text: 'node {node} runs no effects, because {problem}',
-    notes:
-      'Other members run the [effects](../reference/services/effects.md#where-effects-run). If none can, they wait.',
+    notes: 'Other members run the [effects](services/effects.md#where-effects-run). If none can, they wait.',
   },
   'defined-effects-delayed': {
     severity: 'warning',
     text: '{count} effects are due, the next one for {time}: see "chorale service timers {name}"',
-    notes:
-      'It lasts while an [effect](../reference/services/effects.md) has waited over five minutes for its first run.',
+    notes: 'It lasts while an [effect](services/effects.md) has waited over five minutes for its first run.',
   },
   'defined-handler-incident': {
     severity: 'warning',
     text: 'on node {node}, {text}',
     notes:
-      'A handler was slow, has [exceeded a limit](../reference/services/definition.md#threads-and-limits) or has left an ' +
+      'A handler was slow, has [exceeded a limit](services/definition.md#threads-and-limits) or has left an ' +
       'uncaught error. The warning lasts ten minutes.',
   },
   'deployment-not-running': {

@@ -101,7 +101,7 @@ export class LocalNode {
     if (corosync !== undefined) {
       throw failed(
         `Corosync is running here (pid ${corosync}). If this host is in no cluster, stop it ("systemctl stop corosync") and ` +
-          'repeat the command with --force. To move a running cluster to Chorale, see docs/operating/migrating.md',
+          'repeat the command with --force. To move a running cluster to Chorale, see docs/guides/operators/from-corosync.md',
       );
     }
     const isLeftOver = await this.isLeftOver();

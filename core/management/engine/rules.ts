@@ -61,7 +61,7 @@ function obstacleOf({ view, quorate, isChorale }: Situation): Refused | undefine
   if (quorate) return undefined;
   return refused(
     'not-quorate',
-    `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see docs/operating/lost-quorum.md`,
+    `this node is not quorate: start ${view.names(idsOf(view.absent)) || 'the other nodes'}, or see docs/guides/operators/repair.md`,
   );
 }
 

@@ -1,7 +1,7 @@
 import type { ClusterEvent, ConnectionEvent } from '../events.js';
 import { element, integer, oid, Tag, text } from './ber.js';
 
-/** COROSYNC-MIB; docs/operating/notifications.md has its table. */
+/** COROSYNC-MIB; docs/reference/cluster/notifications.md has its table. */
 const COROSYNC = '1.3.6.1.4.1.35488';
 const NOTICES = {
   node: `${COROSYNC}.0.1`,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ClusterEvent } from '../events.js';
 
-/** The payload of a webhook; docs/operating/notifications.md describes it. Fields are added, never renamed or removed. */
+/** The payload of a webhook; docs/reference/cluster/notifications.md describes it. Fields are added, never renamed or removed. */
 export interface EventBody {
   readonly version: 1;
   /** The same from every node that reports the same event, and on every retry. */

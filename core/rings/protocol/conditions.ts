@@ -4,7 +4,8 @@ export const RINGS = defineConditions({
   'rings-majority-lost': {
     severity: 'critical',
     text: 'this side lacks the majority of all rings: {votes} of {needed} votes needed',
-    notes: 'Wide groups continue, but programs [must not lead](several-rings.md#the-majority-of-all-rings) here.',
+    notes:
+      'Wide groups continue, but programs [must not lead](network/several-rings.md#the-majority-of-all-rings) here.',
   },
   'rings-sections-differ': {
     severity: 'critical',
@@ -39,19 +40,20 @@ export const RINGS = defineConditions({
   'rings-path-relayed': {
     severity: 'warning',
     text: 'the backbone relays around broken paths (gateways {paths}): check routes and firewalls',
-    notes: 'A third gateway [relays](several-rings.md#across-a-wan) between these. Its lines carry their traffic too.',
+    notes:
+      'A third gateway [relays](network/several-rings.md#across-a-wan) between these. Its lines carry their traffic too.',
   },
   'rings-line-broken': {
     severity: 'warning',
     text: 'the line between ring {one} and ring {other} is broken (gateways {nodes}): every gateway must reach every other, so check routes and firewalls',
     notes:
       'These gateways have not reached each other for 12 s, while a third reaches both. One side is usually [left ' +
-      'out](several-rings.md#across-a-wan).',
+      'out](network/several-rings.md#across-a-wan).',
   },
   'rings-stalled': {
     severity: 'warning',
     text: 'wide messages have not moved for {seconds} s: if that lasts, check the gateways of all rings and the lines between them',
-    notes: 'A [pause](several-rings.md#pauses) after a failure is normal.',
+    notes: 'A [pause](network/several-rings.md#pauses) after a failure is normal.',
   },
   'rings-slow': {
     severity: 'warning',
@@ -76,7 +78,7 @@ export const RINGS = defineConditions({
   'rings-wide-list-pending': {
     severity: 'warning',
     text: "this node's rings.wide is not in force yet: {obstacle}",
-    notes: 'The named nodes lack the [new list](several-rings.md#the-list-of-wide-groups).',
+    notes: 'The named nodes lack the [new list](network/several-rings.md#the-list-of-wide-groups).',
   },
   'rings-wide-list-differs': {
     severity: 'warning',

@@ -5,14 +5,14 @@ export const CPG = defineConditions({
     severity: 'warning',
     text: 'the senders of group {group} are held back: {reader} reads too slowly',
     notes:
-      'Fast senders are [slowed down](slow-readers.md) for that satellite or `process … on node …`. End it ' +
+      'Fast senders are [slowed down](node/slow-readers.md) for that satellite or `process … on node …`. End it ' +
       'if it hangs.',
   },
   'cpg-reader-behind': {
     severity: 'warning',
     text: 'the messages of group {group} pile up: {reader} reads too slowly',
     notes:
-      'Nobody waits for that reader, and it is disconnected at [its limit](slow-readers.md#limits). Check its disk and ' +
+      'Nobody waits for that reader, and it is disconnected at [its limit](node/slow-readers.md#limits). Check its disk and ' +
       'CPU.',
   },
 });

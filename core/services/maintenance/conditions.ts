@@ -4,7 +4,7 @@ export const MAINTENANCE_CONDITIONS = defineConditions({
   'service-not-ready': {
     severity: 'warning',
     text: 'service {service} is not ready: {obstacle}',
-    notes: 'No node can be [drained](maintenance.md) meanwhile.',
+    notes: 'No node can be [drained](cluster/drains.md) meanwhile.',
   },
   'service-catching-up': {
     severity: 'info',
@@ -24,6 +24,6 @@ export const MAINTENANCE_CONDITIONS = defineConditions({
   'node-stopping': {
     severity: 'info',
     text: 'node {node} is stopping: its log shows the progress',
-    notes: 'See [what a stop hands over](maintenance.md#what-a-stop-hands-over).',
+    notes: 'See [what a stop hands over](cluster/drains.md#what-a-stop-hands-over).',
   },
 });

@@ -16,7 +16,7 @@ const SETS_ATTRIBUTES =
 const MISSING_PROGRAM = /couldn't find command: (\S+)/;
 
 export const REPLICATION =
-  'For a replicated database, run Pacemaker on Chorale: see docs/operating/replicated-postgresql.md';
+  'For a replicated database, run Pacemaker on Chorale: see docs/reference/failover/replicated-postgresql.md';
 
 /** It quotes no value, which could be a password. */
 export function parameterDoubts(

@@ -4,7 +4,7 @@ import { BacklogThrottle } from '../../../core/host/queues/backlog-throttle.js';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-describe('the throttle of a client with a backlog (docs/operating/slow-readers.md)', () => {
+describe('the throttle of a client with a backlog (docs/reference/node/slow-readers.md)', () => {
   let throttle: BacklogThrottle;
   let isNearLimit: boolean;
   beforeEach(() => {

@@ -48,7 +48,7 @@ export class Site {
   /** Boots new hosts, and prepares them by the manual. Their system has Debian's packages already. */
   async install(hosts: readonly number[]): Promise<void> {
     await this.hosts.boot(...hosts);
-    const [, disable] = blocksOf('applications.md', 'Preparing the nodes')[0]!.split('\n');
+    const [, disable] = blocksOf('guides/operators/failover.md', 'Preparing the nodes')[0]!.split('\n');
     const script = `dpkg --install /mnt/chorale_*.deb && ${disable} && echo ${PASSWORD} > pdu.txt`;
     await Promise.all(hosts.map((host) => this.hosts.exec(host, script)));
   }
@@ -104,7 +104,7 @@ export class Site {
   }
 
   private async createDatabase(): Promise<void> {
-    await this.hosts.follow(1, blocksOf('applications.md', 'Preparing the nodes')[1]!);
+    await this.hosts.follow(1, blocksOf('guides/operators/failover.md', 'Preparing the nodes')[1]!);
     const data = join(this.hosts.shared, 'pg');
     appendFileSync(join(data, 'postgresql.conf'), "listen_addresses = '*'\nlogging_collector = on\n");
     appendFileSync(join(data, 'pg_hba.conf'), 'host all all 192.0.2.0/24 trust\n');

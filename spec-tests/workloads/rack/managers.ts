@@ -7,7 +7,7 @@ export const OUTSIDE_ADDRESS = `10.77.0.${OUTSIDE_HOST}`;
 /** An evicted node would reboot its machine. */
 const NO_REBOOT =
   '[Service]\nCapabilityBoundingSet=\nProtectKernelTunables=yes\nExecStartPre=/usr/bin/test ! -w /proc/sysrq-trigger\n';
-const QUORUM_DISK_PAGE = new URL('../../../docs/operating/cman/quorum-disk.md', import.meta.url);
+const QUORUM_DISK_PAGE = new URL('../../../docs/reference/compatibility/quorum-disk.md', import.meta.url);
 
 export interface Manager {
   readonly name: string;

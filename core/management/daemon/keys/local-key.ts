@@ -23,7 +23,7 @@ export class LocalKey {
   ) {
     const { totem, satellites } = daemon.config;
     const source = totem.keySource;
-    if (source === undefined) throw new Error('the ring is not encrypted: see docs/operating/encryption.md');
+    if (source === undefined) throw new Error('the ring is not encrypted: see docs/reference/network/encryption.md');
     const ringFile = 'file' in source ? source.file : undefined;
     const path = isMaster ? satellites?.keyFile : ringFile;
     if (path === undefined)

@@ -2,7 +2,7 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('fence-evidence', 'plugins/fence/evidence', 'evidence', ['fence evidence:']);
 
-/** Bugs in the evidence that a fence method needs (docs/operating/fence-devices.md). */
+/** Bugs in the evidence that a fence method needs (docs/reference/failover/fencing.md). */
 export const fenceEvidenceMutations: readonly Mutation[] = [
   mutation(
     'off-counts',

@@ -6,7 +6,7 @@ const raceMutation = mutationsOf('fence-race', 'plugins/fence', 'race', ['fence:
 const loneStartMutation = mutationsOf('fence-lone-start', 'plugins/fence', 'lone-start', ['fence: restarted nodes']);
 const watchdogMutation = mutationsOf('fence-watchdog', 'plugins/fence', 'watchdog', ['fence: a node counts as fenced']);
 
-/** Bugs in fencing (docs/operating/fencing.md). */
+/** Bugs in fencing (docs/reference/failover/fencing.md). */
 export const fenceMutations: readonly Mutation[] = [
   mutation(
     'failure-counts',

@@ -12,7 +12,7 @@ const ofLength = breaking('an output that is too long fails only its client');
 const ofExit = breaking('the last EVS messages of a program on a satellite are delivered');
 const ofStop = breaking("a satellite's planned stop waits for an engine with clientLeaving");
 
-/** Bugs in the forwarding of a parent's services (docs/operating/satellites.md). */
+/** Bugs in the forwarding of a parent's services (docs/reference/network/satellites.md). */
 export const forwardingMutations = [
   ofKinds('only-bundled', 'forwarded-services.ts', '?? isThirdPartyId(id)', '?? false'),
   ofKinds('keeps-dead-connections', 'tunnel.ts', "client.end?.(new CsError('ERR_LIBRARY', why));", ''),

@@ -9,7 +9,7 @@ const SKIPPED = ['mistakes: a skipped'];
 
 const mutation = mutationsOf('mistakes', 'core/replication/durable', 'mistakes');
 
-/** Bugs in the defences against a plugin's mistakes (docs/operating/diverged-state.md). */
+/** Bugs in the defences against a plugin's mistakes (docs/reference/data/diverged-state.md). */
 export const mistakeMutations: readonly Mutation[] = [
   mutation(
     'digest-depends-on-order',

@@ -1,6 +1,6 @@
 import type { Mutation } from '../mutation.js';
 
-/** Bugs in the ordered delivery to clients on satellites (docs/operating/satellites.md). */
+/** Bugs in the ordered delivery to clients on satellites (docs/reference/network/satellites.md). */
 export const satelliteGroupMutations: readonly Mutation[] = [
   {
     id: 'nobody-speaks-for-orphans',

@@ -3,7 +3,7 @@ import type { Mutation } from '../mutation.js';
 const KNOWS = ['T7'];
 const REST = ['T10'];
 
-/** Bugs in satellite leases and parent selection (docs/operating/satellites.md). */
+/** Bugs in satellite leases and parent selection (docs/reference/network/satellites.md). */
 export const satelliteMutations: readonly Mutation[] = [
   {
     id: 'lease-from-receipt',

@@ -7,7 +7,7 @@ const ofManager = mutationsOf('recovery', 'plugins/rgmanager', 'service-recovery
 const ofPolicy = mutationsOf('policy', 'core/supervision', 'policy');
 const ofPolicyUser = mutationsOf('policy', 'plugins', 'policy');
 
-/** Bugs in the rules that AMF and the resource manager have in common (docs/concepts/supervision.md). */
+/** Bugs in the rules that AMF and the resource manager have in common (docs/reference/failover/applications.md). */
 export const supervisionMutations: readonly Mutation[] = [
   ofAmf(
     'added-not-probed',
