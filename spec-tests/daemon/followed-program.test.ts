@@ -1,5 +1,5 @@
 // @slow
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -89,6 +89,36 @@ describe('the verdict on the processes that a start has left', function () {
     await start('sleep 60 &', LISTENS);
     await end('SIGKILL', false);
     expect([await stateAt(1), await stateAt(100)]).to.deep.equal(['missing', 'missing']);
+  });
+
+  for (const [how, signal, expected] of [
+    ['is killed', 'SIGKILL', 'ended'],
+    ['fails', 'SIGUSR1', 'ended'],
+    ['succeeds', 'SIGTERM', 'running'],
+  ] as const)
+    it(`is "${expected}" until its restart if a process without a port ${how} beside another`, async () => {
+      await start('[ $1 = restart ] || sleep 60 &', '');
+      // An earlier kill counts as the script's own.
+      await sleep(250);
+      await stateAt(100);
+      await end(signal, false);
+      if (expected === 'ended') await eventually('an early scan', () => followed.needsScan(100_000));
+      expect([await stateAt(100), await stateAt(200)]).to.deep.equal([expected, expected]);
+      spawn(script, ['restart'], { stdio: 'ignore' });
+      await untilStarted();
+      expect(await stateAt(201)).to.equal('running');
+    });
+
+  it('takes no process for ended when the file descriptors run out', () => {
+    const code = `import { openSync } from 'node:fs';
+      import { ProcessScan } from './dist/core/daemon/process-helper/process-scan.js';
+      new ProcessScan();
+      const { stdout } = process;
+      try { for (;;) openSync('/dev/null'); } catch {}
+      const scan = new ProcessScan();
+      stdout.write(await scan.wordsOf(scan.all.find(({ pid }) => pid === process.pid)).then(String, ({ code }) => code));`;
+    const words = ['--nofile=64', process.execPath, '--input-type=module', '-e', code];
+    expect(execFileSync('prlimit', words, { encoding: 'utf8' })).to.equal('EMFILE');
   });
 
   it('follows the pid file to a process that has long run beside the old one, as after a reload of HAProxy', async () => {

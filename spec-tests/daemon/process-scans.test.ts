@@ -5,7 +5,12 @@ import { ProcessScan } from '../../core/daemon/process-helper/process-scan.js';
 describe("the scans of the machine's processes", () => {
   it('are shared by programs that have started at different times', async () => {
     const scan = new ProcessScan();
-    const tree = { subreapers: [], isReporting: () => false, lastExit: () => ({ exitCode: 1, isDetached: false }) };
+    const tree = {
+      subreapers: [],
+      isReporting: () => false,
+      hasFailed: () => false,
+      lastExit: () => ({ exitCode: 1, isDetached: false }),
+    };
     const programs: FollowedProgram[] = [];
     let scans = 0;
     for (let now = 0; now < 200_000; now += 250) {

@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import type { ProgramState } from '../../base/processes.js';
 import type { ProcessScan } from './process-scan.js';
-import { isSubreaper, processTable, type ProcessEntry } from './process-table.js';
+import { isAlive, isSubreaper, type ProcessEntry } from './process-table.js';
+import { SiblingProcesses } from './sibling-processes.js';
 import type { LastExit } from './subreaper.js';
 
 /** A process that succeeds within this time was a job. Daemons usually leave the session of their start command. */
@@ -25,6 +26,8 @@ export interface StartedTree {
   isReporting(): boolean;
   /** Undefined until a subreaper has reported it, and if those belong to an earlier helper. */
   lastExit(): LastExit | undefined;
+  /** A subreaper of this helper has reported that the process was killed, or has exited with an error. */
+  hasFailed(pid: number): boolean;
 }
 
 /**
@@ -50,6 +53,10 @@ export class FollowedProgram {
   /** The machine's latest start time at the last two scans of the running program. An older process with its command line is another one. */
   private horizons: number[] = [];
   private readonly scripts: string[];
+  private readonly siblings = new SiblingProcesses(
+    (pid) => this.tree.hasFailed(pid),
+    async (scan, one) => commandLineOf(await scan.wordsOf(one)),
+  );
 
   constructor(
     private readonly tree: StartedTree,
@@ -63,9 +70,7 @@ export class FollowedProgram {
   /** A scan of all processes is expensive, so a running program gets fewer as it ages. */
   needsScan(now: number): boolean {
     if (now >= this.scanAt) return true;
-    const isAlive = ({ pid, identity }: ProcessEntry): boolean =>
-      processTable([pid]).some((one) => one.identity === identity && !one.isZombie);
-    return this.kind === 'running' && !this.main.some(isAlive);
+    return this.kind === 'running' && (!this.main.some(isAlive) || this.siblings.hasNewFailure);
   }
 
   async review(scan: ProcessScan, now: number): Promise<ProgramState> {
@@ -84,8 +89,17 @@ export class FollowedProgram {
     }
     if (state.kind === 'running') await this.remember(scan);
     this.kind = state.kind;
+    if (state.kind === 'running') state = (await this.reviewSiblings(scan, now)) ?? state;
     this.scanAt = nextScanAt(now, Math.min((now - this.changedAt) / 2, MAX_PAUSE_MS[state.kind]));
     return state;
+  }
+
+  private async reviewSiblings(scan: ProcessScan, now: number): Promise<ProgramState | undefined> {
+    if (this.isServer || this.wasReplaced) return void this.siblings.clear();
+    // Later orphans are the program's own jobs, which may fail.
+    if (now - this.startedAt < JOB_MS.detached && this.main.length > 1) await this.siblings.add(this.main, scan);
+    const name = await this.siblings.review(scan);
+    return name === undefined ? undefined : { kind: 'ended', text: `its process ${JSON.stringify(name)} has failed` };
   }
 
   private async mainOf(own: readonly ProcessEntry[], scan: ProcessScan): Promise<ProcessEntry[]> {

@@ -1,6 +1,7 @@
 import type { ProgramState } from '../../base/processes.js';
 import { FollowedProgram, type StartedTree } from './followed-program.js';
 import { ProcessScan } from './process-scan.js';
+import { isShortage } from './process-table.js';
 
 const POLL_MS = 250;
 
@@ -32,14 +33,23 @@ export class FollowedPrograms {
     let scan: ProcessScan | undefined;
     for (const [id, request] of this.requests) {
       if (request.isBusy || !request.program.needsScan(now)) continue;
-      request.isBusy = true;
-      void request.program.review((scan ??= new ProcessScan()), now).then((state) => {
-        request.isBusy = false;
-        if (state.kind !== request.reported || state.kind === 'dead') request.listener(state);
-        request.reported = state.kind;
-        if (state.kind === 'none') this.forget(id);
-      });
+      void this.review(id, request, () => (scan ??= new ProcessScan()), now);
     }
     this.timer = this.requests.size > 0 ? setTimeout(() => this.poll(), POLL_MS) : undefined;
+  }
+
+  private async review(id: number, request: Request, scan: () => ProcessScan, now: number): Promise<void> {
+    request.isBusy = true;
+    try {
+      const state = await request.program.review(scan(), now);
+      if (state.kind !== request.reported || state.kind === 'dead') request.listener(state);
+      request.reported = state.kind;
+      if (state.kind === 'none') this.forget(id);
+    } catch (error) {
+      // The scan is still due, so the next poll repeats it.
+      if (!isShortage(error)) throw error;
+    } finally {
+      request.isBusy = false;
+    }
   }
 }

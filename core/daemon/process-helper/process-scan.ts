@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { readdir, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { processTable, type ProcessEntry } from './process-table.js';
+import { isShortage, processTable, type ProcessEntry } from './process-table.js';
 
 /** The kernel lists the listening sockets first, so the connections of a busy server need not be read. */
 const MAX_BYTES = 65_536;
@@ -44,7 +44,9 @@ export class ProcessScan {
 
   /** Whether the process accepts TCP connections. */
   async listens({ pid }: ProcessEntry): Promise<boolean> {
-    const descriptors = (await readdir(`/proc/${pid}/fd`).catch(() => [])).filter((fd) => Number(fd) < MAX_DESCRIPTORS);
+    const descriptors = (await readdir(`/proc/${pid}/fd`).catch(orElse([]))).filter(
+      (fd) => Number(fd) < MAX_DESCRIPTORS,
+    );
     for (const fd of descriptors) {
       const target = await linkOf(`/proc/${pid}/fd/${fd}`);
       if (target?.startsWith('socket:') && (await (this.sockets ??= listeningSockets())).has(target)) return true;
@@ -80,7 +82,7 @@ async function listeningSockets(): Promise<Set<string>> {
 
 async function pidFilesIn(directory: string, depth: number): Promise<[number, string][]> {
   const found: [number, string][] = [];
-  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => [])) {
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(orElse([]))) {
     const path = join(directory, entry.name);
     if (entry.isFile() && path.endsWith('.pid')) found.push([parseInt(await headOf(path)), path]);
     else if (entry.isDirectory() && depth > 0) found.push(...(await pidFilesIn(path, depth - 1)));
@@ -89,9 +91,17 @@ async function pidFilesIn(directory: string, depth: number): Promise<[number, st
 }
 
 function headOf(path: string): Promise<string> {
-  return text(createReadStream(path, { end: MAX_BYTES })).catch(() => '');
+  return text(createReadStream(path, { end: MAX_BYTES })).catch(orElse(''));
 }
 
 function linkOf(path: string): Promise<string | undefined> {
-  return readlink(path).catch(() => undefined);
+  return readlink(path).catch(orElse(undefined));
+}
+
+/** A file can vanish with its process, or be forbidden. But a shortage fails the scan, which would otherwise overlook a running program. */
+function orElse<T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (isShortage(error)) throw error;
+    return value;
+  };
 }

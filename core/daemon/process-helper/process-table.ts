@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { attempt } from '../../base/errors.js';
 
 export interface ProcessEntry {
@@ -17,9 +17,11 @@ export interface ProcessEntry {
 const THREADS = 17;
 const START_TIME = 19;
 
+let spareDescriptor: number | undefined;
+
 /** All processes of the machine, or those of `pids` that exist. */
 export function processTable(pids?: readonly number[]): ProcessEntry[] {
-  return (pids?.map(String) ?? readdirSync('/proc')).flatMap((name) => {
+  return (pids?.map(String) ?? withDescriptor(() => readdirSync('/proc'))).flatMap((name) => {
     const stat = /^\d+$/.test(name) ? readProcessFile(Number(name), 'stat') : '';
     if (stat === '') return [];
     // "pid (name) state parent"; the name may hold anything.
@@ -41,6 +43,10 @@ export function processTable(pids?: readonly number[]): ProcessEntry[] {
   });
 }
 
+export function isAlive({ pid, identity }: ProcessEntry): boolean {
+  return processTable([pid]).some((one) => one.identity === identity && !one.isZombie);
+}
+
 /** The kernel cuts a process's name. */
 export function isSubreaper({ name }: ProcessEntry): boolean {
   return name === 'chorale-subreap';
@@ -48,5 +54,24 @@ export function isSubreaper({ name }: ProcessEntry): boolean {
 
 /** Empty if the process has exited, or may not be inspected. */
 export function readProcessFile(pid: number, name: string): string {
-  return attempt(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
+  return attempt(() => withDescriptor(() => readFileSync(`/proc/${pid}/${name}`, 'utf8'))) ?? '';
+}
+
+/** Such an error says nothing about the file that was to be read. */
+export function isShortage(error: unknown): boolean {
+  return ['EMFILE', 'ENFILE', 'ENOMEM'].includes((error as NodeJS.ErrnoException).code ?? '');
+}
+
+/** The programs' pipes can take all file descriptors. One stays reserved, because an unreadable process would count as ended. */
+function withDescriptor<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (spareDescriptor === undefined || !isShortage(error)) throw error;
+    closeSync(spareDescriptor);
+    spareDescriptor = undefined;
+    return read();
+  } finally {
+    spareDescriptor ??= attempt(() => openSync('/dev/null', 'r'));
+  }
 }

@@ -101,6 +101,7 @@ export class Programs {
       subreapers: isInherited ? this.remaining.subreapersOf(mark) : processTable(own.flatMap(({ pid }) => pid ?? [])),
       isReporting: () => own.some((one) => this.subreapers.has(one)),
       lastExit: () => own.findLast(({ lastExit }) => lastExit !== undefined)?.lastExit,
+      hasFailed: (pid) => own.some(({ failedPids }) => failedPids.includes(pid)),
     };
   }
 

@@ -21,6 +21,7 @@ export const SUBREAPER_MARK = 'CHORALE_SUBREAPER';
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const USER_VARIABLES = ['HOME', 'USER', 'LOGNAME'];
 const NEWLINE = 10;
+const MAX_FAILED_PIDS = 64;
 
 export interface Launch {
   readonly command: ProcessCommand;
@@ -63,6 +64,8 @@ export class Subreaper {
   /** The program's main process has ended. */
   hasEnded = false;
   lastExit: LastExit | undefined;
+  /** The latest processes that have outlasted the program, and then failed. */
+  readonly failedPids: number[] = [];
   private readonly child: ChildProcess;
   private readonly control: Socket;
   private readonly output: OutputLimit;
@@ -174,6 +177,8 @@ export class Subreaper {
       this.listener.released();
     } else if (kind === 'failed') {
       this.end({ failure: [...rest, ...(number > 0 ? [getSystemErrorName(-number)] : [])].join(' ') });
+    } else if (kind === 'lost') {
+      if (this.failedPids.push(number) > MAX_FAILED_PIDS) this.failedPids.shift();
     } else if (kind === 'last') {
       this.lastExit = { ...processEndOf(word, Number(rest[0])), isDetached: rest[1] === 'detached' };
     } else this.end(processEndOf(kind, number));

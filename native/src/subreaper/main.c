@@ -7,7 +7,8 @@
  *
  *   in:  a 32-bit length, then NUL-terminated fields (read_command); after that any byte, or the end of the stream, means "kill all"
  *   out: lines: "started PID", "failed ERRNO TEXT", "exited CODE", "signaled NUMBER", "denied PID", "released"
- *        and, if processes have outlasted the program, "last exited|signaled NUMBER attached|detached" for the last of them
+ *        and, if processes have outlasted the program, "last exited|signaled NUMBER attached|detached" for the last of them,
+ *        after "lost PID" for each of them that has failed
  *
  * File descriptor 4, if it is open, keeps the input of a guard from ending until the tree has been killed.
  */
@@ -21,6 +22,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -104,8 +106,14 @@ static int64_t now_ms(void) {
   return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
+/** A program can leave any number of orphans, so the report is dropped if it would keep this process from reaping them. */
+static void report_loss(pid_t pid) {
+  char line[32];
+  send(HELPER, line, (size_t)snprintf(line, sizeof line, "lost %d\n", pid), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 /** Sets `program` to 0 when it has ended. Returns false when no child is left. */
-static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
+static bool reap(pid_t* program, int* program_status, struct pollfd* errors, bool reports_losses) {
   static pid_t program_session;
   static int64_t ended_at;
   for (;;) {
@@ -123,6 +131,7 @@ static bool reap(pid_t* program, int* program_status, struct pollfd* errors) {
       last.is_detached = session != program_session;
       last.status = status;
     }
+    if (reports_losses && (was_killed || (WIFEXITED(status) && WEXITSTATUS(status) != 0))) report_loss(pid);
     if (pid != *program) continue;
     program_session = session;
     ended_at = now_ms();
@@ -171,7 +180,9 @@ static void supervise(const struct command* command, pid_t program, int signals,
     struct signalfd_siginfo info;
     if (children->revents != 0 && read(signals, &info, sizeof info) < 0) continue;
     if (errors->revents != 0) report_launch(errors, program);
-    const bool is_empty = !reap(&program, &status, errors), has_ended = program == 0 && !is_reported;
+    // A released helper takes an unknown line for the program's end, unless it already knows that end.
+    const bool reports_losses = is_reported && !killing && !command->foreground;
+    const bool is_empty = !reap(&program, &status, errors, reports_losses), has_ended = program == 0 && !is_reported;
     if (has_ended && command->aborts) {
       if (WIFSIGNALED(status)) killing = true;
       // A program may exit with 0 at the moment when its tree is killed.
