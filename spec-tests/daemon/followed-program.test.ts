@@ -1,5 +1,5 @@
 // @slow
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -10,6 +10,7 @@ import { FollowedProgram, type StartedTree } from '../../core/daemon/process-hel
 import { ProcessScan } from '../../core/daemon/process-helper/process-scan.js';
 import { processTable } from '../../core/daemon/process-helper/process-table.js';
 import { Programs } from '../../core/daemon/process-helper/programs.js';
+import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
 
 const LISTENS = 'socket S, 2, 1, 0; bind S, pack("SnC4x8", 2, 0, 127, 0, 0, 1); listen S, 1;';
