@@ -44,7 +44,7 @@ export const MEMBERSHIP = defineConditions({
     severity: 'critical',
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',
     notes:
-      'See [split brain](../guides/operators/repair.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
+      'See [split brain](cluster/changes.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
       'on this multicast address. The warning lasts a minute.',
   },
   'satellite-without-parent': {

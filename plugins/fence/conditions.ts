@@ -4,7 +4,7 @@ export const FENCE = defineConditions({
   'fence-stuck': {
     severity: 'critical',
     text: 'fencing of {name} is stuck after attempt {attempt}: {error}. Repair the device, or switch the node off and run "chorale fence ack {name}"',
-    notes: '[Every method has failed](../guides/operators/failover.md#when-fencing-is-stuck).',
+    notes: '[Every method has failed](../guides/operators/repair.md#when-fencing-is-stuck).',
   },
   'fence-pending': {
     severity: 'critical',

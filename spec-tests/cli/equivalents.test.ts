@@ -53,6 +53,8 @@ const HOW_TOS = [
   'reference/node/installation',
   'guides/operators/from-corosync',
   'reference/cluster/monitoring',
+  'guides/operators/maintenance',
+  'guides/operators/repair',
   'guides/operators/upgrade',
   'reference/troubleshooting',
   'reference/node/tuning',
