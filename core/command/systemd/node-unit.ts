@@ -22,15 +22,25 @@ export async function enableAndStartNode(say: Say): Promise<void> {
     await systemctl('daemon-reload');
   }
   const unit = unitOf(files);
+  await enableAndStart(unit);
+  say(`Started ${unit}, and enabled it at boot.`);
+}
+
+/**
+ * Enabling makes corosync.service an alias. If a loaded unit names that service, systemd then merges two units, and can forget the
+ * process of a running one. So the unit is enabled before its start, and disabled again if the start fails.
+ */
+export async function enableAndStart(unit: string): Promise<void> {
+  const wasEnabled = (await systemctl('show', '--property=UnitFileState', '--value', unit)) === 'enabled';
+  await systemctl('enable', unit);
   const began = Date.now();
   try {
     await systemctl('start', unit);
   } catch (error) {
     const log = await journalSince(began);
+    if (!wasEnabled) await systemctl('disable', unit);
     throw failed(log === '' ? messageOf(error) : `${unit} did not start:\n${log}`);
   }
-  await systemctl('enable', unit);
-  say(`Started ${unit}, and enabled it at boot.`);
 }
 
 /** Stops the daemon, and keeps it from starting at boot. */
