@@ -155,6 +155,7 @@ static SaAisErrorT call_and_wait(struct session *session, const struct operation
     if (error == SA_AIS_OK) error = session_wait(session, is_done, &waiting, deadline);
     session->sync_calls--;
     if (error == SA_AIS_OK) return waiting.error;
+    session->expects_silent_events = true;
     take_call(session, waiting.call.number);
     requests_take_back(session, waiting.call.number);
     return error;
@@ -262,6 +263,7 @@ void session_call_background(struct session *session, const struct operation *op
 }
 
 bool session_send(struct session *session, const struct operation *operation, const void *request) {
+    session->expects_silent_events = true;
     struct call call = {0};
     struct proto_parts parts;
     if (write_request(session, operation, request, &call, &parts) != SA_AIS_OK) return false;

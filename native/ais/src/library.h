@@ -338,6 +338,8 @@ struct session {
     bool is_loss_known;
     /* A parent process has created the session. */
     bool is_inherited;
+    /* The program has given up a call, or the library has sent a request without one, such as for a lease. */
+    bool expects_silent_events;
     uint32_t last_number;
     /* All objects, by number. */
     struct object **slots;

@@ -115,7 +115,7 @@ void selection_close(struct session *session);
 /* ---- watcher.c ---- */
 
 /* Starts a thread that calls selection_serve whenever `sources` is readable, until the session ends. Returns NULL on failure. */
-struct watcher *watcher_start(struct session *session, int sources);
+struct watcher *watcher_start(struct session *session, int sources, enum watch first);
 void watcher_wake(struct watcher *watcher);
 /* Releases the lock until the thread has ended, and frees the watcher. */
 void watcher_join(struct watcher *watcher);

@@ -7,13 +7,16 @@
 #include "runtime.h"
 #include "sharing.h"
 
+/* The time in which the parent in daemon() exits. */
+enum { PARENT_EXIT_MS = 20 };
+
 /*
  * The invariant: the program's descriptor is readable only while Dispatch has a callback to run or an error to return. Many events and
  * alarms lead to neither, such as renewals of a lease and replies to calls that have timed out. So the program polls only an eventfd,
  * and the watcher thread polls the connection and the alarms.
  */
 struct selection {
-    /* The selection object: an epoll descriptor with `pending`, and with `sources` while the watcher is suspended. */
+    /* The selection object: an epoll descriptor with `pending`, and with `sources` or the exit notice of `sharing`. */
     int epoll;
     /* An epoll descriptor with the alarms, and with the connection while `is_watched`. */
     int sources;
@@ -23,6 +26,8 @@ struct selection {
     struct sharing *_Atomic sharing;
     /* The program has asked for the selection object. */
     atomic_bool is_given;
+    /* Until the program's next call, no alarm, renewal or reply is to come, so no watcher has to hide one. */
+    atomic_bool is_quiet;
     /* The library handles events on its own account, which is no sign that the program goes on in this process. */
     bool is_serving;
     int pending;
@@ -41,7 +46,7 @@ static bool add(int epoll, int descriptor) {
 
 static void enable(int epoll, int descriptor, bool is_enabled) {
     struct epoll_event event = {.events = is_enabled ? EPOLLIN : 0};
-    epoll_ctl(epoll, EPOLL_CTL_MOD, descriptor, &event);
+    if (descriptor >= 0) epoll_ctl(epoll, EPOLL_CTL_MOD, descriptor, &event);
 }
 
 static void set_pending(struct selection *selection, bool is_pending) {
@@ -89,6 +94,12 @@ bool session_receives_here(const struct session *session) {
     return sharing == NULL ? !session->is_inherited : !sharing_is_elsewhere(sharing);
 }
 
+static bool is_quiet(const struct session *session) {
+    bool has_alarm = session->alarms[WIRE_MONOTONIC] != WIRE_NEVER || session->alarms[WIRE_REALTIME] != WIRE_NEVER;
+    bool has_call = session->calls != NULL || session->sync_calls > 0 || session->waiters != NULL || calls_are_unsent(session);
+    return !has_alarm && !has_call && !session->expects_silent_events;
+}
+
 void selection_update(struct session *session) {
     if (session->selection == NULL || !is_claimed(session->selection)) return;
     bool is_due = should_be_pending(session);
@@ -96,6 +107,7 @@ void selection_update(struct session *session) {
     bool needs_events = !is_due || session->alarms[WIRE_MONOTONIC] != WIRE_NEVER;
     set_watched(session, needs_events && session->sync_calls == 0 && session->waiters == NULL);
     set_alarms(session);
+    atomic_store_explicit(&session->selection->is_quiet, is_quiet(session), memory_order_relaxed);
     set_pending(session->selection, is_due);
 }
 
@@ -142,23 +154,52 @@ enum watch selection_serve(struct session *session, bool has_paused) {
     return share == SHARE_CLAIMED ? WATCH_SOURCES : WATCH_PERIODICALLY;
 }
 
+/* Lets the program poll the sources itself. With this order of the steps, two processes at once cannot leave both disabled. */
+static void expose_sources(const struct selection *selection, bool is_exposed) {
+    int notice = selection->sharing == NULL ? -1 : sharing_exit_notice(selection->sharing);
+    enable(selection->epoll, is_exposed ? notice : selection->sources, false);
+    enable(selection->epoll, is_exposed ? selection->sources : notice, true);
+}
+
 static void set_suspended(struct selection *selection, bool is_suspended) {
     selection->is_suspended = is_suspended;
-    enable(selection->epoll, selection->sources, is_suspended);
+    expose_sources(selection, is_suspended);
 }
 
 static bool are_descriptors_closed(const struct selection *selection) {
     return selection->sharing != NULL && !sharing_is_open(selection->sharing);
 }
 
+static struct sharing *start_sharing(const struct session *session) {
+    struct sharing *sharing = sharing_create(session->library->max_message);
+    if (sharing == NULL || add(session->selection->epoll, sharing_exit_notice(sharing))) return sharing;
+    sharing_free(sharing);
+    return NULL;
+}
+
 void selection_share(struct session *session) {
     struct selection *selection = session->selection;
     if (selection == NULL || are_descriptors_closed(selection)) return;
+    bool was_claimed = is_claimed(selection);
     /* Each wake-up postpones the periodic work, which a program that keeps forking must not starve. */
-    if (selection->watcher != NULL && is_claimed(selection)) watcher_wake(selection->watcher);
-    if (selection->sharing == NULL) selection->sharing = sharing_create(session->library->max_message, selection->epoll);
+    if (selection->watcher != NULL && was_claimed) watcher_wake(selection->watcher);
+    if (selection->sharing == NULL) selection->sharing = start_sharing(session);
+    if (was_claimed && selection->is_quiet) expose_sources(selection, true);
     if (selection->sharing == NULL || (selection->watcher != NULL && !sharing_before_fork(selection->sharing)))
         set_suspended(selection, true);
+}
+
+/* A child whose parent exits at once is a daemon, and may poll without a call. Any other child gets no thread: see exit_notice.h. */
+static void succeed_parent(struct session *session) {
+    struct selection *selection = session->selection;
+    bool has_taken_over = false;
+    if (poll(&(struct pollfd){.fd = sharing_exit_notice(selection->sharing), .events = POLLIN}, 1, PARENT_EXIT_MS) <= 0) return;
+    sharing_enter(selection->sharing, &has_taken_over);
+    if (has_taken_over) adopt_descriptors(session);
+    sharing_leave(selection->sharing);
+    if (!has_taken_over) return;
+    selection->watcher = watcher_start(session, selection->sources, WATCH_PERIODICALLY);
+    if (selection->watcher == NULL) set_suspended(selection, true);
 }
 
 void selection_inherit(struct session *session) {
@@ -166,6 +207,8 @@ void selection_inherit(struct session *session) {
     if (selection == NULL || selection->sharing == NULL) return;
     selection->is_serving = false;
     sharing_in_child(selection->sharing);
+    if (selection->is_quiet || selection->is_suspended || !selection->is_given || session->state != SESSION_OPEN) return;
+    if (!are_descriptors_closed(selection)) succeed_parent(session);
 }
 
 bool selection_resume(struct session *session) {
@@ -175,7 +218,7 @@ bool selection_resume(struct session *session) {
     if (!claims && !selection->is_suspended) return false;
     objects_lock();
     if (claims) sharing_claim(selection->sharing);
-    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources);
+    if (selection->watcher == NULL) selection->watcher = watcher_start(session, selection->sources, WATCH_SOURCES);
     else watcher_wake(selection->watcher);
     set_suspended(selection, selection->watcher == NULL);
     objects_unlock();

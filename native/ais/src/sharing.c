@@ -68,7 +68,7 @@ static void become_receiver(struct sharing *sharing, bool is_claimed) {
     sharing->shared->is_claimed = is_claimed;
 }
 
-struct sharing *sharing_create(size_t max_message, int epoll) {
+struct sharing *sharing_create(size_t max_message) {
     struct sharing *sharing = malloc(sizeof *sharing);
     if (sharing == NULL) return NULL;
     int file = memfd_create("chorale-ais", MFD_CLOEXEC);
@@ -77,7 +77,7 @@ struct sharing *sharing_create(size_t max_message, int epoll) {
     if (ftruncate(file, (off_t)sharing->size) == 0 && fstat(file, &sharing->identity) == 0)
         sharing->shared = mmap(NULL, sharing->size, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     if (sharing->shared != MAP_FAILED) {
-        if (exit_notice_open(&sharing->notice, epoll)) return sharing;
+        if (exit_notice_open(&sharing->notice)) return sharing;
         munmap(sharing->shared, sharing->size);
     }
     if (file >= 0) close(file);
@@ -106,6 +106,8 @@ bool sharing_before_fork(struct sharing *sharing) {
     sharing_leave(sharing);
     return is_elsewhere || sharing->notice.writer >= 0;
 }
+
+int sharing_exit_notice(const struct sharing *sharing) { return sharing->notice.epoll; }
 
 void sharing_in_child(struct sharing *sharing) {
     sharing->self = getpid();

@@ -18,11 +18,13 @@ enum share {
     SHARE_CLOSED
 };
 
-/* `epoll` is the selection object. Returns NULL without the resources. */
-struct sharing *sharing_create(size_t max_message, int epoll);
+/* Returns NULL without the resources. */
+struct sharing *sharing_create(size_t max_message);
 void sharing_free(struct sharing *sharing);
 /* For a process with a watcher. Returns false if its exit would not wake the child: see exit_notice.h. */
 bool sharing_before_fork(struct sharing *sharing);
+/* The descriptor of exit_notice.h. */
+int sharing_exit_notice(const struct sharing *sharing);
 void sharing_in_child(struct sharing *sharing);
 
 /*

@@ -64,11 +64,11 @@ static bool start_thread(struct watcher *watcher) {
     return error == 0;
 }
 
-struct watcher *watcher_start(struct session *session, int sources) {
+struct watcher *watcher_start(struct session *session, int sources, enum watch first) {
     struct watcher *watcher = malloc(sizeof *watcher);
     if (watcher == NULL) return NULL;
     int woken = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    *watcher = (struct watcher){.session = session, .sources = sources, .watch = WATCH_SOURCES, .woken = woken};
+    *watcher = (struct watcher){.session = session, .sources = sources, .watch = first, .woken = woken};
     if (watcher->woken >= 0 && start_thread(watcher)) return watcher;
     watcher_free(watcher);
     return NULL;

@@ -1,5 +1,6 @@
 /* Holders of a lock on a node that renews leases: see holder.test.ts. The program prints "done", or the first failed step. */
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,9 +57,16 @@ static void await_waiter(void) {
     exit(0);
 }
 
-/* The end of the receiving process may wake this one once. */
-static void take_over(void) {
-    if (is_readable(0)) OK(saLckDispatch(lck, SA_DISPATCH_ONE));
+static pid_t parent;
+
+/* It runs before the library's handler, whose wait for the parent can be too short on a loaded machine. */
+static void outlive_parent(void) {
+    while (getppid() == parent) usleep(1000);
+}
+
+static void daemonize(void) {
+    parent = getpid();
+    if (fork() != 0) _exit(0);
 }
 
 /* unshare and setns refuse a process that has several threads. */
@@ -102,14 +110,32 @@ static void reuse_descriptors(void) {
     IS((int)read(ends[0], bytes, sizeof bytes), 9);
 }
 
+/* A handle without a lease needs no thread. The daemon's death is its only event. */
+static void idle_as_daemon(void) {
+    OK(saLckInitialize(&lck, NULL, &(SaVersionT){'B', 1, 1}));
+    OK(saLckSelectionObjectGet(lck, &object));
+    daemonize();
+    IS(thread_count(), 1);
+    IS(is_readable(QUIET_MS), 0);
+    puts("waits");
+    IS(is_readable(PATIENCE_MS), 1);
+    puts("done");
+}
+
+/* No thread is left that could take the renewals, so the child has to dispatch once. */
+static void lose_parent_later(void) {
+    int ends[2];
+    IS(pipe(ends), 0);
+    if (fork() != 0) _exit(read(ends[0], &(char){0}, 1) != 1);
+    IS((int)write(ends[1], "", 1), 1);
+    IS(is_readable(PATIENCE_MS), 1);
+    OK(saLckDispatch(lck, SA_DISPATCH_ONE));
+    await_waiter();
+}
+
 static void run_child(const char *part) {
     SaLimitValueT limit;
     IS(thread_count(), 1);
-    if (strcmp(part, "daemonizes") == 0) {
-        if (fork() != 0) _exit(0);
-        IS(is_readable(PATIENCE_MS), 1);
-        take_over();
-    }
     if (strcmp(part, "executes") == 0) execl("/bin/true", "true", NULL);
     else if (strcmp(part, "stays") == 0) getchar();
     else if (strcmp(part, "finalizes") == 0) OK(saLckFinalize(lck));
@@ -122,13 +148,15 @@ int main(int count, char **words) {
     const char *part = words[count - 1];
     setvbuf(stdout, NULL, _IOLBF, 0);
     name.length = (SaUint16T)sprintf((char *)name.value, "%s", part);
+    pthread_atfork(NULL, NULL, outlive_parent);
+    if (strcmp(part, "idles") == 0) return idle_as_daemon(), 0;
     hold();
     if (strcmp(part, "outlives") == 0) return outlive_daemon(), 0;
     OK(saLckSelectionObjectGet(lck, &object));
+    if (strcmp(part, "daemonizes") == 0) return daemonize(), daemonize(), await_waiter(), 0;
+    if (strcmp(part, "is orphaned") == 0) return lose_parent_later(), 0;
     if (fork() == 0) return run_child(part), 0;
-    if (strcmp(part, "daemonizes") == 0) _exit(0);
     if (strcmp(part, "stays") != 0) wait(NULL);
-    if (strcmp(part, "calls") == 0) take_over();
     if (strcmp(part, "polls") != 0) await_waiter();
     return 0;
 }

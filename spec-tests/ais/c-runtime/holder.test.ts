@@ -47,7 +47,7 @@ describe('a C program that holds a lock under a lease', function () {
     await cluster?.close();
   });
 
-  for (const part of ['executes', 'stays', 'finalizes', 'calls', 'closes', 'polls', 'daemonizes']) {
+  for (const part of ['executes', 'stays', 'finalizes', 'calls', 'closes', 'polls', 'daemonizes', 'is orphaned']) {
     it(`wakes up only for its callback after a fork whose child ${part}`, async () => {
       const finish = await start('holder', part);
       await using lck = await new LckLibrary({ path }).initialize({}, B_01_01);
@@ -58,7 +58,7 @@ describe('a C program that holds a lock under a lease', function () {
   }
 
   it("writes through no new handle after its daemon's restart, and survives that after dlclose", async () => {
-    const finishes = [await start('holder', 'outlives'), await start('unloaded')];
+    const finishes = [await start('holder', 'outlives'), await start('unloaded'), await start('holder', 'idles')];
     await cluster.daemons[0]!.kill();
     cluster.start(1);
     for (const finish of finishes) await finish();
