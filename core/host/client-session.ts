@@ -88,6 +88,11 @@ export class ClientSession implements Client, ClientPort {
     else this.channel.event(parts, joined, shared);
   }
 
+  /** @internal */
+  get tunnel(): Client['tunnel'] {
+    return this.channel.tunnel;
+  }
+
   refuseMulticasts(refuses: boolean): void {
     if (this.open) this.channel.refuseMulticasts?.(refuses);
   }

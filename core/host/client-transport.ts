@@ -24,12 +24,26 @@ export interface ChannelLoad {
   readonly receiveRetries: number;
 }
 
+/** @internal */
+export type Placement = 'ahead' | 'with the last';
+
+/** @internal The output for a satellite's program waits for earlier group messages, and so for the removal of a failed member. */
+export interface TunnelOutput {
+  readonly isHolding: boolean;
+  /** The events of `send` pass the waiting ones, as the renewal of a lease must, or are further parts of the last one. */
+  place(placement: Placement, send: () => void): void;
+  /** Sends all that waits now, because it reports a loss. */
+  release(): void;
+}
+
 /** The transport's side of one client connection. */
 export interface ClientChannel {
   /** Sends one response; the parts are copied before it returns. */
   respond(parts: readonly Uint8Array[]): void;
   /** Queues one event; the parts are copied before it returns. For `joined` see `Client.event`; a channel may ignore it. */
   event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void;
+  /** @internal */
+  readonly tunnel?: TunnelOutput;
   /** See `Client.refuseMulticasts`. */
   refuseMulticasts?(refuses: boolean): void;
   /** See `Client.eventList`. Without it, the events are queued one by one. */

@@ -7,7 +7,7 @@ import { ClockScope } from './clock-scope.js';
 import { subsystemKey } from '../base/subsystems.js';
 import type { Timer } from '../base/clock.js';
 import { IDLE_DISK, type ServiceDisk } from '../base/service-disk.js';
-import { DEPLOYMENTS_SERVICE_ID } from '../base/service-table.js';
+import { DEPLOYMENTS_SERVICE_ID, isThirdPartyId } from '../base/service-table.js';
 import type { ClusterView } from './durability.js';
 import { checkEngine } from './engine-check.js';
 import { PluginError } from './errors.js';
@@ -93,6 +93,7 @@ export function createInstance(
   };
   // A defined service runs none of its author's code in steps.
   const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
+  gate.runsPluginHandlers = isThirdPartyId(id) && !(DEFINITION in plugin);
   const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear(), () => gate.log?.close()];
   const release = (): void => ends.splice(0).forEach((end) => end());
@@ -172,6 +173,7 @@ export function createInstance(
  */
 class ServiceGate implements RingGate {
   service: HostedService | undefined;
+  runsPluginHandlers = false;
   inbox: Inbox | undefined;
   log: RingGate['log'];
   tx: Float64Array = new Float64Array(0);

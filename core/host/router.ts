@@ -75,6 +75,8 @@ export interface RingGate {
   readonly inbox?: Pick<Inbox, 'isBehind' | 'append'> | undefined;
   /** @internal Set by a durable engine's `orderLog`. */
   log?: CausalLog | undefined;
+  /** @internal See `CausalLog`. */
+  readonly runsPluginHandlers?: boolean;
   /** Runs a callback of the service unless it has ended. */
   run(callback: () => void, what?: string): void;
 }
@@ -344,7 +346,8 @@ class RoutedRing implements ServiceRing {
     const { gate, router } = this;
     const run = (callback: () => void): void => gate.run(callback, 'an entry that has waited');
     const isDeferring = (): boolean => gate.inbox?.isBehind === true;
-    return (gate.log = new CausalLog(router.causal, this.tag || this.service, owner, run, isDeferring));
+    const key = this.tag || this.service;
+    return (gate.log = new CausalLog(router.causal, key, owner, run, isDeferring, gate.runsPluginHandlers === true));
   }
 
   servicesOf(nodeId: number): ReadonlySet<number> | undefined {

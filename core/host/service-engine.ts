@@ -7,6 +7,7 @@ import type { MessageReceiver, Configuration, Position, ReadBarrier, RingContact
 import type { EventList, RequestMerging, SharedEvent } from '../protocol/list.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import type { CausalLog, LogOwner } from './causal/causal-log.js';
+import type { TunnelOutput } from './client-transport.js';
 import type { Departure, DepartureAnswer } from './departure.js';
 import type { QuorumRules } from './durability.js';
 import type { AnnouncedFeature } from '../base/features.js';
@@ -197,6 +198,8 @@ export interface Client {
    * its start. `shared` is for Chorale's own services.
    */
   event(parts: readonly Uint8Array[], joined?: boolean, shared?: SharedEvent): void;
+  /** @internal Set for a program on a satellite. */
+  readonly tunnel?: TunnelOutput | undefined;
   /** @internal Makes the client's library refuse multicasts with ERR_TRY_AGAIN, if it can. Those that it has accepted still arrive. */
   refuseMulticasts?(refuses: boolean): void;
   /** @internal Queues the events of a list, as `event` would one by one. Call it through `EventList.sendTo`. */

@@ -147,7 +147,10 @@ export class LocalClients {
   }
 
   notifyAtOnce<B>(owner: OwnerId, what: Notice<B>, body: B): void {
-    this.byOwner.get(owner)?.event(this.events.notice(what, body));
+    const client = this.byOwner.get(owner);
+    const send = (): void => client?.event(this.events.notice(what, body));
+    if (client?.tunnel === undefined) send();
+    else client.tunnel.place('ahead', send);
   }
 
   /** Returns the cause for the client. */

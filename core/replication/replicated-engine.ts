@@ -324,7 +324,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#clients.notify(owner, what, body);
   }
 
-  /** @internal For a notice that shows no ordered result: it overtakes those that wait for quorum. */
+  /** @internal For a notice that shows no ordered result: it overtakes those that wait for quorum or for group messages. */
   protected notifyAtOnce<B>(owner: OwnerId, what: Notice<B>, body: B): void {
     this.#clients.notifyAtOnce(owner, what, body);
   }

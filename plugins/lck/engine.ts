@@ -314,6 +314,7 @@ export class LckEngine extends ReplicatedEngine<LockSpace> {
       if (!lock.orphan) {
         this.lockLost(this.clientOf(lock.owner));
         this.notify(lock.owner, stripped, { lock: lock.lock });
+        this.clientOf(lock.owner)?.tunnel?.release();
       }
       yield;
     }

@@ -24,8 +24,17 @@ export const SATELLITE = 1001;
 
 export const register = defineService({
   name: 'register',
-  changes: { set: ({ state }, value: string) => void state.set('value', value) },
-  reads: { get: ({ state }) => state.get('value') as string | undefined },
+  changes: {
+    set({ state }, value: string) {
+      state.set('value', value);
+      state.set('sources', { ...(state.get('sources') as object), [value.split(' ')[0]!]: value });
+    },
+  },
+  reads: {
+    get: ({ state }) => state.get('value') as string | undefined,
+    /** The last value with each first word. */
+    bySource: ({ state }) => Object.values((state.get('sources') ?? {}) as Record<string, string>),
+  },
 });
 
 /** The journal's usual id is that of the satellites' service. */

@@ -1,6 +1,8 @@
 import { MessageView } from '../../core/base/message-view.js';
 import { MAX_HELD_BYTES } from '../../core/host/causal/held-messages.js';
 import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../core/host/causal/waits.js';
+import { LINKS } from '../../core/coordination/client/cluster.js';
+import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { Fn } from '../../core/replication/durable/wire.js';
 import { SESSIONS, type SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { Operations } from '../durable/journal.js';
@@ -38,6 +40,11 @@ export const EPISODES = [
   'definedWatch',
   'lostQuorum',
   'sharedFrame',
+  'replacedResults',
+  'forgottenResults',
+  'handlerBeforeCrash',
+  'handlerBeforeNewRing',
+  'lossBehindMessage',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -52,13 +59,19 @@ class Episode extends ClusterRun {
   private sender!: Program;
   private receiver!: Program;
   private changes = 0;
+  /** The calls of the journal's handler on node 3. */
+  private handled = 0;
   private heard: (() => void) | undefined;
 
   constructor(private readonly name: (typeof EPISODES)[number]) {
     super();
-    const stepsPerTurn = (node: number): number => (node === 3 ? 8 : 512);
-    const hasSatellite = ['stalledRing', 'lateGroupMessage', 'sharedFrame'].includes(name);
-    this.world = new CausalCluster({ nodes: this.nodeIds, stepsPerTurn }, hasSatellite);
+    const stepsPerTurn = (node: number): number => (node === 3 && !name.startsWith('handler') ? 8 : 512);
+    const hasSatellite = ['stalledRing', 'lateGroupMessage', 'sharedFrame', 'lossBehindMessage'].includes(name);
+    this.world = new CausalCluster(
+      { nodes: this.nodeIds, stepsPerTurn },
+      hasSatellite,
+      (node) => void (node === 3 && this.handled++),
+    );
     this.cluster = this.world.cluster;
   }
 
@@ -143,15 +156,33 @@ class Episode extends ClusterRun {
     await this.publishAndAdd(100);
   }
 
+  /** A group's message becomes safe only with the next ring. The results behind it exceed the session's window. */
   async stalledRing(): Promise<void> {
     const { client, cpg } = await this.world.programOn(SATELLITE);
-    await cpg.join('group');
-    await this.message();
+    await this.sender.client.map.set('large', ''.padEnd(700_000));
+    const lock = await client.lock('lock');
+    await this.stallBehindMessage(cpg);
+    let hasMessage = false;
+    cpg.listen(({ kind }) => void (hasMessage ||= kind === 'message'));
+    const reads = [1, 2].map(() => client.map.get('large', { stale: true }));
     await this.world.sleep(SLACK_MS);
-    this.cluster.pause(3);
-    await this.sender.cpg.multicast('never safe');
-    await this.world.sleep(SLACK_MS);
-    await this.takes("a satellite's read", 500, client.map.get(KEY, { stale: true }));
+    await this.takes(
+      'the renewal of a lease',
+      0,
+      LINKS.get(client)!.call(LockOperations.renew, {}, { isUrgent: true }),
+    );
+    await reads[0]!.then(() => this.world.sleep(1));
+    if (!hasMessage) this.violate(CAUSAL, "a satellite's read has overtaken a group message");
+    await reads[1];
+    lock.signal.throwIfAborted();
+  }
+
+  async lossBehindMessage(): Promise<void> {
+    const { client, cpg } = await this.world.programOn(SATELLITE);
+    const { signal } = await client.lock('lock');
+    await this.stallBehindMessage(cpg);
+    this.world.replica(2).ringLeft([2]);
+    await this.takes('the loss of a lock', 0, new Promise((resolve) => signal.addEventListener('abort', resolve)));
   }
 
   /** The journal has a leader, and the map has none. */
@@ -278,6 +309,7 @@ class Episode extends ClusterRun {
   async lostQuorum(): Promise<void> {
     const { client, cmap, journal } = this.receiver;
     const releases = [this.withhold('coordination'), this.withhold('journal')];
+    this.withhold('journal', [Fn.COPY]);
     await this.change();
     const arrived = this.message();
     await this.world.sleep(SLACK_MS);
@@ -326,6 +358,76 @@ class Episode extends ClusterRun {
     await world.sleep(SLACK_MS);
     if (frames.size !== 2)
       this.violate(CAUSAL, 'a satellite gets two group messages together, before a publication between them');
+  }
+
+  /** The watch reads only when its first results have been replaced. */
+  async replacedResults(): Promise<void> {
+    await this.expectSeen(await this.outrunWatch(0), '0,1,told 1,2,told 2,3,told 3');
+  }
+
+  async forgottenResults(): Promise<void> {
+    await this.expectSeen(await this.outrunWatch(6000), '0,3,told 1,told 2,told 3');
+  }
+
+  /** The leader's entries never reach the receiver. One is so large that the ring carries it, and all follow a change of the map. */
+  async handlerBeforeCrash(): Promise<void> {
+    const arrived = this.expectHandlers(await this.changeUnseen());
+    await this.world.sleep(SLACK_MS);
+    this.cluster.crash(1);
+    await arrived;
+  }
+
+  /** The message is sent on the next ring, on which the receiver's catch-up is late. */
+  async handlerBeforeNewRing(): Promise<void> {
+    const count = await this.changeUnseen();
+    this.cluster.node(1)['services'].router.ring.reform();
+    await this.world.sleep(200);
+    await this.expectHandlers(count);
+  }
+
+  /** Returns the number of the journal's entries. */
+  private async changeUnseen(): Promise<number> {
+    const { client, journal } = this.sender;
+    for (const name of ['coordination', 'journal']) this.withhold(name, [Fn.DATAGRAM, Fn.PART]);
+    await client.map.set(KEY, 'unseen');
+    await journal!.append({ text: 'large', padding: ''.padEnd(34_000) });
+    return (await journal!.append('small')).length;
+  }
+
+  private expectHandlers(count: number): Promise<void> {
+    const service = this.cluster.node(3).host.service('cpg')!;
+    const deliver = service.deliver.bind(service);
+    service.deliver = (...message) => {
+      if (this.handled < count) this.violate(CAUSAL, "a message has overtaken a plugin's handler");
+      deliver(...message);
+    };
+    return this.message();
+  }
+
+  private async outrunWatch(pauseMs: number): Promise<unknown[]> {
+    const { sender, receiver, world } = this;
+    const { get } = receiver.client.service(register);
+    const seen = await this.follow(get.watch());
+    const { ends } = (this.cluster.node(3).host.service('register')!.engine as SessionEngine)[SESSIONS];
+    ends.isPaused = true;
+    for (const price of [1, 2, 3]) {
+      await sender.client.service(register).set(String(price));
+      await sender.client.topic('prices').publish(price);
+      if (price === 2) await world.sleep(pauseMs);
+    }
+    ends.isPaused = false;
+    for (let round = 0; round < 5; round++)
+      if ((await get()) !== '3') this.violate(CAUSAL, "a read shows a watch's earlier state");
+    return seen;
+  }
+
+  private async stallBehindMessage(member: Program['cpg']): Promise<void> {
+    await member.join('group');
+    await this.message();
+    await this.world.sleep(SLACK_MS);
+    this.cluster.pause(3);
+    await this.sender.cpg.multicast('never safe');
+    await this.world.sleep(SLACK_MS);
   }
 
   /** Records the numbers that a watch yields, and the publications. */
@@ -394,12 +496,12 @@ class Episode extends ClusterRun {
   }
 
   /** Node 3 gets nothing of a log's protocol until the result is called. */
-  private withhold(name: string): () => void {
+  private withhold(name: string, functions: readonly number[] = Object.values(Fn)): () => void {
     const service = this.cluster.node(3).host.service(name)!;
     const deliver = service.deliver.bind(service);
     const withheld: Parameters<typeof deliver>[] = [];
     service.deliver = (fn, message, sender) => {
-      if (fn < Fn.REPORT) deliver(fn, message, sender);
+      if (!functions.includes(fn)) deliver(fn, message, sender);
       else withheld.push([fn, MessageView.over(message.copy(0, message.length)), sender]);
     };
     return () => {

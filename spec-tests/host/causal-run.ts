@@ -70,7 +70,7 @@ class CausalRun extends ClusterRun {
   private readonly observers: Observer[] = [];
   /** The past of each event's sender, indexed by the event's number. */
   private readonly pasts: Vector[] = [new Map()];
-  /** A message cannot wait beyond its configuration, so during a change of the ring an engine may apply an earlier change late. */
+  /** A node that synchronizes does not take a message at once. */
   private isRingChanging = false;
   private device: QuorumDevice | undefined;
 
@@ -159,11 +159,12 @@ class CausalRun extends ClusterRun {
         (event) => void (event.kind === 'message' && this.show(one, new TextDecoder().decode(event.data))),
       );
       await memory.counter.watch((event) => this.show(one, event));
-      const results = one.client.service(register).get.watch();
-      void this.unlessDown(
-        one,
-        each(results, (event) => event ?? 'register.0 0'),
-      );
+      const follow = async (): Promise<void> => {
+        for await (const events of one.client.service(register).bySource.watch())
+          for (const event of events.filter((text) => numberOf(text) > (one.shown.get(text.split(' ')[0]!) ?? 0)))
+            this.show(one, event, true);
+      };
+      void this.unlessDown(one, follow());
     }
     await one.cpg.join('group');
     await one.client.map.set('ready', node);
@@ -198,7 +199,6 @@ class CausalRun extends ClusterRun {
     else if (channel === 'counter') await one.memory!.counter.add(event);
     else await client.service(register).set(event);
     if (!MESSAGES.includes(channel)) return this.learn(one, event);
-    // The node takes a message at once, except while it synchronizes.
     await this.world.sleep(INSTANT_MS);
     if (!this.isRingChanging) note(one.past, event);
   }
@@ -219,12 +219,12 @@ class CausalRun extends ClusterRun {
     }
   }
 
-  private show(one: Observer, event: string): void {
+  private show(one: Observer, event: string, followsTopic = false): void {
     note(one.shown, event);
-    this.learn(one, event);
+    this.learn(one, event, followsTopic);
   }
 
-  private learn(one: Observer, event: string): void {
+  private learn(one: Observer, event: string, followsTopic = false): void {
     note(one.past, event);
     const past = [...this.pasts[numberOf(event)]!];
     const expect = (source: string, wanted: number, found: number, how: string): void => {
@@ -235,9 +235,9 @@ class CausalRun extends ClusterRun {
       for (const [source, number] of past)
         if (channels.includes(channelOf(source))) expect(source, number, one.shown.get(source) ?? 0, 'its listener');
     };
-    if (channelOf(event) === 'map') expectShown('topic');
-    if (channelOf(event) === 'topic') expectShown('map');
-    if (one.journal !== undefined && !this.isRingChanging) expectShown('journal');
+    if (channelOf(event) === 'map' || followsTopic) expectShown('topic');
+    if (channelOf(event) === 'topic') expectShown('map', ...(one.memory ? (['register'] as const) : []));
+    if (one.journal !== undefined) expectShown('journal');
     const later = async (): Promise<void> => {
       await this.world.sleep(INSTANT_MS);
       expectShown('cpg');

@@ -74,7 +74,7 @@ export class Services {
           const invocation = await prepare(code, name, args);
           // Only the first read has a timeout, so that a service which cannot serve at all is reported.
           const readNow = (isFirst: boolean): Promise<Uint8Array> =>
-            read(link, code.name, invocation, {
+            read(link, code.name, isFirst ? { ...invocation, startsWatch: true } : invocation, {
               signal,
               timeoutMs: isFirst ? options.timeoutMs : Infinity,
               isRead: true,

@@ -136,6 +136,15 @@ export class WatchOrder implements MessageGate {
     return this.lowerBound(cursor);
   }
 
+  /** The position of the first message that waits for this watch, or Infinity. */
+  nextMessage({ service, through }: Cursor): number {
+    for (let at = 0; at < this.messages.length; at++) {
+      const position = positionIn(this.messages.at(at), service);
+      if (position > through) return position;
+    }
+    return Infinity;
+  }
+
   kindOfNotice(id: number): OutputKind {
     if (id === TopicNotices.message.id) return 'message';
     return id === TopicNotices.progress.id || id === TopicNotices.caughtUp.id ? 'unordered' : 'result';

@@ -77,6 +77,7 @@ export class Applier {
     }
     for (const write of effects.writes) {
       const { key, value } = write;
+      this.host.reads.writing(key);
       current.put(Entry.view(key, value));
       this.host.reads.written(write);
       if (key.startsWith(TIMER_PREFIX)) this.timerWritten(write);

@@ -1,6 +1,7 @@
 import type { Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import { ClusterError, FRAGMENT_BYTES } from '../../protocol/sessions.js';
+import { DURABLE } from '../../replication/durable/mode.js';
 import { LATER } from '../../replication/replicated-engine.js';
 import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import type { OpenCall, PartHost } from '../../replication/sessions/part.js';
@@ -13,6 +14,7 @@ import { GroupKind, type Dependencies, type Group, type Task, type TaskResult } 
 import { Runner, type JobEnd } from './runner.js';
 import { uidOf } from './submissions.js';
 import { KEY_COST } from './transaction.js';
+import { UndoLog } from './undo-log.js';
 import { Watches } from './watches.js';
 
 /** The reads of one client in a job. */
@@ -30,6 +32,8 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 interface Read extends Task {
   readonly name: string;
   readonly isWatch: boolean;
+  /** The index of the state that a watch asks for. */
+  readonly position: number | undefined;
   readonly call: OpenCall<object>;
   isOver: boolean;
 }
@@ -38,9 +42,12 @@ interface Read extends Task {
 export class Reads {
   runner: Runner;
   private readonly watches: Watches;
+  private readonly undo: UndoLog;
   /** In the order in which the clients get their turns. A read stays here while the thread has it. */
   private readonly queues = new Map<ClientEnd, Fifo<Read>>();
   private running: Read[] = [];
+  /** The index of the state that those reads see. */
+  private runningAt = 0;
   /** Since the last job began. */
   private hasNewCode = false;
   /** A node has no thread for reads until its first one, and `loading` lasts until that thread has the keys. */
@@ -53,6 +60,7 @@ export class Reads {
     private readonly host: DefinedEngine,
   ) {
     this.watches = new Watches(part.clock);
+    this.undo = new UndoLog(part.clock);
     this.timer = part.clock.timer(() => host[SESSIONS].ends.batched(() => this.work()));
     this.runner = new Runner(
       host,
@@ -62,6 +70,10 @@ export class Reads {
     );
     part.serveRead(DefinedOperations.read, (invocation, call) => this.add(invocation, call, false));
     part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
+  }
+
+  writing(key: string): void {
+    this.undo.writing(this.applied, key, this.host.current.keys);
   }
 
   written(write: Write): void {
@@ -81,6 +93,7 @@ export class Reads {
   /** A snapshot or a migration has replaced the keys. */
   reset(): void {
     this.runner.dropCopy();
+    this.undo.reset(this.applied);
     this.watches.wakeAll();
   }
 
@@ -88,6 +101,10 @@ export class Reads {
     this.hasNewCode = true;
     this.watches.wakeAll();
     this.timer.start(0);
+  }
+
+  private get applied(): number {
+    return this.host[DURABLE]!.replica.applied;
   }
 
   private get needsUpdate(): boolean {
@@ -105,7 +122,11 @@ export class Reads {
     if (this.phase === 'unused' && own(this.host.code.reads, invocation.name) !== undefined) this.phase = 'loading';
     const end = call.connection as ClientEnd;
     const request = Invocation.encode(invocation);
-    const read = { operation: 0, request, name: invocation.name, isWatch, call, isOver: false };
+    const { watchers } = this.undo;
+    if (isWatch ? !watchers.has(end) : invocation.startsWatch) this.undo.watch(end, this.applied);
+    let position = isWatch ? invocation.position : undefined;
+    if (position !== undefined && invocation.startsWatch) position = Math.max(position, watchers.get(end)!);
+    const read = { operation: 0, request, name: invocation.name, isWatch, position, call, isOver: false };
     call.onCancel = () => (read.isOver = true);
     if (!this.queues.has(end)) this.queues.set(end, new Fifo());
     this.queues.get(end)!.push(read);
@@ -124,10 +145,18 @@ export class Reads {
     const groups = this.running.map((read): Group => {
       const end = read.call.connection as ClientEnd;
       const caller = { nodeId: end.satellite || host.context.nodeId, pid: end.pid, ...uidOf(end) };
-      return { kind: read.isWatch ? GroupKind.WATCHES : GroupKind.READS, serial: 0, caller, tasks: [read] };
+      const kind = read.isWatch && read.position === undefined ? GroupKind.WATCHES : GroupKind.READS;
+      return { kind, serial: 0, caller, tasks: [read] };
     });
     this.hasNewCode = false;
-    runner.run(groups, host.timeAfter(host.current.header.time));
+    this.runningAt = this.indexFor(this.running[0]);
+    const earlier = this.runningAt < this.applied ? this.undo.valuesAt(this.runningAt) : undefined;
+    runner.run(groups, host.timeAfter(host.current.header.time), earlier);
+  }
+
+  /** The thread has one copy, so a job takes only reads with the same index. */
+  private indexFor(read: Read | undefined): number {
+    return read?.position !== undefined && this.undo.has(read.position) ? read.position : this.applied;
   }
 
   /** Reads may be waiting already, because a failed member's clients can arrive before the ring has changed. */
@@ -153,7 +182,7 @@ export class Reads {
       if (end.backlog >= FRAGMENT_BYTES) continue;
       for (let at = 0; at < Math.min(queue.length, TURN_READS); at++) {
         const read = queue.at(at)!;
-        if (this.needsThread(read)) chosen.push(read);
+        if (this.needsThread(read) && this.indexFor(read) === this.indexFor(chosen[0] ?? read)) chosen.push(read);
         cost += 4 * KEY_COST + read.request.length;
         if (cost >= JOB_COST) return chosen;
       }
@@ -168,7 +197,7 @@ export class Reads {
     if (runsHandlers && code.version === current.header.version && own(code.reads, read.name) !== undefined)
       return true;
     read.isOver = true;
-    if (read.isWatch) this.watches.add(read.call, ELSEWHERE);
+    if (read.isWatch && read.position === undefined) this.watches.add(read.call, ELSEWHERE);
     else read.call.fail(new ClusterError(NOT_HERE, ''));
     return false;
   }
@@ -196,9 +225,10 @@ export class Reads {
     this.timer.start(0);
   }
 
-  private answer({ call, isWatch }: Read, { error, body, unchanged }: TaskResult): void {
+  private answer({ call, isWatch, position }: Read, { error, body, unchanged }: TaskResult): void {
     if (error !== '') call.fail(new ClusterError(error, decoder.decode(body)));
     else if (!isWatch) call.reply(body);
+    else if (position !== undefined) call.reply({ position: this.runningAt, result: body });
     else if (unchanged === undefined || this.wasWrittenMeanwhile(unchanged)) call.reply({});
     else this.watches.add(call, unchanged);
   }

@@ -24,6 +24,8 @@ const MAX_UPDATES_COST = 2 * JOB_COST;
 /** A thread that ends twice within this time is started only by calls for as long, so that it does not keep a CPU busy with copies. */
 const BACKOFF_MS = 60_000;
 
+const NO_VALUES: ReadonlyMap<string, Uint8Array> = new Map();
+
 /** The end of a job. A task without a result that is not blamed has to be given again. */
 export interface JobEnd extends Pick<Outcome, 'groups'> {
   /** The tasks that have to fail, because the thread has died, and the reason. */
@@ -36,6 +38,8 @@ export class Runner {
   private readonly buffered = new UpdateBuffer();
   /** The other keys that were written since then. The thread gets their latest values after the buffered writes. */
   private readonly stale = new Set<string>();
+  /** The values that the thread has or gets in the place of the present ones. */
+  private earlier = NO_VALUES;
   /** Whether the thread has or is getting a copy, to which `stale` refers. */
   hasCopy = false;
   /** The thread knows nothing of the groups before this one. */
@@ -139,8 +143,9 @@ export class Runner {
   }
 
   /** Numbers the groups. If the copy is far behind, the job only updates a part of it, and ends without results. */
-  run(groups: Group[], now: number): void {
+  run(groups: Group[], now: number, earlier = NO_VALUES): void {
     this.open();
+    if (earlier !== this.earlier) this.useValues(earlier);
     const { committed, dropsDraft } = this;
     const { current, quota, context } = this.host;
     const clears = !this.hasCopy;
@@ -231,9 +236,17 @@ export class Runner {
   private dropOwnCopy(): void {
     this.hasCopy = false;
     this.uncopied = undefined;
+    this.earlier = NO_VALUES;
     this.stale.clear();
     this.buffered.clear();
     this.firstSerial = this.lastSerial + 1;
+  }
+
+  private useValues(earlier: ReadonlyMap<string, Uint8Array>): void {
+    this.dropBufferedValues();
+    for (const key of this.earlier.keys()) if (!earlier.has(key)) this.stale.add(key);
+    for (const [key, value] of earlier) if (this.earlier.get(key) !== value) this.stale.add(key);
+    this.earlier = earlier;
   }
 
   private dropBufferedValues(): void {
@@ -245,7 +258,7 @@ export class Runner {
     let cost = 0;
     for (const key of this.stale) {
       if (cost >= MAX_UPDATES_COST) break;
-      const value = this.host.current.keys.get(key)?.value ?? NO_BYTES;
+      const value = this.earlier.get(key) ?? this.host.current.keys.get(key)?.value ?? NO_BYTES;
       updates.push({ key, value });
       cost += costOf({ key, length: value.length });
     }

@@ -1,13 +1,21 @@
-import { Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
-import { ContentsPage, ContentsRange, Invocation, TimerCursor, TimerPage, TimerRepair } from './defined.proto.js';
+import { Raw, change, query, read } from '../../protocol/sessions.js';
+import {
+  ContentsPage,
+  ContentsRange,
+  Invocation,
+  PastResult,
+  TimerCursor,
+  TimerPage,
+  TimerRepair,
+} from './defined.proto.js';
 import type { ServiceDefinition, StandardSchema, Validation } from './definition.js';
 import { decodeValue, encodeValue, invalid } from './values.js';
 
 export const DefinedOperations = {
   change: change(8, Invocation, Raw),
   read: read(9, Invocation, Raw),
-  /** Answered when the read's result may differ from the known one. */
-  wait: query(10, Invocation, Nothing),
+  /** Answered when the read's result may differ from the known one, or at once for a `position`. */
+  wait: query(10, Invocation, PastResult),
   failedTimers: read(11, TimerCursor, TimerPage),
   /** The reply is a value: whether the timer was changed. */
   repairTimer: change(12, TimerRepair, Raw),

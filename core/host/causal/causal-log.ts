@@ -1,5 +1,5 @@
 import { Fifo } from '../../base/fifo.js';
-import type { CausalOrder } from './causal-order.js';
+import type { CausalOrder, CopySource } from './causal-order.js';
 import { MissingEntries, type ReadRoom } from './missing-entries.js';
 import { isBeyond, isLaterFrame, type LogPosition, type Stamp } from './stamp.js';
 import type { WaitCause, WaitStart } from './waits.js';
@@ -33,6 +33,8 @@ interface RingFrame {
 interface Dependency extends RingFrame, Stamp {
   readonly index: number;
   start?: WaitStart;
+  /** The other logs' readers wait in its place. */
+  isWaived?: boolean;
 }
 
 /** The part of one durable service in its node's causal order. */
@@ -57,6 +59,7 @@ export class CausalLog {
   /**
    * @param run calls the service under its error isolation
    * @param isDeferring whether messages wait in the service's inbox
+   * @param runsPluginHandlers an entry may have any effect on this node, so it is not enough that reads wait for it
    */
   constructor(
     readonly order: CausalOrder,
@@ -64,6 +67,7 @@ export class CausalLog {
     readonly owner: LogOwner,
     private readonly run: (callback: () => void) => void,
     private readonly isDeferring: () => boolean,
+    readonly runsPluginHandlers: boolean,
   ) {
     this.missing = new MissingEntries(order.waits, () => owner.standing() === 'unavailable');
   }
@@ -105,12 +109,12 @@ export class CausalLog {
   }
 
   /** The entry at `index` follows a stamp, by default all that the ring has delivered. */
-  follow(index: number, stamp?: Stamp): void {
+  follow(index: number, stamp?: Stamp, ring = this.order.rings): void {
     const { order, lastFollowed } = this;
     const frame = stamp?.frame ?? order.frame;
     const logs = stamp?.logs ?? order.ordered;
     if (lastFollowed?.frame === frame && lastFollowed.logs === logs) return;
-    const dependency = { index, ring: order.rings, frame, logs };
+    const dependency = { index, ring, frame, logs };
     this.lastFollowed = dependency;
     this.dependencies.push(dependency);
   }
@@ -180,6 +184,25 @@ export class CausalLog {
     if (isBeyond(position, this.completed)) this.run(() => this.owner.commit(position));
   }
 
+  /** A message that follows this position can wait no longer, so the entries up to it stop waiting for logs that are behind. */
+  applyNow({ index }: LogPosition): void {
+    for (let next; this.runsPluginHandlers && this.isBlocked && (next = this.dependencies.at(0)) !== undefined;) {
+      if (next.index > index) return;
+      if (next.isWaived !== true) {
+        next.isWaived = true;
+        this.order.commit(next.logs);
+        this.order.holdsMessage(next.logs, undefined);
+      }
+      this.resumeEntries();
+      if (this.dependencies.at(0) === next) return;
+    }
+  }
+
+  setCopies(source: CopySource | undefined): void {
+    if (source === undefined || this.isClosed) this.order.copies.delete(this);
+    else this.order.copies.set(this, source);
+  }
+
   /** This log's position is not in its own stamp, which therefore stays valid. */
   ownPositionSeen(): void {
     this.cachedChanges++;
@@ -192,6 +215,7 @@ export class CausalLog {
   close(): void {
     this.isClosed = true;
     this.setKey(undefined);
+    this.setCopies(undefined);
     this.dependencies.clear();
   }
 
@@ -230,6 +254,7 @@ export class CausalLog {
     const { ring, frame, logs } = dependency;
     const { oldestFrame } = order.held;
     if (oldestFrame !== undefined && ring === order.rings && !isLaterFrame(oldestFrame, frame)) return false;
+    if (dependency.isWaived === true) return this.hasFinished(dependency);
     const start = (dependency.start ??= order.waits.start);
     return !order.mustWait(logs, start, this.key) && this.hasFinished(dependency);
   }

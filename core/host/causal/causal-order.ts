@@ -29,6 +29,14 @@ const MAX_FRAME_AGE = 2 ** 30;
 
 const NO_POSITION = { position: { highDelivered: 0, safeThrough: 0 } };
 
+/** The committed entries of a log that have to precede this node's next message on the ring. */
+export interface CopySource {
+  /** An upper bound of the room that they need. */
+  readonly dueBytes: number;
+  /** Returns false if the ring has no room. */
+  send(): boolean;
+}
+
 /** Makes every receiver see first what a node had seen before it sent. README.md has the rules. */
 export class CausalOrder {
   readonly waits: Waits;
@@ -36,6 +44,7 @@ export class CausalOrder {
   readonly own = new OwnMessages((count) => this.sendCount(count));
   /** This node's logs, by key. */
   readonly logs = new Map<number, CausalLog>();
+  readonly copies = new Map<CausalLog, CopySource>();
   /** The latest positions that this node has applied or heard of, and the number of their changes. */
   readonly seen = new Map<number, LogPosition>();
   changes = 0;
@@ -59,7 +68,7 @@ export class CausalOrder {
   ) {
     this.source = ring.extensions.orderPosition ?? NO_POSITION;
     this.waits = new Waits(clock, () => (this.completeFrame = this.ringFrame), ring.extensions.contact);
-    this.held = new HeldMessages(this.waits, (logs, start) => this.mustWait(logs, start));
+    this.held = new HeldMessages(this.waits, (logs, start) => this.holdsMessage(logs, start));
     this.group = ring.join(STAMP_GROUP, (message, sender) => this.receive(message, sender));
   }
 
@@ -77,10 +86,12 @@ export class CausalOrder {
     return this.messageFrame;
   }
 
-  /** The room that the next message needs for its stamp. */
+  /** The room that the next message needs for its stamp and its copies. */
   get stampBytes(): number {
     const { size } = this.unannounced;
-    return size === 0 || !this.isInUse() ? 0 : STAMP_OVERHEAD_BYTES + bytesOfPositions(size);
+    let bytes = bytesOfPositions(size);
+    if (this.copies.size > 0) for (const source of this.copies.values()) bytes += source.dueBytes;
+    return bytes === 0 || !this.isInUse() ? 0 : STAMP_OVERHEAD_BYTES + bytes;
   }
 
   /** See `CausalLog.expectedIndex`. */
@@ -97,6 +108,7 @@ export class CausalOrder {
   /** Multicasts the positions that the ring does not know yet, except that of one log. Returns false if it has no room. */
   announce(except?: number): boolean {
     const { unannounced } = this;
+    if (except === undefined && this.copies.size > 0 && !this.sendCopies()) return false;
     if (unannounced.size === 0 || (unannounced.size === 1 && except !== undefined && unannounced.has(except)))
       return true;
     return !this.isInUse() || this.sendPositions();
@@ -130,6 +142,13 @@ export class CausalOrder {
     return mustWait;
   }
 
+  /** As `mustWait`, for a message. If that cannot wait, the plugins apply its entries now, so no handler may be running. */
+  holdsMessage(positions: LogPositions, start: WaitStart | undefined): boolean {
+    if (this.mustWait(positions, start)) return true;
+    for (const [key, position] of positions) this.logs.get(key)?.applyNow(position);
+    return false;
+  }
+
   /** Tells the logs that these positions are committed. They may apply entries, so no handler may be running. */
   commit(positions: LogPositions): void {
     for (const [key, position] of positions) this.logs.get(key)?.commit(position);
@@ -137,6 +156,8 @@ export class CausalOrder {
 
   /** Call it before any service learns of the configuration: a message belongs to the one in which the ring has delivered it. */
   configurationChanged({ kind }: Configuration): void {
+    // The recovery has just delivered frames, and the links drop the entries that still wait for those when the epoch ends.
+    if (kind !== 'regular' && this.copies.size > 0) this.waits.run();
     this.held.deliverAll();
     if (kind !== 'regular') return;
     this.rings++;
@@ -151,6 +172,12 @@ export class CausalOrder {
 
   private get ringFrame(): number {
     return this.source.position.highDelivered;
+  }
+
+  private sendCopies(): boolean {
+    for (const source of this.copies.values())
+      if (source.dueBytes > 0 && this.isInUse() && !source.send()) return false;
+    return true;
   }
 
   private sendPositions(): boolean {
@@ -182,6 +209,6 @@ export class CausalOrder {
     }
     this.commit(positions);
     if (this.isInUse()) this.held.addStamp(this.ringFrame, positions);
-    else this.mustWait(positions, undefined);
+    else this.holdsMessage(positions, undefined);
   }
 }

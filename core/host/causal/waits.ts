@@ -70,6 +70,13 @@ export class Waits {
     if (this.attempts.size > 0 && !this.timers!.soon.running) this.timers!.soon.start(0);
   }
 
+  /** Makes all attempts now. No handler may be running. */
+  run(): void {
+    this.turnBegins();
+    for (const attempt of this.attempts) if (attempt()) this.attempts.delete(attempt);
+    if (this.attempts.size === 0) this.clear();
+  }
+
   clear(): void {
     this.attempts.clear();
     this.timers?.tick.stop();
@@ -83,11 +90,5 @@ export class Waits {
     this.wasBusy = this.wasInTransit = false;
     this.timers!.tick.start(TICK_MS);
     this.run();
-  }
-
-  private run(): void {
-    this.turnBegins();
-    for (const attempt of this.attempts) if (attempt()) this.attempts.delete(attempt);
-    if (this.attempts.size === 0) this.clear();
   }
 }

@@ -264,7 +264,7 @@ export class Epoch<S> {
     this.lastIndex++;
     if (this.target !== undefined) return this.target.hold(entry);
     const { log } = this.context;
-    // A snapshot can overtake the leader's entries.
+    // A snapshot or a copy on the ring can overtake the leader's entries.
     if (this.lastIndex <= log.lastIndex) return;
     const previous = log.epochAt(log.lastIndex);
     invariant(this.plan.epoch >= previous, 'the epochs of entries never fall', this.plan.epoch, previous);

@@ -33,6 +33,7 @@ import { CatchUpProgress } from './catch-up-progress.js';
 import { isAbandoned, withoutRemovedStates, type LocalCharter } from './charter.js';
 import { Departures } from './departures.js';
 import { DirectCounters } from './direct/counters.js';
+import type { EntryCopies } from './direct/entry-copies.js';
 import { Divergence } from './divergence.js';
 import { elect, type Plan } from './election.js';
 import { Epoch } from './epoch.js';
@@ -128,6 +129,8 @@ export class Replica<S> implements Durability {
    * round, and a new round is no reason to trust the node again. So this is set in any phase, and only a new epoch clears it.
    */
   private verdict: Availability | undefined;
+  /** Those of the last epoch, until the next election. */
+  private copies: EntryCopies<S> | undefined;
   /** This node has sent a `RESTART` for the current round. */
   private wantsRound = false;
   /** By the last round's reports, some node has or may have data of a program. Only then does an outage need the operator. */
@@ -180,6 +183,7 @@ export class Replica<S> implements Durability {
       [Fn.PART]: (body, sender) => this.onPart(body, sender),
       [Fn.LEAD]: (body, sender) => this.epochOf(body)?.direct?.onLead(body, sender),
       [Fn.DATAGRAM]: (body, sender) => this.epochOf(body)?.direct?.links.receive(body, sender),
+      [Fn.COPY]: (body) => this.copies?.receive(body),
     });
   }
 
@@ -430,6 +434,7 @@ export class Replica<S> implements Durability {
   }
 
   syncProcess(): boolean {
+    if (this.copies?.sendBeforeReport() === false) return false;
     return this.context.ring.multicast(Fn.REPORT, [this.candidacy.report()]);
   }
 
@@ -541,14 +546,20 @@ export class Replica<S> implements Durability {
   /** Several members may ask at once. The first request ends the round, so the others name an old one and are ignored. */
   private onRestart(round: Round): void {
     if (!this.rounds.isCurrent(round)) return;
+    if (this.copies !== undefined) this.direct?.takeArrived();
     this.endRound();
     this.rounds.next();
+    this.copies?.sendBeforeReport((copy) => {
+      this.outbox.send(Fn.COPY, copy);
+      return true;
+    });
     this.outbox.send(Fn.REPORT, this.candidacy.report());
     this.update();
   }
 
   private endRound(): void {
     this.epoch?.close();
+    this.copies?.endRound();
     this.divergence.endEpoch();
     this.departures.endRound();
     this.phase = { name: 'electing' };
@@ -563,6 +574,8 @@ export class Replica<S> implements Durability {
   /** Ends a round with its election. The reports are ordered messages, so all members reach the same outcome. */
   private decide(): void {
     const { service, context } = this;
+    this.copies?.close();
+    this.copies = undefined;
     const reports = withoutRemovedStates(this.rounds.close());
     for (const report of reports) {
       service.failures.onReport(report);
@@ -639,6 +652,7 @@ export class Replica<S> implements Durability {
       plan,
     );
     this.phase = { name: 'joining', epoch };
+    this.copies = epoch.direct?.copies;
   }
 
   /** A latecomer may become a voter only when its catch-up is on disk, because every commit would otherwise wait for that. */

@@ -25,10 +25,12 @@ export const Fn = {
   FETCH: 11,
   /** The epoch, the id of the receiver, then a `Part`. */
   PART: 12,
-  /** The epoch, the sender's last index, and the next leader as a u32. Only the direct path sends this and the next. */
+  /** The epoch, the sender's last index, and the next leader as a u32. Only the direct path sends this and the later ones. */
   LEAD: 13,
   /** See direct/links.ts. */
   DATAGRAM: 14,
+  /** See direct/entry-copies.ts. */
+  COPY: 15,
 } as const;
 
 /** Release 0.3 ignores the barriers of other nodes, whereas it would warn of a new function. */

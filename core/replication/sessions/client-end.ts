@@ -2,6 +2,7 @@ import { concat } from '../../base/bytes.js';
 import { MalformedMessage } from '../../base/message-view.js';
 import type { Steps } from '../../base/turns.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
+import type { Placement } from '../../host/client-transport.js';
 import type { Client } from '../../host/service-engine.js';
 import { EventWriter, type Codec, type Notice } from '../../protocol/operations.js';
 import {
@@ -9,9 +10,10 @@ import {
   Events,
   FRAGMENT_BYTES,
   MAX_REQUEST_BYTES,
+  Notices,
   OUTPUT_WINDOW_BYTES,
 } from '../../protocol/sessions.js';
-import { EntryKind, Output, type Call, type OutputEntry } from '../../protocol/sessions.proto.js';
+import { EntryKind, Output, type Call, type NodeState, type OutputEntry } from '../../protocol/sessions.proto.js';
 import type { OwnerId } from '../owner.js';
 import type { ClientEnds } from './client-ends.js';
 import type { Result } from './messages.proto.js';
@@ -60,6 +62,8 @@ export class ClientEnd implements Connection {
   isOpen = true;
   /** The client has asked to attach a session. */
   hasAttached = false;
+  /** The number of the last call that renews a lease. */
+  renewalCall: number | undefined;
   private readonly calls = new Map<number, PendingCall<unknown>>();
   private readonly requestFragments: Uint8Array[] = [];
   private entries: OutputEntry[] = [];
@@ -67,6 +71,12 @@ export class ClientEnd implements Connection {
   private readonly fragments: { readonly what: Notice<Uint8Array>; readonly bytes: Uint8Array }[] = [];
   private fragmentBytes = 0;
   private unacknowledged = 0;
+  /** The last event was a fragment, so the client takes the next one for its continuation. */
+  private isInFragments = false;
+  /** The result of `renewalCall`, until it can pass the output that waits in a tunnel. */
+  private renewal: OutputEntry | undefined;
+  /** The unsent output must not wait in a tunnel: it reports a loss, or is the node's greeting. */
+  private isUrgent = true;
 
   constructor(
     readonly owner: OwnerId,
@@ -120,7 +130,11 @@ export class ClientEnd implements Connection {
 
   callResult(number: number, { error, body }: Result): void {
     this.calls.delete(number);
-    this.write({ kind: EntryKind.CALL_RESULT, id: number, error, body });
+    const entry = { kind: EntryKind.CALL_RESULT, id: number, error, body };
+    // A renewal must not pass the report that has ended its lease.
+    if (number !== this.renewalCall || this.client.tunnel === undefined || this.isUrgent) return this.write(entry);
+    this.renewal = entry;
+    this.host.wrote(this);
   }
 
   changeResult(number: number, { error, body }: Result): void {
@@ -128,6 +142,7 @@ export class ClientEnd implements Connection {
   }
 
   notify<B>(what: Notice<B>, body: B): void {
+    this.isUrgent ||= what.id === Notices.state.id ? !(body as NodeState).available : what.id === Notices.detached.id;
     this.write({ kind: EntryKind.NOTICE, id: what.id, error: '', body: what.body.encode(body) });
   }
 
@@ -143,15 +158,34 @@ export class ClientEnd implements Connection {
     while (sent < this.fragments.length && this.unacknowledged < OUTPUT_WINDOW_BYTES) {
       const { what, bytes } = this.fragments[sent++]!;
       this.fragmentBytes -= bytes.length;
-      this.unacknowledged += bytes.length;
-      this.client.event(events.notice(what, bytes));
+      this.sendRenewal();
+      this.send(what, bytes, this.isInFragments ? 'with the last' : undefined);
+      this.isInFragments = what === Events.fragment;
     }
     this.fragments.splice(0, sent);
+    this.sendRenewal();
+    if (this.isUrgent) this.client.tunnel?.release();
+    this.isUrgent &&= this.fragments.length > 0;
   }
 
   close(): void {
     this.isOpen = false;
     for (const number of [...this.calls.keys()]) this.cancel(number);
+  }
+
+  /** The tunnel keeps fragments together, so the client has no incomplete event while any output waits there. */
+  private sendRenewal(): void {
+    const { renewal } = this;
+    if (renewal === undefined || (this.isInFragments && !this.client.tunnel!.isHolding)) return;
+    this.renewal = undefined;
+    this.send(Events.last, Output.encode({ entries: [renewal] }), 'ahead');
+  }
+
+  private send(what: Notice<Uint8Array>, bytes: Uint8Array, placement: Placement | undefined): void {
+    const { client } = this;
+    this.unacknowledged += bytes.length;
+    if (placement === undefined || client.tunnel === undefined) client.event(events.notice(what, bytes));
+    else client.tunnel.place(placement, () => client.event(events.notice(what, bytes)));
   }
 
   private write(entry: OutputEntry): void {

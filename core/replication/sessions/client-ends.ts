@@ -86,6 +86,7 @@ export class ClientEnds {
     for (const call of calls) {
       const urgent = this.parts.urgent.get(call.operation);
       if (urgent !== undefined && !(this.isPaused && urgent.usesState)) {
+        if (urgent.renewsLease === true) end.renewalCall = call.number;
         this.parts.answer(kind, end, call);
         continue;
       }

@@ -119,7 +119,7 @@ export interface PartHost<S> {
   serveUrgentQuery?<Q, R>(
     operation: SessionOperation<Q, R, 'query'>,
     handle: CallHandler<Q, R>,
-    options?: { usesState: boolean },
+    options?: { usesState: boolean; renewsLease?: boolean },
   ): void;
   /**
    * @internal Continues a change, command, broadcast or hook of a session in steps, before the next one. Queries run in between. The

@@ -37,7 +37,7 @@ export class Parts {
   /** By the id of a broadcast. */
   readonly diversions = new Map<number, Diversion<never>>();
   /** See `PartHost.serveUrgentQuery`. */
-  readonly urgent = new Map<number, { readonly usesState: boolean }>();
+  readonly urgent = new Map<number, { readonly usesState: boolean; readonly renewsLease?: boolean }>();
   /** See `PartHost.inSteps`. */
   readonly unfinished: Steps[] = [];
   /** Without them, a grant of the service covers all its operations. */

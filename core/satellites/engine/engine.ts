@@ -181,10 +181,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     });
     this.tunnels = new TunnelEnds(
       options.clients,
-      (link, entry) => this.groups.tunnelOrder.send(link.nodeId, () => this.order({ kind: 'tunnel', link, entry })),
+      (link, entry) => this.order({ kind: 'tunnel', link, entry }),
       (work) => context.clock.timer(work).start(0),
       context.service,
     );
+    this.tunnels.order = this.groups.tunnelOrder;
     this.handover = new ProxyHandover({
       nodeId: this.nodeId,
       log: this.log,
@@ -202,7 +203,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   start(): void {
     this.groups.start();
     this.news.start();
-    this.unfollowQuorum = this.quorum.onReport(() => this.news.quorumChanged());
+    this.unfollowQuorum = this.quorum.onReport(() => {
+      // Any service may report this loss to its clients, in a form that the tunnel does not know.
+      if (!this.quorum.quorate) this.groups.tunnelOrder.release();
+      this.news.quorumChanged();
+    });
     this.port = this.context.capability<SatelliteLinks>(SATELLITE_LINKS).open((report) => this.reported(report));
   }
 
@@ -232,7 +237,6 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   ringLeft(): void {
-    this.groups.tunnelOrder.stalled();
     this.news.interrupted();
   }
 

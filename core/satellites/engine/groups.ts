@@ -54,7 +54,7 @@ export interface SatelliteGroupsOptions {
 /** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
 export class SatelliteGroups implements OutsideNodes {
   readonly tap: OrderTap;
-  readonly tunnelOrder: TunnelOrder;
+  readonly tunnelOrder = new TunnelOrder();
   private readonly outside: ProxyAccess;
   private readonly queue: ProxyQueue;
   private readonly limit: GroupLimit;
@@ -81,7 +81,6 @@ export class SatelliteGroups implements OutsideNodes {
     this.limit = new GroupLimit(this.outside.table, () =>
       [...this.ringMembers].filter((member) => !options.isChorale(member)),
     );
-    this.tunnelOrder = new TunnelOrder(options.clock, ring.extensions?.contact);
     this.tap = new OrderTap({
       clock: options.clock,
       position: () => ringExtension(ring, 'orderPosition').position,
@@ -105,7 +104,7 @@ export class SatelliteGroups implements OutsideNodes {
 
   begin(ringId: RingId, members: readonly number[]): void {
     this.ringMembers = new Set(members);
-    this.tunnelOrder.stalled();
+    this.tunnelOrder.ringBegan();
     this.tap.begin(ringId);
   }
 
@@ -118,7 +117,7 @@ export class SatelliteGroups implements OutsideNodes {
   stop(): void {
     this.options.cpg.serveOutside(undefined);
     this.outside.ring.needsOwnFrames = undefined;
-    this.tunnelOrder.stalled();
+    this.tunnelOrder.release();
     this.queue.stop();
   }
 

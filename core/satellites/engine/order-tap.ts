@@ -6,7 +6,7 @@ import type { OrderChunk, Section } from '../../replication/order-log/order-log.
 import { EntryWriter, type EntryType } from '../link/entries.js';
 
 /** The frame number of an entry that precedes the first message of its ring. */
-const AT_BEGIN = -1;
+export const AT_BEGIN = -1;
 /** Entries go to the server at this interval or at this size, because the token passes much more often. */
 const FLUSH_MS = 1;
 const FLUSH_BYTES = 64 << 10;

@@ -7,14 +7,20 @@ import type { ServiceEngine } from '../../host/service-engine.js';
 import { MAX_CLIENT_MESSAGE_BYTES, responseMessage } from '../../protocol/client-message.js';
 import { lengthOf } from '../../protocol/operations.js';
 import { DEFINITION } from '../../protocol/sessions.js';
-import { TunnelOp, type TunnelEntry } from '../link/tunnel-entries.js';
+import { TunnelOp, weightOf, type TunnelEntry } from '../link/tunnel-entries.js';
 import type { LinkName } from '../server/messages.js';
 import { isForwarded, isImplied } from './forwarded-services.js';
+import { HeldOutput } from './held-output.js';
+import { TunnelOrder } from './tunnel-order.js';
 import { TunnelQueue } from './tunnel-queue.js';
 import { ACK_BYTES, endOf } from './tunnel.js';
 
 /** Holding requests stops neither events nor the replies to calls under way. This bounds them, for all links together. */
 const MAX_QUEUED_BYTES = 512 << 20;
+/** A connection's requests wait while it has this much behind group messages. A session sends less ahead, so its renewals go on. */
+const MAX_HELD_WEIGHT = 4 << 20;
+/** A timer depends on no message, and has to expire on time. */
+const UNORDERED_SERVICE = 'tmr';
 
 /** The connections of one satellite's programs. */
 interface Tunnelled {
@@ -28,6 +34,7 @@ interface Tunnelled {
 
 /** The parent's end of the tunnel: connects programs on satellites to this node's services like local clients. */
 export class TunnelEnds {
+  order = new TunnelOrder();
   private readonly links = new Map<number, Tunnelled>();
   private readonly queued = { weight: 0 };
 
@@ -102,9 +109,10 @@ export class TunnelEnds {
   /** Disconnects the program for which the most is queued. */
   private dropSlowest(): void {
     const { tunnelled, stream, weight } = [...this.links.values()]
-      .flatMap((of) =>
-        [...of.queue.streams].map(([id, queue]) => ({ tunnelled: of, stream: id, weight: queue.weight })),
-      )
+      .flatMap((of) => [
+        ...[...of.queue.streams].map(([id, queue]) => ({ tunnelled: of, stream: id, weight: queue.weight })),
+        ...[...of.ends].map(([id, end]) => ({ tunnelled: of, stream: id, weight: end.tunnel.weight })),
+      ])
       .reduce((most, next) => (next.weight > most.weight ? next : most));
     const why = `${weight >> 20} MiB of responses and events wait for the satellite's link; request less at a time`;
     this.drop(tunnelled, stream, why);
@@ -115,7 +123,7 @@ export class TunnelEnds {
     tunnelled.queue.sendNow({ stream, op: TunnelOp.END, bytes: endOf(new CsError('ERR_LIBRARY', why)) });
     const end = tunnelled.ends.get(stream);
     if (end === undefined) return;
-    end.isMuted = true;
+    end.mute();
     tunnelled.ends.delete(stream);
     // The service is in the middle of sending.
     this.later(() => end.close(true));
@@ -140,15 +148,24 @@ export class TunnelEnds {
       satellite: link.nodeId,
       ...(json !== undefined && { grant: parseGrant(json) }),
     };
+    const inOrder = (pass: () => void): void =>
+      service === UNORDERED_SERVICE ? pass() : this.order.send(link.nodeId, pass);
+    const write = (entry: TunnelEntry): void => {
+      queue.add(entry);
+      if (output.weight < MAX_HELD_WEIGHT && output.weight + weightOf(entry) >= MAX_HELD_WEIGHT)
+        this.later(() => ends.get(stream)?.linkHasRoom());
+    };
+    const output = new HeldOutput(inOrder, write, this.queued);
     const end = new TunnelEnd(
+      output,
       (op, sent) => {
         // No frame of the link could carry it, and no local client would accept it.
         if (sent.length > MAX_CLIENT_MESSAGE_BYTES)
           return this.drop(tunnelled, stream, `an event of ${sent.length} bytes is too long for a client`);
-        queue.add({ stream, op, bytes: sent });
+        output.add({ stream, op, bytes: sent });
         if (this.queued.weight > this.maxQueuedBytes) this.dropSlowest();
       },
-      () => queue.isFull(stream),
+      () => queue.isFull(stream) || output.weight >= MAX_HELD_WEIGHT,
       (count) => this.handled(tunnelled, stream, count),
       () => ends.delete(stream),
     );
@@ -170,13 +187,14 @@ export class TunnelEnds {
 class TunnelEnd implements ClientChannel {
   port: ClientPort | undefined;
   /** Nobody reads its output any more. */
-  isMuted = false;
+  private isMuted = false;
   /** Its requests wait for the link, and not for the service. */
   private awaitsLink = false;
   private hasExited = false;
   private readonly requests: Uint8Array[] = [];
 
   constructor(
+    readonly tunnel: HeldOutput,
     private readonly send: (op: TunnelEntry['op'], bytes: Uint8Array) => void,
     private readonly isLinkFull: () => boolean,
     private readonly handled: (bytes: number) => void,
@@ -188,13 +206,18 @@ class TunnelEnd implements ClientChannel {
     if (this.requests.length === 1) this.resume();
   }
 
+  mute(): void {
+    this.isMuted = true;
+    this.tunnel.discard();
+  }
+
   linkHasRoom(): void {
     if (this.awaitsLink) this.resume();
   }
 
   /** The program has closed the connection. As for a local one, its multicasts and the requests that await their turn still run. */
   exited(): void {
-    this.isMuted = true;
+    this.mute();
     this.linkHasRoom();
     this.hasExited = true;
     this.closeIfDone();
@@ -202,7 +225,7 @@ class TunnelEnd implements ClientChannel {
 
   close(dropped = false): void {
     // The program's last requests count, such as its confirmations of messages.
-    this.isMuted = true;
+    this.mute();
     this.linkHasRoom();
     this.port?.close(dropped);
     this.forgetRequests();
@@ -232,9 +255,10 @@ class TunnelEnd implements ClientChannel {
   }
 
   end(reason: CsError): void {
+    this.tunnel.release();
     this.over();
     this.forgetRequests();
-    this.send(TunnelOp.END, endOf(reason));
+    this.tunnel.place('ahead', () => this.send(TunnelOp.END, endOf(reason)));
   }
 
   private closeIfDone(): void {

@@ -67,7 +67,7 @@ export class LockPart implements Part<LockTable> {
       }
     });
     // A holder must not lose its lease behind other clients' reads.
-    host.serveUrgentQuery!(LockOperations.renew, () => this.renew());
+    host.serveUrgentQuery!(LockOperations.renew, () => this.renew(), { usesState: true, renewsLease: true });
     host.serveRead(LockOperations.holder, ({ name }) => this.holderOf(name));
     host.serveQuery(LockOperations.nextHolder, (request, call) => this.watch(request, call));
     host.serveRead(LockOperations.list, ({ prefix }, call) => {

@@ -85,7 +85,7 @@ export class Commits {
   }
 
   private announce(): void {
-    const message = encode.committed(this.index);
+    const message = encode.committed(this.index, this.links.receivedByAll);
     this.announced = this.index;
     this.committedAt = this.clock.now();
     if (this.streak >= STREAK && this.choice.areAllClose)

@@ -3,8 +3,9 @@ import { invariant } from '../../../base/invariant.js';
 import type { CausalLog } from '../../../host/causal/causal-log.js';
 import type { Stamp } from '../../../host/causal/stamp.js';
 import type { Epoch, EpochContext } from '../epoch.js';
-import { EPOCH_BYTES, EntryField, Fn, PAIR_BYTES, doubleAt, pair } from '../wire.js';
+import { ENTRY_HEADER_BYTES, EPOCH_BYTES, EntryField, Fn, PAIR_BYTES, doubleAt, pair } from '../wire.js';
 import { Commits } from './commits.js';
+import { EntryCopies } from './entry-copies.js';
 import { Forwarder } from './forwarder.js';
 import { LeaderChoice, NO_LEADER } from './leader-choice.js';
 import { Links } from './links.js';
@@ -25,6 +26,7 @@ export class DirectPath<S> {
   readonly commits: Commits;
   readonly readIndex: ReadIndex;
   readonly links: Links;
+  readonly copies: EntryCopies<S> | undefined;
   private readonly causal: CausalLog;
   private readonly stamped: StampedLinks;
   private readonly order = new LogOrder((entry, waiter, stamp) => this.append(entry, waiter, stamp));
@@ -49,6 +51,7 @@ export class DirectPath<S> {
     ));
     this.choice = new LeaderChoice(context, epoch, links);
     this.causal = context.machine.causal!;
+    this.copies = this.causal.runsPluginHandlers ? new EntryCopies(context, epoch, this.order) : undefined;
     this.stamped = new StampedLinks(this.causal, links, (message, sender, stamp) =>
       this.receiveInOrder(message, sender, stamp),
     );
@@ -77,7 +80,11 @@ export class DirectPath<S> {
   onEntry(entry: Uint8Array, sender: number): void {
     if (this.hasLeader) {
       const copy = new Uint8Array(entry);
-      return this.inLogOrder({ needsIndex: true, handle: (stamp) => this.order.append(copy, sender, stamp) });
+      return this.inLogOrder({
+        needsIndex: true,
+        entry: copy,
+        handle: (stamp) => this.order.append(copy, sender, stamp),
+      });
     }
     this.order.append(entry, sender);
     this.review();
@@ -88,6 +95,11 @@ export class DirectPath<S> {
     this.order.hold(message);
     this.review();
     this.takeHeld();
+  }
+
+  /** Handles the entries whose frames the ring has delivered in this turn. */
+  takeArrived(): void {
+    this.stamped.proceed();
   }
 
   onLead(message: Uint8Array, sender: number): void {
@@ -145,6 +157,7 @@ export class DirectPath<S> {
       case Kind.STORED:
         return this.commits.onStored(sender, message.index);
       case Kind.COMMITTED:
+        this.copies?.confirm(message.receivedByAll);
         return this.commits.onAnnouncement(message.index);
       case Kind.QUESTION:
         return this.readIndex.onQuestion(sender, message.question, message.isReliable);
@@ -168,6 +181,7 @@ export class DirectPath<S> {
     const { stamp } = this.causal;
     if (this.leads && this.order.append(entry, waiter, stamp))
       this.stamped.sendToOthers(encode.append(this.term, waiter, entry), stamp);
+    this.decisionsSent();
     // A handover follows the entry, which would otherwise have to be sent again.
     this.review();
   }
@@ -177,7 +191,14 @@ export class DirectPath<S> {
       const stamp = this.leads ? this.causal.stamp : undefined;
       if (stamp !== undefined) this.stamped.sendToOthers(encode.take(this.term), stamp);
       this.order.take(stamp);
+      this.decisionsSent();
     }
+  }
+
+  private decisionsSent(): void {
+    if (this.copies === undefined || !this.leads) return;
+    this.links.lastIndex = this.epoch.lastIndex;
+    this.copies.confirm(this.links.receivedByAll);
   }
 
   private append(entry: Uint8Array, waiter: number, stamp: Stamp | undefined): void {
@@ -185,6 +206,10 @@ export class DirectPath<S> {
     if (proposer === this.context.nodeId) this.forwarder.appended(u32At(entry, EntryField.NUMBER));
     this.choice.onEntry(proposer, entry.length);
     this.commits.onEntry(this.epoch.lastIndex + 1, waiter);
+    if (stamp !== undefined && this.copies !== undefined) {
+      const lacking = entry === this.order.lastTaken ? entry.slice(0, ENTRY_HEADER_BYTES) : entry;
+      this.copies.add(this.epoch.lastIndex + 1, lacking, stamp);
+    }
     this.epoch.appendEntry(entry, proposer, stamp);
   }
 
@@ -214,6 +239,7 @@ export class DirectPath<S> {
     this.leader = leader;
     this.isEnding = false;
     this.term++;
+    this.copies?.confirm(this.epoch.lastIndex);
     this.choice.onTerm(leader);
     this.commits.onTerm(leader);
     this.forwarder.onTerm(this.term, leader);

@@ -56,6 +56,8 @@ class Link implements Peer {
 export class Links {
   /** This node's quorum time, which each datagram announces. */
   quorumMs = Infinity;
+  /** The last entry that this node has queued for all members. Only a leader with `EntryCopies` sets it. */
+  lastIndex = 0;
   private readonly links: Map<number, Link>;
   private own: Uint8Array[] = [];
   private readonly datagram = new Uint8Array(DATAGRAM_BYTES[0]!);
@@ -87,6 +89,13 @@ export class Links {
 
   get peers(): ReadonlyMap<number, Peer> {
     return this.links;
+  }
+
+  /** The part of `lastIndex` that all members have acknowledged. */
+  get receivedByAll(): number {
+    let index = this.lastIndex;
+    if (index > 0) for (const { window } of this.links.values()) index = Math.min(index, window.receivedIndex);
+    return index;
   }
 
   /** False beside Corosync, and while the ring changes. */
@@ -184,6 +193,7 @@ export class Links {
   }
 
   close(): void {
+    this.lastIndex = this.receivedByAll;
     this.links.clear();
     this.own = [];
     this.drained = undefined;
@@ -244,6 +254,7 @@ export class Links {
     link.queued = [];
     for (let at = 0; at < bytes.length; at += this.payloadBytes)
       link.window.add(bytes.length <= this.payloadBytes ? bytes : bytes.subarray(at, at + this.payloadBytes), now);
+    link.window.completes(this.lastIndex);
     this.sendWaiting(link, now);
   }
 

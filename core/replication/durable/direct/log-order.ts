@@ -7,11 +7,14 @@ import { Kind, type Decision } from './messages.js';
 /** An ordered message that waits for the leader. Unless it `needsIndex`, it only follows the earlier ones. */
 export interface Held {
   readonly needsIndex: boolean;
+  readonly entry?: Uint8Array;
   handle(stamp?: Stamp): void;
 }
 
 /** Merges the leader's entries with the ring's, in the order that the leader has chosen, and drops repetitions. */
 export class LogOrder {
+  /** The last entry that has come from the ring under a leader. */
+  lastTaken: Uint8Array | undefined;
   private readonly held = new Fifo<Held>();
   /** A `TAKE` can overtake its message, and the leader's later decisions then wait too. */
   private readonly decisions = new Fifo<{ readonly decision: Decision; readonly stamp: Stamp | undefined }>();
@@ -35,6 +38,15 @@ export class LogOrder {
     return true;
   }
 
+  /** The entry with this header, if it waits for its `TAKE`. */
+  heldEntry(header: Uint8Array): Uint8Array | undefined {
+    for (let at = 0; at < this.held.length; at++) {
+      const { entry } = this.held.at(at)!;
+      if (header.every((byte, i) => byte === entry?.[i])) return entry;
+    }
+    return undefined;
+  }
+
   hold(message: Held): void {
     if (!message.needsIndex && !this.holdsMessages) return message.handle();
     this.held.push(message);
@@ -43,6 +55,7 @@ export class LogOrder {
 
   /** Handles the oldest message that is held. */
   take(stamp: Stamp | undefined): void {
+    this.lastTaken = this.held.at(0)!.entry;
     do this.held.shift()!.handle(stamp);
     while (this.held.at(0)?.needsIndex === false);
   }

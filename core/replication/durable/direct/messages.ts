@@ -35,8 +35,8 @@ type Append = Of<'APPEND', { term: number; waiter: number; entry: Uint8Array }>;
 type Take = Of<'TAKE', { term: number }>;
 /** The sender's disk has the log up to this index. */
 type Stored = Of<'STORED', { index: number }>;
-/** The leader knows that a quorum has stored the log up to this index. */
-type Committed = Of<'COMMITTED', { index: number }>;
+/** The leader knows that a quorum has stored the log up to `index`. For the other field see `Links.receivedByAll`. */
+type Committed = Of<'COMMITTED', { index: number; receivedByAll: number }>;
 /**
  * Before a linearizable read, a member asks a voter whether it is still in the epoch, and what it has stored. `question` is a sequence
  * number. The first attempt and its answer may be lost; a repetition `isReliable`, and the link then retransmits both.
@@ -74,7 +74,7 @@ export const encode = {
   append: (term: number, waiter: number, entry: Uint8Array) => bytesOf(Kind.APPEND, term, waiter, entry),
   take: (term: number) => bytesOf(Kind.TAKE, term),
   stored: (index: number) => bytesOf(Kind.STORED, index),
-  committed: (index: number) => bytesOf(Kind.COMMITTED, index),
+  committed: (index: number, receivedByAll: number) => bytesOf(Kind.COMMITTED, index, receivedByAll),
   question: (question: number) => bytesOf(Kind.QUESTION, question),
   reliableQuestion: (question: number) => bytesOf(Kind.QUESTION, question, 1),
   answer: (question: number, storedIndex: number) => bytesOf(Kind.ANSWER, question, storedIndex),
@@ -120,8 +120,9 @@ export function decode(bytes: Uint8Array, at = 0): Message {
     case Kind.TAKE:
       return { kind, term: first };
     case Kind.STORED:
-    case Kind.COMMITTED:
       return { kind, index: first };
+    case Kind.COMMITTED:
+      return { kind, index: first, receivedByAll: second };
     case Kind.QUESTION:
       return { kind, question: first, isReliable: second === 1 };
     case Kind.ANSWER:

@@ -23,12 +23,16 @@ export interface Segment {
   sentAt: number;
   /** The size of its burst up to its own end; 0 once it has been repeated. */
   burstBytes: number;
+  /** The stream up to its end has the log's entries up to this index. */
+  index: number;
 }
 
 /** Decides when the segments of one link are sent and repeated, so that a full line carries each about once. */
 export class SendWindow {
   /** The bytes that are waiting or in flight. */
   backlogBytes = 0;
+  /** The highest `index` of an acknowledged segment. */
+  receivedIndex = 0;
   private readonly waiting = new Fifo<Segment>();
   private readonly inFlight = new Fifo<Segment>();
   private inFlightBytes = 0;
@@ -67,9 +71,14 @@ export class SendWindow {
   }
 
   add(payload: Uint8Array, now: number): void {
-    this.waiting.push({ number: ++this.lastNumber, payload, queuedAt: now, sentAt: now, burstBytes: 0 });
+    this.waiting.push({ number: ++this.lastNumber, payload, queuedAt: now, sentAt: now, burstBytes: 0, index: 0 });
     this.backlogBytes += payload.length;
     this.awaitedSince = Math.min(this.awaitedSince, now);
+  }
+
+  /** Sets the `index` of the segment that has just been added. */
+  completes(index: number): void {
+    this.waiting.at(this.waiting.length - 1)!.index = index;
   }
 
   /** The next segment to send, if the window has room. */
@@ -96,6 +105,7 @@ export class SendWindow {
     let last;
     while ((this.inFlight.at(0)?.number ?? Infinity) <= number) {
       last = this.inFlight.shift()!;
+      this.receivedIndex = Math.max(this.receivedIndex, last.index);
       this.inFlightBytes -= last.payload.length;
       this.backlogBytes -= last.payload.length;
     }
