@@ -248,6 +248,20 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /** Nice value, -20 (first) to 19, for every thread of the process. */
   setNice(value: number): void;
   /**
+   * For the main thread, after it has raised the process's priority and before it starts workers. V8's and libuv's threads return
+   * to ordinary priority, and borrow the main thread's while its event loop may be waiting for them.
+   *
+   * @internal
+   */
+  lowerBackgroundThreads(): void;
+  /**
+   * Gives this worker the priority and the protection of the main thread, if that has called `lowerBackgroundThreads`. The addon of
+   * a running 0.6.0 lacks it.
+   *
+   * @internal
+   */
+  guardEventLoop?(): void;
+  /**
    * Locks the program, the C heap and all frame memory (including later allocations) in RAM once touched. The JavaScript heap is not
    * locked, because V8 must be able to free its pages. Throws EPERM, ENOMEM or EAGAIN if that is not allowed.
    */

@@ -1,12 +1,12 @@
 import { fileURLToPath } from 'node:url';
-import { Worker, isMainThread, type WorkerOptions } from 'node:worker_threads';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
 
 /**
- * Starts a thread of a node. `import` reads modules through libuv's pool, which the program around an embedded node may occupy, so
- * there they are read with `require` if Node.js can do that.
+ * Starts a thread of a node. `import` reads modules through libuv's pool, which plugins or the program around an embedded node may
+ * occupy, so they are read with `require` if Node.js can do that.
  */
 export function startThread(main: URL, options: WorkerOptions): Worker {
-  if (isMainThread || main.pathname.endsWith('.ts')) return new Worker(main, options);
+  if (main.pathname.endsWith('.ts')) return new Worker(main, options);
   const script = `try {
     require(${JSON.stringify(fileURLToPath(main))});
   } catch (error) {

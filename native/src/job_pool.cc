@@ -5,6 +5,8 @@
 
 #include <array>
 
+#include "process/priority_guard.h"
+
 namespace chorale {
 
 namespace {
@@ -34,7 +36,7 @@ void JobPool::Queue(std::unique_ptr<Job> job) {
     uv_thread_t thread;
     const uv_thread_options_t options{UV_THREAD_HAS_STACK_SIZE, kStackBytes};
     const int error = uv_thread_create_ex(&thread, &options, [](void* self) { static_cast<JobPool*>(self)->Work(); }, this);
-    if (error == 0) threads_.push_back(thread);
+    if (error == 0) SharePriorityWith(threads_.emplace_back(thread));
     else if (threads_.empty()) throw SystemError(env_, -error, "pthread_create", "for a blocking call");
   }
   if (unfinished_++ == 0) handles_->KeepAlive(true);

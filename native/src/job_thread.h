@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "binding.h"
+#include "process/priority_guard.h"
 
 namespace chorale {
 
@@ -19,6 +20,7 @@ class JobThread {
     const uv_thread_options_t options{UV_THREAD_HAS_STACK_SIZE, kStackBytes};
     const int error = uv_thread_create_ex(&thread_, &options, [](void* self) { static_cast<JobThread*>(self)->Run(); }, this);
     if (error != 0) throw SystemError(env, -error, "pthread_create", purpose);
+    SharePriorityWith(thread_);
   }
 
   /** Waits for a job in progress. */

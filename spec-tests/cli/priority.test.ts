@@ -34,6 +34,7 @@ function machine(refuses: (call: string) => boolean, withoutRealTime?: string) {
     roundRobinRange: () => ({ min: 1, max: 99 }),
     setRoundRobin: (priority) => call(`rr ${priority}`),
     setNice: (value) => call(`nice ${value}`),
+    lowerBackgroundThreads: () => call('lower'),
     lockMemory: () => call('lock'),
   };
   const group = { leave: () => call('root group'), withoutRealTime };
@@ -45,7 +46,7 @@ describe('cli: priority of the daemon', () => {
   it('is the highest real-time one by default, and memory is locked', () => {
     const { native, log, group, asked, warnings } = machine(() => false);
     raisePriority(SYSTEM, native, log, group);
-    expect(asked).to.deep.equal(['rr 99', 'lock']);
+    expect(asked).to.deep.equal(['rr 99', 'lower', 'lock']);
     expect(warnings()).to.deep.equal([]);
   });
 
@@ -53,14 +54,14 @@ describe('cli: priority of the daemon', () => {
     let tries = 0;
     const { native, log, group, asked, warnings } = machine((call) => call === 'rr 99' && ++tries === 1);
     raisePriority(SYSTEM, native, log, group);
-    expect(asked).to.deep.equal(['rr 99', 'root group', 'rr 99', 'lock']);
+    expect(asked).to.deep.equal(['rr 99', 'root group', 'rr 99', 'lower', 'lock']);
     expect(warnings()).to.deep.equal([]);
   });
 
   it('is the best nice value where real time is refused; the log says what to do', () => {
     const { native, log, group, asked, warnings } = machine((call) => call !== 'nice -20');
     raisePriority({ ...SYSTEM, moveToRootCgroup: 'no' }, native, log, group);
-    expect(asked).to.deep.equal(['rr 99', 'nice -20', 'lock']);
+    expect(asked).to.deep.equal(['rr 99', 'nice -20', 'lower', 'lock']);
     const [roundRobin, memory] = warnings();
     expect(roundRobin).to.match(/SCHED_RR at priority 99: Operation not permitted.*LimitRTPRIO=99.*sched_rr: no/);
     expect(memory).to.match(/lock memory: Operation not permitted.*LimitMEMLOCK=infinity/);
@@ -76,7 +77,7 @@ describe('cli: priority of the daemon', () => {
     it(`is nice ${nice} for "priority: ${priority}" without real time`, () => {
       const { native, log, group, asked } = machine(() => false);
       raisePriority({ ...SYSTEM, schedRr: false, priority }, native, log, group);
-      expect(asked).to.deep.equal([`nice ${nice}`, 'lock']);
+      expect(asked).to.deep.equal([`nice ${nice}`, 'lower', 'lock']);
     });
   }
 
@@ -89,7 +90,7 @@ describe('cli: priority of the daemon', () => {
   it('is asked for from the root control group when the configuration says so', () => {
     const { native, log, group, asked } = machine((call) => call === 'root group');
     raisePriority({ ...SYSTEM, moveToRootCgroup: 'yes' }, native, log, group);
-    expect(asked).to.deep.equal(['root group', 'rr 99', 'lock']);
+    expect(asked).to.deep.equal(['root group', 'rr 99', 'lower', 'lock']);
   });
 
   it('needs a control group with real time: the log names the file that grants it', () => {

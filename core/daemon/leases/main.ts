@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Clock } from '../../base/clock.js';
 import { LeaseRelay } from '../../net/lease-relay.js';
+import { loadNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { LeaseAgent } from '../../totem/failure/lease-agent.js';
 import { LeaseTable } from '../../totem/failure/lease-table.js';
@@ -13,6 +14,7 @@ import { SharedTable } from './shared-table.js';
  * or the id of a node that does not answer.
  */
 
+loadNative().guardEventLoop?.();
 const { nodeId, fd } = workerData as { readonly nodeId: number; readonly fd: number };
 const shared = new SharedTable(fd);
 const clock: Clock = { now: () => shared.now(), timer: (onExpiry) => nodeClock.timer(onExpiry) };

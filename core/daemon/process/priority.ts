@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { ControlGroup } from './control-group.js';
 
-export type PriorityCalls = Pick<NativeAddon, 'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lockMemory'>;
+export type PriorityCalls = Pick<NativeAddon, 'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lowerBackgroundThreads' | 'lockMemory'>;
 
 type OwnGroup = Pick<ControlGroup, 'leave' | 'withoutRealTime'>;
 
@@ -27,7 +27,17 @@ export function raisePriority(
   } else if (system.priority !== undefined) {
     setNice(niceValue(system.priority), native, log);
   }
+  if (system.schedRr || system.priority !== undefined) lowerBackgroundThreads(native, log);
   lockMemory(native, log);
+}
+
+/** At the ring's priority, V8's compiler and the plugins' work in libuv's pool would keep the ring and its clients from the CPUs. */
+function lowerBackgroundThreads(native: PriorityCalls, log: Logger): void {
+  try {
+    native.lowerBackgroundThreads();
+  } catch (error) {
+    log.log('info', `The background threads of Node.js keep the daemon's priority: ${messageOf(error)}`);
+  }
 }
 
 function setRoundRobin(mayLeave: boolean, native: PriorityCalls, log: Logger, group: OwnGroup): boolean {

@@ -32,6 +32,8 @@ export function setV8Flags(): void {
   // V8 discards a class's optimized code two collections after its last instance, so the connection code would be recompiled for each
   // client that connects alone.
   setFlagsFromString('--retain-maps-for-n-gc=1000000');
+  // V8's threads have a lower priority, and a collection waits for each that has joined it. This small new space needs no help.
+  setFlagsFromString('--no-parallel-scavenge');
   detachFirstBuffer();
 }
 

@@ -1,4 +1,3 @@
-#include <dirent.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/prctl.h>
@@ -21,23 +20,11 @@
 
 #include "../binding.h"
 #include "../owned_fd.h"
+#include "threads.h"
 
 namespace chorale {
 
 namespace {
-
-/** Linux schedules threads, so a process-wide setting is applied to each of them. Later threads inherit it. */
-std::vector<pid_t> Threads(Napi::Env env) {
-  std::vector<pid_t> threads;
-  DIR* directory = opendir("/proc/self/task");
-  if (directory == nullptr) throw SystemError(env, errno, "opendir", "/proc/self/task");
-  while (const dirent* entry = readdir(directory)) {
-    const pid_t thread = std::atoi(entry->d_name);
-    if (thread > 0) threads.push_back(thread);
-  }
-  closedir(directory);
-  return threads;
-}
 
 Napi::Value RoundRobinRange(Napi::Env env) {
   Napi::Object range = Napi::Object::New(env);
@@ -46,13 +33,14 @@ Napi::Value RoundRobinRange(Napi::Env env) {
   return range;
 }
 
-/** V8's threads must not get less than the caller, whose event loop spins while it waits for their part of a collection. */
+/** Linux schedules threads, so a process-wide setting is applied to each of them. Later threads inherit it. */
 void SetRoundRobin(Napi::Env env, int priority) {
   sched_param parameters{};
   parameters.sched_priority = priority;
-  for (const pid_t thread : Threads(env))
+  ThreadList(env).ForEach([&](pid_t thread) {
     if (sched_setscheduler(thread, SCHED_RR, &parameters) != 0 && errno != ESRCH)
       throw SystemError(env, errno, "sched_setscheduler", "SCHED_RR " + std::to_string(parameters.sched_priority));
+  });
 }
 
 void SetChildrenOrdinary(bool ordinary) {
@@ -64,9 +52,10 @@ void SetChildrenOrdinary(bool ordinary) {
 }
 
 void SetNice(Napi::Env env, int nice) {
-  for (const pid_t thread : Threads(env))
+  ThreadList(env).ForEach([&](pid_t thread) {
     if (setpriority(PRIO_PROCESS, static_cast<id_t>(thread), nice) != 0 && errno != ESRCH)
       throw SystemError(env, errno, "setpriority", std::to_string(nice));
+  });
 }
 
 /** Sends a datagram to a Unix socket: a path, or '@' and an abstract name. */

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "../process/priority_guard.h"
 #include "../binding.h"
 #include "knet_fragments.h"
 #include "udp_buffers.h"
@@ -78,7 +79,7 @@ void UdpEndpoints::WaitForRing() {
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
     epoll_event events[kMaxEvents];
-    const int ready = epoll_wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
+    const int ready = WaitForEvents(loop_, events, kMaxEvents, timeout);
     // The events are level-triggered, so the event loop still sees them.
     if (ready <= 0 || !AreOurs(events, ready)) return;
     Receive();

@@ -8,6 +8,7 @@
 #include "../process/heap_guard.cc"
 #include "../process/memory.cc"
 #include "../process/memory_holder.cc"
+#include "../process/priority_guard.cc"
 #include "../process/process.cc"
 #include "../verbs/verbs_device.cc"
 #include "../verbs/verbs_device_object.cc"

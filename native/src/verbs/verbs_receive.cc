@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "../process/priority_guard.h"
 #include "../binding.h"
 #include "verbs_endpoints.h"
 
@@ -61,7 +62,7 @@ void VerbsEndpoints::WaitForRing() {
     const int timeout = uv_backend_timeout(loop_);
     if (timeout == 0) return;
     epoll_event events[kMaxEvents];
-    const int ready = PollBeforeSleep() ? 0 : epoll_wait(uv_backend_fd(loop_), events, kMaxEvents, timeout);
+    const int ready = PollBeforeSleep() ? 0 : WaitForEvents(loop_, events, kMaxEvents, timeout);
     const bool isOurs = ready == 1 && events[0].data.fd == queues_->fd();
     if (taken_ == 0 && !isOurs) return;
     Receive();

@@ -1,0 +1,273 @@
+// Priority inheritance for the locks and tasks of V8, libuv and the C library, which have none. See "Priorities" in native/README.md.
+#include "priority_guard.h"
+
+#include <pthread.h>
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <list>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "../job_thread.h"
+#include "threads.h"
+
+namespace chorale {
+
+namespace {
+
+constexpr int64_t kMillisecond = 1'000'000;
+/** One time slice of SCHED_RR: if all threads had one priority, a loop could wait this long behind each of them. */
+constexpr int64_t kQuietInterval = 100 * kMillisecond;
+/** The interval while a loop is at work, and for `kAlertTime` after each millisecond that V8's threads have worked. */
+constexpr int64_t kAlertInterval = 2 * kMillisecond;
+constexpr int64_t kAlertTime = 50 * kMillisecond;
+/** Longer than the services' budget for a turn, so that an ordinary turn does not count. */
+constexpr int64_t kOverloadTime = 10 * kMillisecond;
+constexpr int64_t kStarvationTime = 50 * kMillisecond;
+/** From Linux 6.12 on, a waking thread preempts one with a longer time slice. The shares of CPU time stay the same. */
+constexpr int64_t kBackgroundSlice = 20 * kMillisecond;
+constexpr size_t kMaxLoans = 2048;
+constexpr char kJobThreadName[] = "ring-job";
+
+int64_t MonotonicNs() { return static_cast<int64_t>(uv_hrtime()); }
+
+/** An event loop that must not wait for a starved thread. */
+struct GuardedLoop {
+  uv_loop_t* loop = nullptr;
+  const pid_t thread = OwnThread();
+  /** The time spent in WaitForEvents. During a wait its start is subtracted, which makes the value negative. */
+  std::atomic<int64_t> waited{0};
+
+  int64_t sampledAt = MonotonicNs(), restedAt = sampledAt, idleTime = 0, cpuTime = 0;
+  bool isAtWork = false, isBlocked = false;
+
+  int64_t IdleTime() const {
+    const int64_t own = waited;
+    return static_cast<int64_t>(uv_metrics_idle_time(loop)) + (own < 0 ? own + MonotonicNs() : own);
+  }
+
+  void Sample(int64_t now, const ThreadList& threads) {
+    const int64_t tenth = (now - std::exchange(sampledAt, now)) / 10;
+    const int64_t idleBefore = std::exchange(idleTime, IdleTime()), cpuBefore = std::exchange(cpuTime, CpuTimeOf(thread));
+    const bool hasRested = idleTime - idleBefore >= tenth;
+    if (hasRested) restedAt = now;
+    isAtWork = IdleTime() == idleTime;
+    isBlocked = isAtWork && !hasRested && cpuTime - cpuBefore < tenth && !threads.IsRunnable(thread, false);
+  }
+};
+
+thread_local GuardedLoop* ownLoop = nullptr;
+
+/** libuv does not tell its threads' ids, so each gets a job that lasts until all have one. A thread that stays occupied is missing. */
+std::vector<pid_t> PoolThreads(uv_loop_t* loop) {
+  struct Barrier {
+    std::vector<uv_work_t> jobs;
+    std::vector<pid_t> arrived;
+    std::mutex mutex;
+    std::condition_variable changed;
+    bool isOpen = false;
+  };
+  // A job may start after this function has returned.
+  static Barrier& barrier = *new Barrier;
+  const char* size = std::getenv("UV_THREADPOOL_SIZE");
+  barrier.jobs.resize(size == nullptr ? 4 : std::clamp(static_cast<unsigned>(std::atoi(size)), 1u, 1024u));
+  const auto arrive = [](uv_work_t*) {
+    std::unique_lock lock(barrier.mutex);
+    barrier.arrived.push_back(OwnThread());
+    if (barrier.arrived.size() == barrier.jobs.size()) barrier.changed.notify_all();
+    barrier.changed.wait_for(lock, std::chrono::seconds(1), [] { return barrier.isOpen; });
+  };
+  for (uv_work_t& job : barrier.jobs) uv_queue_work(loop, &job, arrive, nullptr);
+  std::unique_lock lock(barrier.mutex);
+  barrier.changed.wait_for(lock, std::chrono::milliseconds(500), [] { return barrier.arrived.size() == barrier.jobs.size(); });
+  barrier.isOpen = true;
+  barrier.changed.notify_all();
+  return barrier.arrived;
+}
+
+/** Keeps V8's and libuv's threads at ordinary priority, and lends the main thread's while a guarded loop may be waiting for them. */
+class PriorityGuard {
+ public:
+  /** If it throws, V8's threads keep their priority. The guard lives as long as the process. */
+  PriorityGuard(Napi::Env env, uv_loop_t* loop) : threads_(env) {
+    loans_.reserve(kMaxLoans);
+    const std::vector<pid_t> pool = PoolThreads(loop);
+    // A process can inherit a priority that it may not set. It could then lower its threads, but never raise them again.
+    if (Scheduling ring; pool.empty() || !(ring.Read(main_) && Scheduling().Apply(pool[0]) && ring.Apply(pool[0])))
+      throw SystemError(env, pool.empty() ? EBUSY : errno, "sched_setattr", "of a thread in libuv's pool");
+    thread_.emplace(env, "to guard the event loop's priority", [this] { Run(); });
+    threads_.ForEach([&](pid_t thread) {
+      if (thread == main_ || threads_.HasName(thread, kJobThreadName)) return;
+      Scheduling ordinary;
+      if (std::find(pool.begin(), pool.end(), thread) == pool.end()) {
+        v8Threads_.push_back(thread);
+        ordinary.sliceNs = kBackgroundSlice;
+      }
+      ordinary.Apply(thread);
+    });
+    thread_->Begin();
+  }
+
+  void AddOwnLoop(uv_loop_t* loop) {
+    const pid_t thread = OwnThread();
+    std::list<GuardedLoop> added(1);
+    ownLoop = &added.front();
+    ownLoop->loop = loop;
+    const std::lock_guard lock(mutex_);
+    // A thread may not have inherited the priority: see SetChildrenOrdinary.
+    if (Scheduling ring; thread != main_ && ring.Read(main_)) {
+      EndLoans([&](const Loan& loan) { return loan.thread == thread; });
+      ring.Apply(thread);
+    }
+    loops_.splice(loops_.end(), added);
+  }
+
+  void RemoveOwnLoop() {
+    const std::lock_guard lock(mutex_);
+    loops_.remove_if([](const GuardedLoop& loop) { return &loop == ownLoop; });
+    ownLoop = nullptr;
+  }
+
+ private:
+  struct Loan {
+    pid_t thread;
+    Scheduling own;
+    uint32_t priority;
+    int64_t cpuTime;
+  };
+
+  void Run() {
+    for (;;) std::this_thread::sleep_for(std::chrono::nanoseconds(Review() ? kAlertInterval : kQuietInterval));
+  }
+
+  /** Returns whether the next review must come soon. */
+  bool Review() {
+    const std::lock_guard lock(mutex_);
+    const int64_t now = MonotonicNs();
+    bool isAtWork = false, isBlocked = false;
+    int64_t busyTime = 0;
+    for (GuardedLoop& loop : loops_) {
+      loop.Sample(now, threads_);
+      isAtWork |= loop.isAtWork;
+      isBlocked |= loop.isBlocked;
+      busyTime = std::max(busyTime, now - loop.restedAt);
+    }
+    SampleV8(now);
+    const bool needsV8 = isBlocked || busyTime >= kOverloadTime;
+    // A thread that has run loses its loan and gets a new one, which queues it behind the others: one of those may hold the lock.
+    EndLoans([&](const Loan& loan) { return isBlocked ? CpuTimeOf(loan.thread) != loan.cpuTime : !needsV8 || !IsOfV8(loan.thread); });
+    if (Scheduling ring; needsV8 && ring.Read(main_)) {
+      Scheduling below = ring;
+      if (below.priority > 1) below.priority--;
+      // A loop spins while it waits for concurrent marking. Without a spare CPU, only its own priority lets the marking run.
+      const bool isStarved = std::min(busyTime, now - v8RanAt_) >= kStarvationTime && IsV8Runnable(now);
+      for (const pid_t thread : v8Threads_) Lend(thread, isStarved ? ring : below);
+      if (isBlocked) threads_.ForEach([&](pid_t thread) { if (!IsOfV8(thread)) Lend(thread, below); });
+    }
+    return isAtWork || needsV8 || now < alertUntil_;
+  }
+
+  void SampleV8(int64_t now) {
+    int64_t cpuTime = 0;
+    for (const pid_t thread : v8Threads_) cpuTime += CpuTimeOf(thread);
+    if (cpuTime != v8CpuTime_) v8RanAt_ = now;
+    if (cpuTime / kMillisecond != v8CpuTime_ / kMillisecond) alertUntil_ = now + kAlertTime;
+    v8CpuTime_ = cpuTime;
+  }
+
+  /** Threads without work are not starved, so their time starts again. */
+  bool IsV8Runnable(int64_t now) {
+    for (const pid_t thread : v8Threads_)
+      if (threads_.IsRunnable(thread, true)) return true;
+    v8RanAt_ = now;
+    return false;
+  }
+
+  bool IsOfV8(pid_t thread) const { return std::find(v8Threads_.begin(), v8Threads_.end(), thread) != v8Threads_.end(); }
+
+  void Lend(pid_t thread, const Scheduling& lent) {
+    for (Loan& loan : loans_) {
+      if (loan.thread != thread) continue;
+      if (std::exchange(loan.priority, lent.priority) != lent.priority) lent.Apply(thread);
+      return;
+    }
+    Loan loan{thread, {}, lent.priority, CpuTimeOf(thread)};
+    if (loan.cpuTime < 0 || loans_.size() == kMaxLoans) return;
+    if (loan.own.Read(thread) && lent.IsAbove(loan.own) && lent.Apply(thread)) loans_.push_back(loan);
+  }
+
+  template <typename Predicate>
+  void EndLoans(Predicate isDue) {
+    const auto end = [&](const Loan& loan) {
+      if (!isDue(loan)) return false;
+      // The id of a thread that has ended may belong to another process.
+      if (CpuTimeOf(loan.thread) >= 0) loan.own.Apply(loan.thread);
+      return true;
+    };
+    loans_.erase(std::remove_if(loans_.begin(), loans_.end(), end), loans_.end());
+  }
+
+  const ThreadList threads_;
+  const pid_t main_ = OwnThread();
+  std::vector<pid_t> v8Threads_;
+  std::optional<JobThread> thread_;
+
+  std::mutex mutex_;
+  std::list<GuardedLoop> loops_;
+  std::vector<Loan> loans_;
+  int64_t v8CpuTime_ = 0, v8RanAt_ = 0, alertUntil_ = 0;
+};
+
+std::atomic<PriorityGuard*> priorityGuard{nullptr};
+
+uv_loop_t* EventLoopOf(Napi::Env env) {
+  uv_loop_t* loop = nullptr;
+  if (napi_get_uv_event_loop(env, &loop) != napi_ok) throw Napi::Error::New(env, "There is no event loop.");
+  return loop;
+}
+
+void GuardEventLoop(Napi::Env env) {
+  if (priorityGuard == nullptr || ownLoop != nullptr) return;
+  priorityGuard.load()->AddOwnLoop(EventLoopOf(env));
+  napi_add_env_cleanup_hook(env, [](void*) { priorityGuard.load()->RemoveOwnLoop(); }, nullptr);
+}
+
+void LowerBackgroundThreads(Napi::Env env) {
+  Scheduling own;
+  if (!own.Read(OwnThread())) throw SystemError(env, errno, "sched_getattr", "of the main thread");
+  static std::atomic<bool> wasTried{false};
+  if (!own.IsAbove({}) || wasTried.exchange(true)) return;
+  priorityGuard = new PriorityGuard(env, EventLoopOf(env));
+  GuardEventLoop(env);
+}
+
+}  // namespace
+
+void SharePriorityWith(uv_thread_t thread) {
+  pthread_setname_np(thread, kJobThreadName);
+  // A thread may not have inherited the priority: see SetChildrenOrdinary.
+  if (Scheduling own; ownLoop != nullptr && own.Read(ownLoop->thread)) {
+    sched_param parameters{};
+    parameters.sched_priority = static_cast<int>(own.priority);
+    pthread_setschedparam(thread, static_cast<int>(own.policy), &parameters);
+  }
+}
+
+int WaitForEvents(uv_loop_t* loop, epoll_event* events, int capacity, int timeoutMs) {
+  GuardedLoop* const guarded = ownLoop;
+  if (guarded != nullptr) guarded->waited -= MonotonicNs();
+  const int ready = epoll_wait(uv_backend_fd(loop), events, capacity, timeoutMs);
+  if (guarded != nullptr) guarded->waited += MonotonicNs();
+  return ready;
+}
+
+static const Exports kPriorityGuardExports([](Napi::Object exports) {
+  Export<LowerBackgroundThreads>(exports, "lowerBackgroundThreads");
+  Export<GuardEventLoop>(exports, "guardEventLoop");
+});
+
+}  // namespace chorale
