@@ -1,0 +1,37 @@
+// @slow
+// @needs root
+import { execFile, spawnSync } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect } from 'chai';
+import { inCheckout } from '../../../bench/checkout.js';
+import { PATIENCE_MS } from '../../support/wait.js';
+
+const FILES = ['spec-tests/daemon/priority/scenarios.cjs', 'native/build/Release/chorale.node'].map((file) => inCheckout(file));
+
+async function run(scenario: string, env: NodeJS.ProcessEnv = {}): Promise<unknown> {
+  const { stdout } = await promisify(execFile)(process.execPath, [...FILES, scenario], { env, timeout: PATIENCE_MS });
+  return JSON.parse(stdout);
+}
+
+describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", function () {
+  this.timeout(2 * PATIENCE_MS);
+  before(function () {
+    if (spawnSync('chrt', ['--rr', '10', 'true']).status !== 0) this.skip();
+  });
+
+  it("is real-time only for the event loop and the addon's threads", async () => {
+    expect(await run('idle')).to.equal(3);
+  });
+
+  it("is lent to V8 while the event loop is overloaded, but not to libuv's pool", async () => {
+    expect(await run('overloaded', { UV_THREADPOOL_SIZE: '7' })).to.deep.equal({ ordinary: 7 });
+  });
+
+  it('is lent to a worker while the event loop is blocked', async () => {
+    expect(await run('blocked')).to.equal(9);
+  });
+
+  it('is given to the lease thread, and lent while that is blocked', async () => {
+    expect(await run('secondLoop')).to.deep.equal({ own: 10, lent: 9 });
+  });
+});

@@ -1,0 +1,95 @@
+// `scenarios.cjs ADDON NAME` raises this process like a daemon, runs one scenario, and prints its result as JSON.
+const { pbkdf2 } = require('node:crypto');
+const { once } = require('node:events');
+const { readFileSync, readdirSync, readlinkSync } = require('node:fs');
+const { setTimeout: delay } = require('node:timers/promises');
+const { promisify } = require('node:util');
+const { Worker, isMainThread, parentPort, workerData } = require('node:worker_threads');
+
+const [addon, name] = process.argv.slice(2);
+const native = require(addon);
+const RING = 10;
+
+const threads = () => readdirSync('/proc/self/task');
+const read = (thread, file) => readFileSync(`/proc/self/task/${thread}/${file}`, 'utf8');
+const priorityOf = (thread) => Number(read(thread, 'stat').split(') ')[1].split(' ')[37]);
+const ownThread = () => readlinkSync('/proc/thread-self').split('/').at(-1);
+const raised = () => threads().filter((thread) => priorityOf(thread) > 0);
+
+async function until(condition) {
+  do await delay(20);
+  while (!condition());
+}
+
+function startWorker(role, cell) {
+  native.setChildrenOrdinary(true);
+  const worker = new Worker(__filename, { argv: [addon, role], workerData: cell });
+  native.setChildrenOrdinary(false);
+  return worker;
+}
+
+/** Stands for a lock whose holder cannot go on at ordinary priority. Returns the priority that the holder got. */
+function waitForHolder(cell) {
+  Atomics.wait(cell, 0, 0);
+  return cell[0];
+}
+
+const newCell = () => new Int32Array(new SharedArrayBuffer(4));
+
+const roles = {
+  async holder() {
+    parentPort.on('message', () => undefined).postMessage(ownThread());
+    let priority;
+    await until(() => (priority = priorityOf(ownThread())) > 0);
+    Atomics.store(workerData, 0, priority);
+    Atomics.notify(workerData, 0);
+  },
+  leases() {
+    native.guardEventLoop();
+    parentPort.postMessage({ own: priorityOf(ownThread()), lent: waitForHolder(workerData) });
+  },
+};
+
+const scenarios = {
+  async idle() {
+    // The main thread, the guard, and the job thread that was there before.
+    await until(() => raised().length <= 3);
+    return threads().map(priorityOf).filter((priority) => priority === RING).length;
+  },
+  async overloaded(threadsOfNode) {
+    await promisify(pbkdf2)('a', 'b', 1, 8, 'sha256');
+    const pool = threads().filter((thread) => !threadsOfNode.includes(thread) && read(thread, 'comm') !== 'ring-job\n');
+    const isOnlyV8Raised = () => threadsOfNode.every((one) => priorityOf(one) > 0) && !pool.some((one) => priorityOf(one) > 0);
+    for (const end = Date.now() + 3000; !isOnlyV8Raised();) if (Date.now() > end) return threads().map(priorityOf);
+    await scenarios.idle();
+    return { ordinary: pool.length };
+  },
+  async blocked() {
+    const cell = newCell();
+    const [holder] = await once(startWorker('holder', cell), 'message');
+    const lent = waitForHolder(cell);
+    await until(() => priorityOf(holder) === 0);
+    return lent;
+  },
+  async secondLoop() {
+    const cell = newCell();
+    await once(startWorker('holder', cell), 'message');
+    const leases = startWorker('leases', cell);
+    const [[result]] = await Promise.all([once(leases, 'message'), once(leases, 'exit')]);
+    await scenarios.idle();
+    return result;
+  },
+};
+
+async function main() {
+  // libuv has not started its pool yet.
+  const threadsOfNode = threads();
+  const sampler = new native.CallSampler();
+  native.setRoundRobin(RING);
+  native.lowerBackgroundThreads();
+  console.log(JSON.stringify(await scenarios[name](threadsOfNode)));
+  sampler.close();
+  process.exit();
+}
+
+void (isMainThread ? main() : roles[name]());
