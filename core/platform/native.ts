@@ -249,11 +249,12 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   setNice(value: number): void;
   /**
    * For the main thread, after it has raised the process's priority and before it starts workers. V8's and libuv's threads return
-   * to ordinary priority, and borrow the main thread's while its event loop may be waiting for them.
+   * to ordinary priority, and borrow the main thread's while its event loop may be waiting for them. Returns false if the main
+   * thread has ordinary priority too.
    *
    * @internal
    */
-  lowerBackgroundThreads(): void;
+  lowerBackgroundThreads(): boolean;
   /**
    * Gives this worker the priority and the protection of the main thread, if that has called `lowerBackgroundThreads`. The addon of
    * a running 0.6.0 lacks it.

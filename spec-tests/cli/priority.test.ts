@@ -34,7 +34,10 @@ function machine(refuses: (call: string) => boolean, withoutRealTime?: string) {
     roundRobinRange: () => ({ min: 1, max: 99 }),
     setRoundRobin: (priority) => call(`rr ${priority}`),
     setNice: (value) => call(`nice ${value}`),
-    lowerBackgroundThreads: () => call('lower'),
+    lowerBackgroundThreads: () => {
+ call('lower');
+ return true;
+ },
     lockMemory: () => call('lock'),
   };
   const group = { leave: () => call('root group'), withoutRealTime };

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "../job_thread.h"
+#include "../loop_handles.h"
 #include "threads.h"
 
 namespace chorale {
@@ -30,6 +31,10 @@ constexpr int64_t kOverloadTime = 10 * kMillisecond;
 constexpr int64_t kStarvationTime = 50 * kMillisecond;
 /** From Linux 6.12 on, a waking thread preempts one with a longer time slice. The shares of CPU time stay the same. */
 constexpr int64_t kBackgroundSlice = 20 * kMillisecond;
+/** A loop spins if it makes ten turns a millisecond without rest. It then sleeps for a third of its time. */
+constexpr int64_t kSpinWindow = kMillisecond, kSpinTurn = kMillisecond / 10, kSpinPause = kMillisecond / 2;
+/** An epoll_wait that returns sooner has not slept. */
+constexpr int64_t kShortestSleep = 10'000;
 constexpr size_t kMaxLoans = 2048;
 constexpr char kJobThreadName[] = "ring-job";
 
@@ -42,12 +47,28 @@ struct GuardedLoop {
   /** The time spent in WaitForEvents. During a wait its start is subtracted, which makes the value negative. */
   std::atomic<int64_t> waited{0};
 
+  /** Used by the loop's thread. */
+  std::unique_ptr<LoopHandles> handles;
+  int64_t windowAt = 0, windowIdleTime = 0, turns = 0;
+
+  /** Used by the guard's thread. */
   int64_t sampledAt = MonotonicNs(), restedAt = sampledAt, idleTime = 0, cpuTime = 0;
   bool isAtWork = false, isBlocked = false;
 
   int64_t IdleTime() const {
     const int64_t own = waited;
     return static_cast<int64_t>(uv_metrics_idle_time(loop)) + (own < 0 ? own + MonotonicNs() : own);
+  }
+
+  /** Call it once in each turn. */
+  bool MustYield(bool isV8Starved) {
+    const int64_t length = MonotonicNs() - windowAt;
+    turns++;
+    if (length < kSpinWindow) return false;
+    windowAt += length;
+    const int64_t idleBefore = std::exchange(windowIdleTime, IdleTime());
+    const bool isSpinning = std::exchange(turns, 0) >= length / kSpinTurn;
+    return (isSpinning || isV8Starved) && windowIdleTime - idleBefore < length / 10;
   }
 
   void Sample(int64_t now, const ThreadList& threads) {
@@ -112,11 +133,17 @@ class PriorityGuard {
     thread_->Begin();
   }
 
-  void AddOwnLoop(uv_loop_t* loop) {
+  void AddOwnLoop(Napi::Env env) {
     const pid_t thread = OwnThread();
     std::list<GuardedLoop> added(1);
+    LoopHandles& handles = *(added.front().handles = std::make_unique<LoopHandles>(env, this, [this] { RemoveOwnLoop(); }));
+    uv_check_start(handles.Add(uv_check_init), [](uv_check_t* check) {
+      auto* self = static_cast<PriorityGuard*>(check->data);
+      if (ownLoop->MustYield(self->isV8Starved_)) self->YieldToV8();
+    });
+    handles.KeepAlive(false);
     ownLoop = &added.front();
-    ownLoop->loop = loop;
+    ownLoop->loop = handles.loop();
     const std::lock_guard lock(mutex_);
     // A thread may not have inherited the priority: see SetChildrenOrdinary.
     if (Scheduling ring; thread != main_ && ring.Read(main_)) {
@@ -126,19 +153,44 @@ class PriorityGuard {
     loops_.splice(loops_.end(), added);
   }
 
-  void RemoveOwnLoop() {
-    const std::lock_guard lock(mutex_);
-    loops_.remove_if([](const GuardedLoop& loop) { return &loop == ownLoop; });
-    ownLoop = nullptr;
-  }
-
  private:
   struct Loan {
     pid_t thread;
     Scheduling own;
-    uint32_t priority;
     int64_t cpuTime;
   };
+
+  void RemoveOwnLoop() {
+    ownLoop->handles.reset();
+    // Freed after the unlock, because the guard must not wait for the allocator.
+    std::list<GuardedLoop> removed;
+    const std::lock_guard lock(mutex_);
+    removed.splice(removed.end(), loops_, std::find_if(loops_.begin(), loops_.end(), [](auto& loop) { return &loop == ownLoop; }));
+    ownLoop = nullptr;
+  }
+
+  /**
+   * V8 waits for concurrent marking by posting a task to the loop again and again. Without a spare CPU, that keeps both the marking and
+   * the guard's thread from running, so the loop itself must make room. So must an overloaded loop whose code V8 cannot compile.
+   */
+  void YieldToV8() {
+    const std::lock_guard lock(mutex_);
+    Scheduling ring;
+    if (!ring.Read(main_) || !IsV8Runnable(MonotonicNs())) return;
+    const bool hadLoans = !loans_.empty();
+    for (const pid_t thread : v8Threads_) Lend(thread, Below(ring));
+    std::this_thread::sleep_for(std::chrono::nanoseconds(kSpinPause));
+    // The next loan begins with another thread, because the first may be compiling.
+    std::rotate(v8Threads_.begin(), v8Threads_.begin() + 1, v8Threads_.end());
+    if (!hadLoans) EndLoans([](const Loan&) { return true; });
+    ownLoop->windowAt = MonotonicNs();
+  }
+
+  /** At the ring's own priority, each borrower could keep the lease thread from a CPU for a whole time slice. */
+  static Scheduling Below(Scheduling ring) {
+    if (ring.priority > 1) ring.priority--;
+    return ring;
+  }
 
   void Run() {
     for (;;) std::this_thread::sleep_for(std::chrono::nanoseconds(Review() ? kAlertInterval : kQuietInterval));
@@ -157,16 +209,14 @@ class PriorityGuard {
       busyTime = std::max(busyTime, now - loop.restedAt);
     }
     SampleV8(now);
+    isV8Starved_ = std::min(busyTime, now - v8RanAt_) >= kStarvationTime && IsV8Runnable(now);
     const bool needsV8 = isBlocked || busyTime >= kOverloadTime;
     // A thread that has run loses its loan and gets a new one, which queues it behind the others: one of those may hold the lock.
     EndLoans([&](const Loan& loan) { return isBlocked ? CpuTimeOf(loan.thread) != loan.cpuTime : !needsV8 || !IsOfV8(loan.thread); });
     if (Scheduling ring; needsV8 && ring.Read(main_)) {
-      Scheduling below = ring;
-      if (below.priority > 1) below.priority--;
-      // A loop spins while it waits for concurrent marking. Without a spare CPU, only its own priority lets the marking run.
-      const bool isStarved = std::min(busyTime, now - v8RanAt_) >= kStarvationTime && IsV8Runnable(now);
-      for (const pid_t thread : v8Threads_) Lend(thread, isStarved ? ring : below);
-      if (isBlocked) threads_.ForEach([&](pid_t thread) { if (!IsOfV8(thread)) Lend(thread, below); });
+      const Scheduling below = Below(ring);
+      for (const pid_t thread : v8Threads_) Lend(thread, below);
+      if (isBlocked) threads_.ForEach([&](pid_t thread) { Lend(thread, below); });
     }
     return isAtWork || needsV8 || now < alertUntil_;
   }
@@ -190,12 +240,8 @@ class PriorityGuard {
   bool IsOfV8(pid_t thread) const { return std::find(v8Threads_.begin(), v8Threads_.end(), thread) != v8Threads_.end(); }
 
   void Lend(pid_t thread, const Scheduling& lent) {
-    for (Loan& loan : loans_) {
-      if (loan.thread != thread) continue;
-      if (std::exchange(loan.priority, lent.priority) != lent.priority) lent.Apply(thread);
-      return;
-    }
-    Loan loan{thread, {}, lent.priority, CpuTimeOf(thread)};
+    if (std::any_of(loans_.begin(), loans_.end(), [&](const Loan& loan) { return loan.thread == thread; })) return;
+    Loan loan{thread, {}, CpuTimeOf(thread)};
     if (loan.cpuTime < 0 || loans_.size() == kMaxLoans) return;
     if (loan.own.Read(thread) && lent.IsAbove(loan.own) && lent.Apply(thread)) loans_.push_back(loan);
   }
@@ -215,6 +261,7 @@ class PriorityGuard {
   const pid_t main_ = OwnThread();
   std::vector<pid_t> v8Threads_;
   std::optional<JobThread> thread_;
+  std::atomic<bool> isV8Starved_{false};
 
   std::mutex mutex_;
   std::list<GuardedLoop> loops_;
@@ -231,18 +278,17 @@ uv_loop_t* EventLoopOf(Napi::Env env) {
 }
 
 void GuardEventLoop(Napi::Env env) {
-  if (priorityGuard == nullptr || ownLoop != nullptr) return;
-  priorityGuard.load()->AddOwnLoop(EventLoopOf(env));
-  napi_add_env_cleanup_hook(env, [](void*) { priorityGuard.load()->RemoveOwnLoop(); }, nullptr);
+  if (priorityGuard != nullptr && ownLoop == nullptr) priorityGuard.load()->AddOwnLoop(env);
 }
 
-void LowerBackgroundThreads(Napi::Env env) {
+bool LowerBackgroundThreads(Napi::Env env) {
   Scheduling own;
   if (!own.Read(OwnThread())) throw SystemError(env, errno, "sched_getattr", "of the main thread");
   static std::atomic<bool> wasTried{false};
-  if (!own.IsAbove({}) || wasTried.exchange(true)) return;
+  if (!own.IsAbove({}) || wasTried.exchange(true)) return false;
   priorityGuard = new PriorityGuard(env, EventLoopOf(env));
   GuardEventLoop(env);
+  return true;
 }
 
 }  // namespace
@@ -259,9 +305,12 @@ void SharePriorityWith(uv_thread_t thread) {
 
 int WaitForEvents(uv_loop_t* loop, epoll_event* events, int capacity, int timeoutMs) {
   GuardedLoop* const guarded = ownLoop;
-  if (guarded != nullptr) guarded->waited -= MonotonicNs();
+  if (guarded == nullptr) return epoll_wait(uv_backend_fd(loop), events, capacity, timeoutMs);
+  const int64_t before = guarded->waited, began = MonotonicNs();
+  guarded->waited = before - began;
   const int ready = epoll_wait(uv_backend_fd(loop), events, capacity, timeoutMs);
-  if (guarded != nullptr) guarded->waited += MonotonicNs();
+  const int64_t length = MonotonicNs() - began;
+  guarded->waited = before + (length < kShortestSleep ? 0 : length);
   return ready;
 }
 

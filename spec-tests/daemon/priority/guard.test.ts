@@ -1,6 +1,7 @@
 // @slow
 // @needs root
 import { execFile, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { inCheckout } from '../../../bench/checkout.js';
@@ -8,8 +9,9 @@ import { PATIENCE_MS } from '../../support/wait.js';
 
 const FILES = ['spec-tests/daemon/priority/scenarios.cjs', 'native/build/Release/chorale.node'].map((file) => inCheckout(file));
 
-async function run(scenario: string, env: NodeJS.ProcessEnv = {}): Promise<unknown> {
-  const { stdout } = await promisify(execFile)(process.execPath, [...FILES, scenario], { env, timeout: PATIENCE_MS });
+async function run(scenario: string, env: NodeJS.ProcessEnv = {}, wrapper: readonly string[] = []): Promise<unknown> {
+  const [program, ...words] = [...wrapper, process.execPath, ...FILES, scenario];
+  const { stdout } = await promisify(execFile)(program!, words, { env, timeout: PATIENCE_MS });
   return JSON.parse(stdout);
 }
 
@@ -25,6 +27,11 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
 
   it("is lent to V8 while the event loop is overloaded, but not to libuv's pool", async () => {
     expect(await run('overloaded', { UV_THREADPOOL_SIZE: '7' })).to.deep.equal({ ordinary: 7 });
+  });
+
+  it('lets V8 run while the event loop spins on the only CPU', async () => {
+    const cpu = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!;
+    expect(await run('spinning', {}, ['taskset', '-c', cpu])).to.be.below(200);
   });
 
   it('is lent to a worker while the event loop is blocked', async () => {

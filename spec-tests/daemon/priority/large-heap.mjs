@@ -6,7 +6,7 @@ import { isMainThread } from 'node:worker_threads';
 
 const HEAP_BYTES = 1e9;
 const COLLECTIONS = 2;
-const STEP_MS = 5;
+const STEP_MS = 20;
 
 const block = () => Array.from({ length: 2000 }, (_, id) => new Array(50).fill({ id }));
 

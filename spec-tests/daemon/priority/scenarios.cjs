@@ -64,6 +64,15 @@ const scenarios = {
     await scenarios.idle();
     return { ordinary: pool.length };
   },
+  /** The loop spins until V8's threads have compiled some empty modules. Returns the CPU time of that in milliseconds. */
+  async spinning() {
+    const spin = () => setImmediate(spin);
+    const before = process.cpuUsage();
+    spin();
+    for (let i = 0; i < 10; i++) await WebAssembly.compile(Buffer.from('\0asm\x01\0\0\0'));
+    const { user, system } = process.cpuUsage(before);
+    return (user + system) / 1000;
+  },
   async blocked() {
     const cell = newCell();
     const [holder] = await once(startWorker('holder', cell), 'message');
