@@ -11,7 +11,7 @@ import { missingForJGroups } from './jgroups/jgroups-group.js';
 import { Laboratory } from './compare/laboratory.js';
 import { thisMachine } from './compare/machine.js';
 import { otherBuildIn, programsIn } from './compare/other-build.js';
-import { pictureOf } from './compare/picture.js';
+import { curvePathOf, curvePictureOf, pictureOf } from './compare/picture.js';
 import {
   nameOf,
   QUICK,
@@ -26,6 +26,7 @@ import {
 import { durationText, Progress } from './compare/progress.js';
 import { jobsOf, readReport, reportOf, writeReport, type Report, type Settings } from './compare/report.js';
 import { sameJob, type Measurement } from './compare/results.js';
+import { MAX_STOLEN_PERCENT, lessDisturbed, needsRepeat } from './compare/stolen-time.js';
 import { markdownOf, short, textOf, withTable } from './compare/table.js';
 import { readScheduling, schedulingText } from './ring/proc.js';
 import { wholeNumber } from './whole-number.js';
@@ -51,6 +52,8 @@ interface Options {
 /** The shell's conventional exit code after SIGINT. */
 const INTERRUPTED = 130;
 const TIDYING_MS = 3000;
+/** Repeats may take this share of `--at-most`, so that a host that is always busy still yields a complete table. */
+const REPEAT_SHARE = 0.1;
 
 const command = new Command('bench')
   .description('Compare Chorale with Corosync on netlab hosts (needs root). Nothing else should run meanwhile.')
@@ -62,7 +65,7 @@ const command = new Command('bench')
   .option('--runs <n>', `runs on three nodes and udpu (default: ${DEFAULTS.mainRuns})`, wholeNumber(1, 100))
   .option('--other-runs <n>', `runs on other rings (default: ${DEFAULTS.otherRuns})`, wholeNumber(1, 100))
   .option('--seconds <s>', `flood duration; shorter on other rings (default: ${DEFAULTS.seconds})`, seconds)
-  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 85)
+  .option('--at-most <minutes>', 'start no further step after this time', wholeNumber(1, 1000), 120)
   .option('--plan', 'only print what would be measured, and how long that takes', false)
   .addOption(
     new Option('--resume <file>', 'resume the comparison that --json wrote').conflicts([
@@ -75,7 +78,7 @@ const command = new Command('bench')
   )
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
   .option('--json <file>', 'where to write all figures', 'bench-result.json')
-  .option('--picture <file>', 'where to draw throughput and latency by size', 'bench-result.svg')
+  .option('--picture <file>', 'where to draw throughput and latency by size; FILE-curve.svg gets the latency by load', 'bench-result.svg')
   .option('--into <file>', 'a Markdown file to put the table in, such as bench/RESULTS.md');
 
 function sectionsOf(text: string): readonly Section[] {
@@ -158,14 +161,12 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   try {
     laboratory = new Laboratory(settings.realTime === true, settings.against && programsIn(settings.against.checkout));
     const from = performance.now();
+    const repeatTime = { ms: options.quick ? 0 : REPEAT_SHARE * options.atMost * 60_000 };
     for (const [i, step] of steps.entries()) {
       if (signal.aborted || performance.now() - from > options.atMost * 60_000) break;
       const began = performance.now();
       console.error(`${stepText(step)}   (${i + 1} of ${steps.length}, ${durationText(progress.left(i))} left)`);
-      const work = laboratory.run(step, (measurement) => {
-        measurements.push(measurement);
-        console.error(`  ${measurement.work}: ${valuesText(measurement)}`);
-      });
+      const work = runStep(laboratory, step, measurements, repeatTime);
       await Promise.race([work, interrupted]);
       // The step's daemons are gone, so its pending operations fail and clean up.
       if (signal.aborted) await Promise.race([work, delay(TIDYING_MS)]);
@@ -184,13 +185,30 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
   return result;
 }
 
+/** Adds the step's measurements as they arrive. A disturbed step is repeated whole, because its earlier jobs warm up the later ones. */
+async function runStep(laboratory: Laboratory, step: Step, all: Measurement[], repeatTime: { ms: number }): Promise<void> {
+  const first = all.length;
+  for (let repeats = 0; ; repeats++) {
+    const began = performance.now();
+    let at = first;
+    await laboratory.run(step, (measurement) => {
+      all[at] = lessDisturbed(all[at], measurement);
+      at++;
+      console.error(`  ${measurement.work}: ${valuesText(measurement)}`);
+    });
+    if (repeats > 0) repeatTime.ms -= performance.now() - began;
+    if (repeatTime.ms <= 0 || !needsRepeat(all.slice(first), repeats)) return;
+    console.error(`  The host took more than ${MAX_STOLEN_PERCENT} % of the CPU time, so this step is repeated.`);
+  }
+}
+
 function stepText({ ring, system, run, jobs }: Step): string {
   return `run ${run}, ${ring.name}, ${system}: ${jobs.map(({ work }) => nameOf(work)).join(', ')}`;
 }
 
-function valuesText({ values, error }: Measurement): string {
+function valuesText({ values, error, stolenPercent = 0 }: Measurement): string {
   if (values === undefined) return `FAILED: ${error}`;
-  return Object.entries(values)
+  return Object.entries({ ...values, stolenPercent })
     .map(([key, value]) => `${key} ${short(value as number)}`)
     .join(', ');
 }
@@ -198,6 +216,7 @@ function valuesText({ values, error }: Measurement): string {
 function show(report: Report, options: Options): void {
   console.log(textOf(report));
   writeFileSync(options.picture, pictureOf(report));
+  if (report.settings.sections.includes('curve')) writeFileSync(curvePathOf(options.picture), curvePictureOf(report));
   if (options.into !== undefined) {
     const markdown = markdownOf(report, relative(dirname(options.into), options.picture));
     writeFileSync(options.into, withTable(readFileSync(options.into, 'utf8'), markdown));

@@ -96,6 +96,10 @@ export class DaemonRing {
     return this.daemons.map(({ pid }) => usageOf(pid));
   }
 
+  get cpuSeconds(): number {
+    return sum(this.usages().map(({ cpuSeconds }) => cpuSeconds));
+  }
+
   /** The largest PSS: resident memory, with each shared page divided among the processes that map it. */
   get proportionalMegabytes(): number {
     return Math.max(...this.daemons.map(({ pid }) => readProportionalBytes(pid))) / 1e6;
@@ -104,7 +108,7 @@ export class DaemonRing {
   async counters(): Promise<Counters> {
     const retransmitted = await Promise.all(this.daemons.map((daemon) => daemon.statistic('stats.srp.mcast_retx')));
     return {
-      cpuSeconds: sum(this.usages().map(({ cpuSeconds }) => cpuSeconds)),
+      cpuSeconds: this.cpuSeconds,
       retransmitted: sum(retransmitted),
       dropped: sum(this.daemons.map(({ pid }) => readUdpOverflows(pid))),
     };

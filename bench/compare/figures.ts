@@ -16,7 +16,7 @@ export interface Values {
   readonly messagesPerSecond?: number;
   /** In units of 10^6 bytes. */
   readonly megabytesPerSecond?: number;
-  /** Latency from send to self-delivery. */
+  /** Latency from send to self-delivery; at an offered load, to the delivery on another node. */
   readonly microsecondsP50?: number;
   readonly microsecondsP99?: number;
   readonly microsecondsMost?: number;
@@ -163,6 +163,8 @@ export const COORDINATION_GOALS: Readonly<Partial<Record<keyof Values, Readonly<
 const LARGE = 4096;
 /** Up to this size, libcpg's own system calls bound a group's flood. */
 const SHORT = 64;
+/** From this offered rate on, a system may deliver less. */
+const SATURATING_RATE = 10_000;
 
 /** The main figures of a workload. */
 export function headlinesOf(work: Work): readonly Figure[] {
@@ -190,6 +192,8 @@ export function headlinesOf(work: Work): readonly Figure[] {
       return [P50];
     case 'pace':
       return [work.rate === undefined ? figure('callsPerSecond', 'calls/s', 'more') : P50];
+    case 'offered':
+      return work.rate < SATURATING_RATE ? [P50, P99] : [P50, P99, MESSAGES];
     case 'first pings':
     case 'ping':
     case 'request and reply':
@@ -242,6 +246,12 @@ export function goalOf({ ring, work }: Pick<Job, 'ring' | 'work'>, { key, better
     if (key === 'wideOverLocal') return below(4);
     return better === 'more' ? { of: 'ratio', atLeast: 2 } : { of: 'ratio', atMost: 1 };
   }
+  if (work.kind === 'offered') {
+    if (work.rate < 100 || work.rate > 1000) return undefined;
+    if (key === 'microsecondsP50') return { of: 'ratio', atMost: work.isFresh ? 1.3 : 0.9 };
+    return work.isFresh && work.rate >= 300 ? { of: 'ratio', atMost: 1.5 } : undefined;
+  }
+  if (work.kind === 'load' && work.isPlugin) return { of: 'ratio', atLeast: 8 };
   if (work.kind === 'large state') return LARGE_STATE_GOALS[key];
   if (key === 'digestPercent') return below(5);
   if (work.kind === 'first pings') return { of: 'ratio', atMost: 2 };

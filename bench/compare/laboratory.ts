@@ -15,6 +15,7 @@ import { readScheduling, schedulingText, statusField } from '../ring/proc.js';
 import type { Measured } from '../ring/result.js';
 import { ClientWorker } from './client-work.js';
 import { CoordinationWorker } from './coordination-work.js';
+import { CurveWorker } from './curve-work.js';
 import { DaemonRing } from './daemon-ring.js';
 import { DistanceWorker } from './distance-work.js';
 import type { Values } from './figures.js';
@@ -22,6 +23,7 @@ import { GroupWorker } from './group-work.js';
 import type { Programs } from './other-build.js';
 import {
   COORDINATION_RING,
+  CURVE_RING,
   LARGE_STATE_RING,
   DIVIDED_RING,
   RATES_RING,
@@ -35,10 +37,12 @@ import {
   type Peer,
   type Step,
 } from './plan.js';
+import { runPluginLoad } from './plugin-load.js';
 import { RatesWorker } from './rates-work.js';
 import type { Measurement } from './results.js';
 import { RingsWorker } from './rings-work.js';
 import { ServiceWorker } from './service-work.js';
+import { watchStolenTime } from './stolen-time.js';
 import type { Worker } from './worker.js';
 
 /**
@@ -67,10 +71,11 @@ const MEMBER = fileURLToPath(new URL('../cpg/member.js', import.meta.url));
 /** The hosts on which steps run, one per node, and the measurement programs. */
 export class Laboratory {
   private readonly directory = mkdtempSync(join(tmpdir(), 'chorale-compare-'));
-  /** The libcpg programs: a single client, either end of a request and its reply, and a group member. */
+  /** The libcpg programs: a single client, either end of a request and its reply, a group member, and one with an offered load. */
   private readonly client = join(this.directory, 'cpg-bench');
   private readonly reply = join(this.directory, 'reply');
   private readonly member = join(this.directory, 'member');
+  private readonly offered = join(this.directory, 'offered');
   private readonly switch = join(this.directory, 'switch');
   /** Unlike /tmp, /var/tmp is on a disk. */
   private dataDirectory: string | undefined;
@@ -88,11 +93,12 @@ export class Laboratory {
   ) {
     this.hostsOf(1);
     const compile = (program: string, source: string): void => {
-      execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread'], { stdio: 'inherit' });
+      execFileSync('cc', ['-O2', '-o', program, inCheckout(source), '-lcpg', '-lpthread', '-lm'], { stdio: 'inherit' });
     };
     compile(this.client, 'spec-tests/lab/cpg-bench.c');
     compile(this.reply, 'bench/cpg/reply.c');
     compile(this.member, 'bench/cpg/member.c');
+    compile(this.offered, 'bench/cpg/offered.c');
     compile(this.switch, 'bench/distance/switch.c');
   }
 
@@ -111,6 +117,7 @@ export class Laboratory {
     try {
       for (const job of step.jobs) {
         const what = { ring: step.ring.name, work: nameOf(job.work), system: step.system, run: step.run };
+        let stolen = watchStolenTime();
         try {
           let values: Values;
           if (job.work.kind === 'load') {
@@ -124,12 +131,13 @@ export class Laboratory {
               await worker.warmUp?.();
               warm = true;
             }
+            stolen = watchStolenTime();
             values = await worker.measure(job.work);
           }
-          tell({ ...what, values });
+          tell({ ...what, values, stolenPercent: stolen() });
         } catch (error) {
           if (this.closed) throw error;
-          tell({ ...what, error: (error as Error).message });
+          tell({ ...what, error: (error as Error).message, stolenPercent: stolen() });
           await worker?.close?.();
           worker = undefined;
         }
@@ -179,6 +187,7 @@ export class Laboratory {
     const daemons = await DaemonRing.form(hosts, system, ring, this.realTime, programs?.choraled, parent);
     for (const one of daemons.scheduling) this.schedulings[system].add(one);
     if (ring === RATES_RING) return new RatesWorker(daemons, programs?.choraled);
+    if (ring === CURVE_RING) return new CurveWorker(this.offered, daemons);
     if (!isMembersRing(ring)) return new ClientWorker(this.client, this.reply, daemons);
     try {
       const program = peer === 'chorale/cpg' ? [process.execPath, programs?.member ?? MEMBER] : [this.member];
@@ -189,7 +198,7 @@ export class Laboratory {
     }
   }
 
-  private async load(step: Step, { size, seconds, warmUp = 0 }: Job['work'] & { kind: 'load' }): Promise<Values> {
+  private async load(step: Step, { size, seconds, warmUp = 0, isPlugin }: Job['work'] & { kind: 'load' }): Promise<Values> {
     const { ring } = step;
     const { peer: system, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);
@@ -203,6 +212,7 @@ export class Laboratory {
     };
     const options = { nodes, transport, seconds, onFormed };
     if (system === 'chorale') {
+      if (isPlugin) return runPluginLoad(hosts, ring, { warmUp, seconds, onFormed, choraled: programs?.choraled });
       const own = { warmUp, segmentation: true, nodeFlags: [], program: programs?.load };
       return valuesOf(await runChorale(hosts, { ...options, ...own }, size));
     }

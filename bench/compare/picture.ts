@@ -5,13 +5,13 @@ import { jobsOf, type Report } from './report.js';
 import { sameJob, spreadOf, type Spread } from './results.js';
 import type { Values } from './figures.js';
 
-/** One system's figure by message size. */
+/** One system's figure by message size or by load. */
 export interface Line {
   readonly system: System;
   readonly label: string;
   /** Distinguishes the line from another of the same system. */
   readonly dashed: boolean;
-  readonly points: readonly { readonly size: number; readonly spread: Spread }[];
+  readonly points: readonly { readonly value: number; readonly spread: Spread }[];
 }
 
 interface Panel {
@@ -21,10 +21,16 @@ interface Panel {
   readonly ratios: boolean;
 }
 
+/** The horizontal axis of a chart's panels. */
+interface Axis {
+  readonly name: string;
+  textOf(value: number): string;
+}
+
 const WIDTH = 1000;
 const HEIGHT = 460;
 /** Margins of a panel's plot within its half of the chart. */
-const MARGIN = { left: 64, right: 26, top: 96, bottom: 54 };
+const MARGIN = { left: 80, right: 26, top: 96, bottom: 54 };
 
 type Colour = 'paper' | 'ink' | 'faint' | 'grid' | System;
 
@@ -59,9 +65,8 @@ const STYLE = [
 
 /** An SVG chart of throughput and latency by message size, on three nodes with udpu. */
 export function pictureOf(report: Report): string {
-  const jobs = jobsOf(report.settings).filter(({ ring }) => ring.name === MAIN_RING.name);
   const lines = (kind: 'flood' | 'ping', key: keyof Values, label: string, dashed = false): Line[] =>
-    SYSTEMS.map((system) => ({ system, label, dashed, points: pointsOf(report, jobs, kind, system, key) }));
+    SYSTEMS.map((system) => ({ system, label, dashed, points: pointsOf(report, system, key, ({ ring, work }) => ring === MAIN_RING && work.kind === kind ? work.size : undefined) }));
   const panels: Panel[] = [
     { title: 'Throughput of one libcpg program, MB/s', lines: lines('flood', 'megabytesPerSecond', ''), ratios: true },
     {
@@ -70,43 +75,62 @@ export function pictureOf(report: Report): string {
       ratios: false,
     },
   ];
+  return chartOf(report, 'throughput and latency by message size', { name: 'message size', textOf: sizeText }, panels);
+}
+
+/** The file of `curvePictureOf`, beside that of `pictureOf`. */
+export const curvePathOf = (picture: string): string => `${picture.replace(/\.svg$/, '')}-curve.svg`;
+
+/** An SVG chart of the latency between nodes by offered load, for fresh and for warm daemons. */
+export function curvePictureOf(report: Report): string {
+  const panels = [true, false].map((isFresh): Panel => {
+    const rateOf = ({ work }: Job) => (work.kind === 'offered' && work.isFresh === isFresh ? work.rate : undefined);
+    const lines = (key: keyof Values, label: string, dashed: boolean): Line[] =>
+      SYSTEMS.map((system) => ({ system, label, dashed, points: pointsOf(report, system, key, rateOf) }));
+    return {
+      title: `${isFresh ? 'Fresh' : 'Warm'} daemons: latency to another node, µs`,
+      lines: [...lines('microsecondsP50', 'p50', false), ...lines('microsecondsP99', 'p99', true)],
+      ratios: false,
+    };
+  });
+  const textOf = (rate: number): string => (rate < 1000 ? `${rate}` : `${rate / 1000}k`);
+  return chartOf(report, 'latency by offered load', { name: 'offered messages a second', textOf }, panels);
+}
+
+function chartOf(report: Report, subject: string, axis: Axis, panels: readonly Panel[]): string {
   const { chorale, corosync } = report.machine;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" stroke="none" font-family="system-ui, sans-serif" font-size="13">`,
-    `<title>Chorale ${escaped(chorale)} and Corosync ${escaped(corosync)}: throughput and latency by message size</title>`,
+    `<title>Chorale ${escaped(chorale)} and Corosync ${escaped(corosync)}: ${subject}</title>`,
     `<style>${STYLE}</style>`,
     `<rect ${fill('paper')} width="${WIDTH}" height="${HEIGHT}" rx="6"/>`,
-    ...panels.map((panel, i) => panelText(panel, (i * WIDTH) / 2)),
+    ...panels.map((panel, i) => panelText(panel, axis, (i * WIDTH) / 2)),
     '</svg>',
     '',
   ].join('\n');
 }
 
-function pointsOf(
-  report: Report,
-  jobs: readonly Job[],
-  kind: 'flood' | 'ping',
-  system: System,
-  key: keyof Values,
-): Line['points'] {
-  return jobs.flatMap((job) => {
-    if (job.work.kind !== kind) return [];
+/** `valueOf` gives a job's place on the horizontal axis, or undefined if the line does not show that job. */
+function pointsOf(report: Report, system: System, key: keyof Values, valueOf: (job: Job) => number | undefined): Line['points'] {
+  return jobsOf(report.settings).flatMap((job) => {
+    const value = valueOf(job);
+    if (value === undefined) return [];
     const own = report.measurements.filter((one) => one.system === system && sameJob(job, one));
     // A logarithmic axis cannot show 0.
-    const values = own.map((one) => one.values?.[key]).filter((value) => value !== undefined && value > 0);
+    const values = own.map((one) => one.values?.[key]).filter((one) => one !== undefined && one > 0);
     const spread = spreadOf(values as number[]);
-    return spread === undefined ? [] : [{ size: job.work.size, spread }];
+    return spread === undefined ? [] : [{ value, spread }];
   });
 }
 
-function panelText({ title, lines, ratios }: Panel, x: number): string {
+function panelText({ title, lines, ratios }: Panel, axis: Axis, x: number): string {
   const [left, right] = [x + MARGIN.left, x + WIDTH / 2 - MARGIN.right];
   const [top, bottom] = [MARGIN.top, HEIGHT - MARGIN.bottom];
   const points = lines.flatMap((line) => line.points);
   const heading = `<text ${fill('ink')} font-size="15" font-weight="600" x="${left}" y="34">${title}</text>`;
   if (points.length === 0) return `${heading}\n<text ${fill('faint')} x="${left}" y="${top}">not measured</text>`;
-  const sizes = [...new Set(points.map(({ size }) => size))].sort((a, b) => a - b);
-  const across = logAxis(sizes, left, right, 2);
+  const values = [...new Set(points.map(({ value }) => value))].sort((a, b) => a - b);
+  const across = logAxis(values, left, right, 2);
   const up = logAxis(
     points.flatMap(({ spread }) => [spread.least, spread.most]),
     bottom,
@@ -121,11 +145,11 @@ function panelText({ title, lines, ratios }: Panel, x: number): string {
       const label = `<text ${fill('faint')} text-anchor="end" x="${left - 8}" y="${y + 4}">${number}</text>`;
       return `<line ${stroke('grid')} x1="${left}" x2="${right}" y1="${y}" y2="${y}"/>${label}`;
     }),
-    ...sizes.map((size) => {
-      const middle = `text-anchor="middle" x="${at(across, size)}"`;
-      return `<text ${fill('faint')} ${middle} y="${bottom + 20}">${sizeText(size)}</text>`;
+    ...values.map((value) => {
+      const middle = `text-anchor="middle" x="${at(across, value)}"`;
+      return `<text ${fill('faint')} ${middle} y="${bottom + 20}">${axis.textOf(value)}</text>`;
     }),
-    `<text ${fill('faint')} text-anchor="middle" x="${(left + right) / 2}" y="${bottom + 42}">message size</text>`,
+    `<text ${fill('faint')} text-anchor="middle" x="${(left + right) / 2}" y="${bottom + 42}">${axis.name}</text>`,
     ...lines.map((line) => lineText(line, across, up)),
     ...(ratios ? ratioTexts(lines, across, up) : []),
     ...legend(lines, left),
@@ -134,12 +158,12 @@ function panelText({ title, lines, ratios }: Panel, x: number): string {
 
 /** A line through the medians, with markers and a bar from minimum to maximum. */
 function lineText({ system, dashed, points }: Line, across: LogAxis, up: LogAxis): string {
-  const spots = points.map(({ size, spread }) => `${at(across, size)},${at(up, spread.median)}`);
-  const whiskers = points.map(({ size, spread }) => {
-    const x = at(across, size);
+  const spots = points.map(({ value, spread }) => `${at(across, value)},${at(up, spread.median)}`);
+  const whiskers = points.map(({ value, spread }) => {
+    const x = at(across, value);
     return `<line ${stroke(system)} x1="${x}" x2="${x}" y1="${at(up, spread.least)}" y2="${at(up, spread.most)}"/>`;
   });
-  const marks = points.map(({ size, spread }) => mark(system, at(across, size), at(up, spread.median)));
+  const marks = points.map(({ value, spread }) => mark(system, at(across, value), at(up, spread.median)));
   return [
     `<polyline ${stroke(system)} stroke-width="2"${dashes(dashed)} points="${spots.join(' ')}"/>`,
     ...whiskers,
@@ -155,11 +179,11 @@ function mark(system: System, x: number, y: number): string {
 }
 
 function ratioTexts([ours, theirs]: readonly Line[], across: LogAxis, up: LogAxis): string[] {
-  return ours!.points.flatMap(({ size, spread }) => {
-    const other = theirs?.points.find((point) => point.size === size);
+  return ours!.points.flatMap(({ value, spread }) => {
+    const other = theirs?.points.find((point) => point.value === value);
     if (other === undefined) return [];
     const ratio = (spread.median / other.spread.median).toFixed(1);
-    const place = `x="${at(across, size)}" y="${at(up, spread.most) - 9}"`;
+    const place = `x="${at(across, value)}" y="${at(up, spread.most) - 9}"`;
     return [`<text ${fill('chorale')} text-anchor="middle" ${place}>${ratio}x</text>`];
   });
 }

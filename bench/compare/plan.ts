@@ -9,7 +9,7 @@ import type { System } from '../ring/daemon-process.js';
  * The sections that can be selected by name. The first four use three nodes on udpu, and the others repeat them on other rings.
  * `rings` compares one ring with several, `members` measures clients in one group, `start` fresh daemons, `services` the SA Forum services, and `coordination` durable
  * writes, locks and failover. `large-state` has a service with a million keys. `distance` has delays between the nodes, and `rates`
- * the loads between an idle ring and a flood.
+ * the loads between an idle ring and a flood. `curve` has the latency at offered loads.
  */
 export const SECTIONS = [
   'flood',
@@ -30,6 +30,7 @@ export const SECTIONS = [
   'large-state',
   'distance',
   'rates',
+  'curve',
 ] as const;
 export type Section = (typeof SECTIONS)[number];
 
@@ -76,6 +77,8 @@ export type Work =
   /** A libcpg client sends `rate` requests a second, and waits for the replies of so many other nodes. */
   | { readonly kind: 'paced requests'; readonly replies: number; readonly rate: number; readonly seconds: number }
   | ({ readonly kind: 'pace' } & Pace)
+  /** The libcpg clients of all nodes together send `rate` messages a second. Fresh daemons have had no message before. */
+  | { readonly kind: 'offered'; readonly rate: number; readonly isFresh: boolean; readonly seconds: number }
   /** A libcpg client sends as fast as its daemon accepts. */
   | { readonly kind: 'flood'; readonly size: number; readonly seconds: number }
   /** A libcpg client sends one message at a time and waits for self-delivery. */
@@ -84,8 +87,8 @@ export type Work =
   | { readonly kind: 'loaded ping'; readonly size: number; readonly floodSize: number; readonly seconds: number }
   /** A libcpg client sends one message at a time, and waits for the answer of a client on the next node. */
   | { readonly kind: 'request and reply'; readonly size: number; readonly count: number }
-  /** Every daemon multicasts as fast as it may: pload. */
-  | { readonly kind: 'load'; readonly size: number; readonly seconds: number; readonly warmUp?: number }
+  /** Every daemon multicasts as fast as it may: pload, or with `isPlugin` Chorale's example of a plugin. */
+  | { readonly kind: 'load'; readonly size: number; readonly seconds: number; readonly warmUp?: number; readonly isPlugin?: boolean }
   /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
   | { readonly kind: 'group flood'; readonly size: number; readonly senders: Senders; readonly seconds: number }
   /** Every node floods, or one of each eight pings. A tenth of the messages go to all nodes, and the others to the sender's eight. */
@@ -122,7 +125,7 @@ export interface PlanOptions {
   readonly idleSeconds: number;
 }
 
-/** The default plan takes about an hour. The quick one checks in a few minutes that everything works. */
+/** The default plan takes about an hour and a half. The quick one checks in a few minutes that everything works. */
 export const DEFAULTS: Omit<PlanOptions, 'sections'> = { mainRuns: 5, otherRuns: 2, seconds: 1.2, idleSeconds: 10 };
 export const QUICK: typeof DEFAULTS = { mainRuns: 1, otherRuns: 1, seconds: 0.6, idleSeconds: 3 };
 
@@ -163,6 +166,17 @@ export const SERVICE_RINGS = [
 export const COORDINATION_RING = ring('Coordination, 3 nodes, values of 100 B', 3, 'udpu');
 export const LARGE_STATE_RING = ring('A deployed service with a million keys, 3 nodes, values of 100 B', 3, 'udpu');
 export const RATES_RING: Ring = { ...ring('Rates, 3 nodes, udpu, 100 B', 3, 'udpu'), service: 'chorale/ckpt' };
+export const CURVE_RING = ring('Latency at offered loads, 3 nodes, knet, encrypted, 200 B', 3, 'sealed knet');
+export const CURVE = {
+  size: 200,
+  /** At higher rates a daemon is warm within a second or two. */
+  freshRates: [30, 100, 300, 1000, 3000],
+  warmRates: [30, 100, 300, 1000, 3000, 10_000, 30_000, 100_000],
+  /** The token orders the first of these loads and the sequencer the second, so they run different code. */
+  warmUps: [{ rate: 3000, seconds: 4 }, { rate: 1000, seconds: 8 }],
+  /** A new ring first probes its paths. */
+  settleSeconds: 2,
+};
 const FLOOD_SIZES = [64, 1000, 8192, 65_536, 500_000];
 const PING_SIZES = [64, 1000, 8192];
 const LOAD_SIZES = [64, 1000];
@@ -214,12 +228,8 @@ export function planOf(options: PlanOptions): Job[] {
   for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
-  add('large-ring', LARGE_RING, otherRuns, {
-    kind: 'load',
-    size: 64,
-    seconds: seconds * LARGE_LOAD_LONGER,
-    warmUp: LARGE_WARM_UP_SECONDS,
-  });
+  const large = { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER, warmUp: LARGE_WARM_UP_SECONDS } as const;
+  add('large-ring', LARGE_RING, otherRuns, large, { ...large, isPlugin: true });
   for (const kind of ['mixed flood', 'mixed ping'] as const) {
     add('rings', DIVIDED_RING, otherRuns, { kind, size: 1000, seconds: seconds * LARGE_LOAD_LONGER });
   }
@@ -247,6 +257,10 @@ export function planOf(options: PlanOptions): Job[] {
     else add('distance', layout, mainRuns, layout.delaysMs ? requests(layout.nodes - 1, 20) : requests(1, 50));
   }
   add('rates', RATES_RING, otherRuns, ...pacesOf(shorter).map((pace): Work => ({ kind: 'pace', ...pace })));
+  for (const isFresh of [true, false]) {
+    for (const rate of isFresh ? CURVE.freshRates : CURVE.warmRates)
+      add('curve', CURVE_RING, mainRuns, { kind: 'offered', rate, isFresh, seconds: seconds * PACED_LONGER });
+  }
   return jobs.filter((job) => `${job.ring.name}: ${nameOf(job.work)}`.includes(options.row ?? ''));
 }
 
@@ -280,7 +294,8 @@ export const isServicesRing = (on: Ring): boolean => (SERVICE_RINGS as readonly 
 
 /** Workloads that measure fresh daemons or start their own. */
 const COLD: readonly Work['kind'][] = ['idle', 'start', 'first pings', 'load', 'call', 'coordination', 'large state'];
-export const needsWarmUp = ({ kind }: Work): boolean => !COLD.includes(kind);
+const needsOwnRing = (work: Work): boolean => work.kind === 'load' || (work.kind === 'offered' && work.isFresh);
+export const needsWarmUp = (work: Work): boolean => !COLD.includes(work.kind) && !needsOwnRing(work);
 
 /** The order of workloads on a fresh ring: idle before anything is allocated, floods last. */
 const ORDER: readonly Work['kind'][] = [
@@ -299,6 +314,7 @@ const ORDER: readonly Work['kind'][] = [
   'paced map',
   'paced requests',
   'pace',
+  'offered',
 ];
 
 /**
@@ -316,10 +332,10 @@ export function stepsOf(jobs: readonly Job[], hasOtherBuild = false): Step[] {
       );
       if (run % 2 === 0) peers.reverse();
       const due = jobs.filter((job) => job.ring === on && job.runs >= run);
-      const clients = ORDER.flatMap((kind) => due.filter(({ work }) => work.kind === kind));
-      const loads = due.filter(({ work }) => work.kind === 'load').map((job) => [job]);
+      const clients = ORDER.flatMap((kind) => due.filter(({ work }) => work.kind === kind && !needsOwnRing(work)));
+      const single = due.filter(({ work }) => needsOwnRing(work)).map((job) => [job]);
       const fresh = due.filter(({ section }) => section === 'start');
-      for (const together of [clients, fresh, ...loads]) {
+      for (const together of [clients, fresh, ...single]) {
         if (together.length === 0) continue;
         for (const system of peers) steps.push({ ring: on, system, run, jobs: together });
       }
@@ -358,6 +374,8 @@ function secondsOfWork(work: Work): number {
       return 2 + 4 * work.seconds;
     case 'paced requests':
       return 2 + 2 * work.seconds;
+    case 'offered':
+      return work.seconds + (work.isFresh ? CURVE.settleSeconds : 1);
     case 'pace':
       return 2.3 * work.seconds;
     case 'first pings':
@@ -395,7 +413,9 @@ export function nameOf(work: Work): string {
     case 'loaded ping':
       return `ping ${sizeText(work.size)} beside a flood of ${sizeText(work.floodSize)}`;
     case 'load':
-      return `load ${sizeText(work.size)}`;
+      return `load ${sizeText(work.size)}${work.isPlugin ? ' from a plugin' : ''}`;
+    case 'offered':
+      return `${work.isFresh ? 'fresh' : 'warm'}, ${work.rate}/s`;
     case 'group flood':
       return `flood ${sizeText(work.size)} from ${work.senders}`;
     case 'group ping':

@@ -40,12 +40,12 @@ export class RatesWorker implements Worker {
       this.warm.add(call);
     }
     await this.run({ ...work, seconds: LOAD_WARM_UP * seconds });
-    const before = this.cpuSeconds;
+    const before = this.ring.cpuSeconds;
     const timings = await this.run(work);
     return {
       callsPerSecond: timings.reduce((sum, one) => sum + one.count / one.seconds, 0),
       microsecondsP50: median(timings.map((one) => one.microsecondsP50)),
-      cpuMicroseconds: (1e6 * (this.cpuSeconds - before)) / timings.reduce((sum, one) => sum + one.count, 0),
+      cpuMicroseconds: (1e6 * (this.ring.cpuSeconds - before)) / timings.reduce((sum, one) => sum + one.count, 0),
     };
   }
 
@@ -58,9 +58,5 @@ export class RatesWorker implements Worker {
   private run(pace: Pace): Promise<Timing[]> {
     const senders = pace.senders === 'all' ? this.clients : this.clients.slice(1, 2);
     return Promise.all(senders.map((client) => client(JSON.stringify(pace), TIMEOUT_SECONDS + pace.seconds)));
-  }
-
-  private get cpuSeconds(): number {
-    return this.ring.usages().reduce((sum, one) => sum + one.cpuSeconds, 0);
   }
 }

@@ -26,6 +26,10 @@ export interface Measurement {
   readonly error?: string;
   /** The packages that must be installed for the measurement. */
   readonly needs?: string;
+  /** The share of the CPU time that the host of this virtual machine took meanwhile. */
+  readonly stolenPercent?: number;
+  /** The further attempts that stolen time has caused. */
+  readonly repeats?: number;
 }
 
 export interface Spread {

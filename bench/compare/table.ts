@@ -1,6 +1,7 @@
 import Table from 'cli-table3';
 import { LAYOUTS } from '../distance/layouts.js';
 import type { System } from '../ring/daemon-process.js';
+import { curvePathOf } from './picture.js';
 import {
   COORDINATION_PEERS,
   COORDINATION_RING,
@@ -18,6 +19,7 @@ import {
 } from './plan.js';
 import type { Report } from './report.js';
 import type { BySystem, CostRow, Row, Spread } from './results.js';
+import { MAX_STOLEN_PERCENT, isDisturbed } from './stolen-time.js';
 
 const NONE = '–';
 /** The result file has the full failure reason. */
@@ -56,6 +58,7 @@ export function textOf(report: Report): string {
 /** Formats the comparison as Markdown without headings. `picture` is the chart's path relative to the document. */
 export function markdownOf(report: Report, picture: string): string {
   const parts = [preface(report).join('\n'), `![Throughput and latency by message size](${picture})`];
+  if (report.settings.sections.includes('curve')) parts.push(`![Latency by offered load](${curvePathOf(picture)})`);
   for (const { title, head, rows } of tablesOf(report)) {
     const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
     parts.push(`${title}:`, [line(head), line(head.map(() => '---')), ...rows.map(line)].join('\n'));
@@ -75,7 +78,7 @@ export function withTable(text: string, table: string): string {
   return `${text.slice(0, from + begin.length)}\n\n${table}\n\n${text.slice(to)}`;
 }
 
-function preface({ machine, settings, scheduling, startedAt }: Report): string[] {
+function preface({ machine, settings, scheduling, startedAt, measurements }: Report): string[] {
   const { processors, memoryGigabytes, linux, node } = machine;
   const { mainRuns, otherRuns, seconds, idleSeconds } = settings;
   const priority = scheduling === '' ? '' : ` Daemons of both at ${scheduling}.`;
@@ -86,6 +89,17 @@ function preface({ machine, settings, scheduling, startedAt }: Report): string[]
     ...(settings.sections.includes('members') ? [membersPreface(machine.jgroups, settings)] : []),
     ...(settings.sections.includes('services') ? [servicesPreface(machine)] : []),
     ...(settings.sections.includes('coordination') ? [coordinationPreface(machine, settings)] : []),
+    ...stolenPreface(measurements),
+  ];
+}
+
+function stolenPreface(measurements: Report['measurements']): string[] {
+  const shares = measurements.flatMap(({ stolenPercent }) => stolenPercent ?? []);
+  if (shares.length === 0) return [];
+  const repeated = measurements.filter(({ repeats }) => repeats !== undefined).length;
+  return [
+    `The host took up to ${short(Math.max(...shares))} % of the CPU time. Of ${shares.length} measurements, ${repeated} had to be repeated, ` +
+      `and ${measurements.filter(isDisturbed).length} stayed above ${MAX_STOLEN_PERCENT} %.`,
   ];
 }
 

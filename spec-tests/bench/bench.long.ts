@@ -1,4 +1,4 @@
-// @minutes 12
+// @minutes 16
 // @needs redis-server
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,7 +41,7 @@ describe('npm run bench @alone', function () {
 
   function expectNothingLeft(): void {
     expect(execFileSync('ip', ['netns', 'list'], { encoding: 'utf8' })).to.not.include(namespaceOf(1));
-    expect(readdirSync(directory).filter((name) => !/^(result|picture)\./.test(name))).to.deep.equal([]);
+    expect(readdirSync(directory).filter((name) => !/^(result|picture|picture-curve)\./.test(name))).to.deep.equal([]);
   }
 
   it('measures both systems, and shows it as tables, as JSON and as a picture', async () => {
@@ -95,6 +95,19 @@ describe('npm run bench @alone', function () {
     for (const text of ['first pings 64 B', 'until it serves', 'queue message']) expect(said.out).to.include(text);
     expectNothingLeft();
   }).timeout(600_000);
+
+  for (const row of ['offered loads', 'from a plugin']) {
+    it(`measures both systems in the rows with "${row}"`, async () => {
+      const { child, said } = start('--row', row, '--quick');
+      const [code] = (await once(child, 'close')) as [number];
+      expect(code, said.progress).to.equal(0);
+      const { rows } = JSON.parse(readFileSync(json, 'utf8')) as Report;
+      expect(rows[0]!.ratio, said.progress).to.be.above(0);
+      for (const { systems } of rows) expect(systems.chorale?.median, said.progress).to.be.above(0);
+      expect(said.out).to.include('The host took up to');
+      expectNothingLeft();
+    }).timeout(600_000);
+  }
 
   it('ends on Ctrl-C with what it has, leaves nothing behind, and goes on from there', async () => {
     const { child, said } = start('--only', 'ping', '--quick');

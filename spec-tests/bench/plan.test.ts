@@ -78,10 +78,10 @@ describe('the plan of a comparison', () => {
     expect(done('jgroups', '3 members, knet, encrypted')).to.have.members(works);
   });
 
-  it('takes about an hour as it is', () => {
+  it('takes about an hour and a half as it is', () => {
     const all = stepsOf(planOf({ ...DEFAULTS, sections: new Set(SECTIONS) }));
     const minutes = all.reduce((sum, step) => sum + secondsOf(step), 0) / 60;
-    expect(minutes).to.be.within(62, 73);
+    expect(minutes).to.be.within(76, 90);
   });
 
   it('measures an idle node for ten seconds or more', () => {
