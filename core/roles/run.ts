@@ -9,6 +9,7 @@ import type { ClusterConfig } from '../config/model.js';
 import { runningHost, startingHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
 import { CONSOLE_TO_LOG } from '../coordination/daemon/threads/messages.js';
+import { optimizeEarly } from '../daemon/loader/early-optimization.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { messageOf } from '../base/errors.js';
@@ -116,7 +117,8 @@ class DaemonProcess {
     native.releaseMemory();
     const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
-    if (isLatencyCritical) raisePriority({ ...config.system, ...(plainPriority && { schedRr: false }) }, native, log);
+    const system = { ...config.system, ...(plainPriority && { schedRr: false }) };
+    if (isLatencyCritical && raisePriority(system, native, log)) optimizeEarly();
     const daemon = await createDaemonNode({
       config,
       logging,

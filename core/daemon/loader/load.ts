@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import type { Script } from 'node:vm';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileScript, writeCodeCache } from './code-cache.js';
+import { withUsualThreshold } from './early-optimization.js';
 import type * as Entries from './entries.js';
 
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
@@ -36,7 +37,7 @@ export function runBundle<Exports>(
 ): Exports {
   const file = bundleFile(name);
   const renew = mayWriteCache(file) ? () => cacheBundle(name) : undefined;
-  const bundle = compileScript(file, renew).runInThisContext() as Bundle<Exports>;
+  const bundle = withUsualThreshold(() => compileScript(file, renew)).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
   return bundle((specifier) => shared[specifier] ?? require(specifier), pathToFileURL(file).href, load);
 }

@@ -13,30 +13,34 @@ const MAX_NICE = 19;
 
 /**
  * Sets the configured priority and locks memory, so that other load on the machine delays the token as little as possible. A step that
- * is not permitted is logged with its remedy, and the daemon runs without it.
+ * is not permitted is logged with its remedy, and the daemon runs without it. Returns whether the ring has real-time priority
+ * and V8's compiler has not.
  */
 export function raisePriority(
   system: SystemConfig,
   native: PriorityCalls,
   log: Logger,
   group: OwnGroup = new ControlGroup(),
-): void {
+): boolean {
   if (system.moveToRootCgroup === 'yes') leaveGroup(group, log);
+  const isRealTime = system.schedRr && setRoundRobin(system.moveToRootCgroup === 'auto', native, log, group);
   if (system.schedRr) {
-    if (!setRoundRobin(system.moveToRootCgroup === 'auto', native, log, group)) setNice(MIN_NICE, native, log);
+    if (!isRealTime) setNice(MIN_NICE, native, log);
   } else if (system.priority !== undefined) {
     setNice(niceValue(system.priority), native, log);
   }
-  if (system.schedRr || system.priority !== undefined) lowerBackgroundThreads(native, log);
+  const isAboveCompiler = (system.schedRr || system.priority !== undefined) && lowerBackgroundThreads(native, log);
   lockMemory(native, log);
+  return isRealTime && isAboveCompiler;
 }
 
 /** At the ring's priority, V8's compiler and the plugins' work in libuv's pool would keep the ring and its clients from the CPUs. */
-function lowerBackgroundThreads(native: PriorityCalls, log: Logger): void {
+function lowerBackgroundThreads(native: PriorityCalls, log: Logger): boolean {
   try {
-    native.lowerBackgroundThreads();
+    return native.lowerBackgroundThreads();
   } catch (error) {
     log.log('info', `The background threads of Node.js keep the daemon's priority: ${messageOf(error)}`);
+    return false;
   }
 }
 
