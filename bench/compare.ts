@@ -78,7 +78,11 @@ const command = new Command('bench')
   )
   .option('--show <file>', 'measure nothing: show the comparison that --json wrote')
   .option('--json <file>', 'where to write all figures', 'bench-result.json')
-  .option('--picture <file>', 'where to draw throughput and latency by size; FILE-curve.svg gets the latency by load', 'bench-result.svg')
+  .option(
+    '--picture <file>',
+    'where to draw throughput and latency by size; FILE-curve.svg gets the latency by load',
+    'bench-result.svg',
+  )
   .option('--into <file>', 'a Markdown file to put the table in, such as bench/RESULTS.md');
 
 function sectionsOf(text: string): readonly Section[] {
@@ -186,7 +190,12 @@ async function measure(settings: Settings, before: readonly Measurement[], optio
 }
 
 /** Adds the step's measurements as they arrive. A disturbed step is repeated whole, because its earlier jobs warm up the later ones. */
-async function runStep(laboratory: Laboratory, step: Step, all: Measurement[], repeatTime: { ms: number }): Promise<void> {
+async function runStep(
+  laboratory: Laboratory,
+  step: Step,
+  all: Measurement[],
+  repeatTime: { ms: number },
+): Promise<void> {
   const first = all.length;
   for (let repeats = 0; ; repeats++) {
     const began = performance.now();

@@ -198,7 +198,10 @@ export class Laboratory {
     }
   }
 
-  private async load(step: Step, { size, seconds, warmUp = 0, isPlugin }: Job['work'] & { kind: 'load' }): Promise<Values> {
+  private async load(
+    step: Step,
+    { size, seconds, warmUp = 0, isPlugin }: Job['work'] & { kind: 'load' },
+  ): Promise<Values> {
     const { ring } = step;
     const { peer: system, programs } = this.roleIn(step);
     const hosts = this.hostsOf(ring.nodes);

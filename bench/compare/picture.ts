@@ -66,7 +66,14 @@ const STYLE = [
 /** An SVG chart of throughput and latency by message size, on three nodes with udpu. */
 export function pictureOf(report: Report): string {
   const lines = (kind: 'flood' | 'ping', key: keyof Values, label: string, dashed = false): Line[] =>
-    SYSTEMS.map((system) => ({ system, label, dashed, points: pointsOf(report, system, key, ({ ring, work }) => ring === MAIN_RING && work.kind === kind ? work.size : undefined) }));
+    SYSTEMS.map((system) => ({
+      system,
+      label,
+      dashed,
+      points: pointsOf(report, system, key, ({ ring, work }) =>
+        ring === MAIN_RING && work.kind === kind ? work.size : undefined,
+      ),
+    }));
   const panels: Panel[] = [
     { title: 'Throughput of one libcpg program, MB/s', lines: lines('flood', 'megabytesPerSecond', ''), ratios: true },
     {
@@ -111,7 +118,12 @@ function chartOf(report: Report, subject: string, axis: Axis, panels: readonly P
 }
 
 /** `valueOf` gives a job's place on the horizontal axis, or undefined if the line does not show that job. */
-function pointsOf(report: Report, system: System, key: keyof Values, valueOf: (job: Job) => number | undefined): Line['points'] {
+function pointsOf(
+  report: Report,
+  system: System,
+  key: keyof Values,
+  valueOf: (job: Job) => number | undefined,
+): Line['points'] {
   return jobsOf(report.settings).flatMap((job) => {
     const value = valueOf(job);
     if (value === undefined) return [];

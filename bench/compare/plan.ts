@@ -88,7 +88,13 @@ export type Work =
   /** A libcpg client sends one message at a time, and waits for the answer of a client on the next node. */
   | { readonly kind: 'request and reply'; readonly size: number; readonly count: number }
   /** Every daemon multicasts as fast as it may: pload, or with `isPlugin` Chorale's example of a plugin. */
-  | { readonly kind: 'load'; readonly size: number; readonly seconds: number; readonly warmUp?: number; readonly isPlugin?: boolean }
+  | {
+      readonly kind: 'load';
+      readonly size: number;
+      readonly seconds: number;
+      readonly warmUp?: number;
+      readonly isPlugin?: boolean;
+    }
   /** Each node has a group member. One or all send at full speed; only messages that all have read count. */
   | { readonly kind: 'group flood'; readonly size: number; readonly senders: Senders; readonly seconds: number }
   /** Every node floods, or one of each eight pings. A tenth of the messages go to all nodes, and the others to the sender's eight. */
@@ -173,7 +179,10 @@ export const CURVE = {
   freshRates: [30, 100, 300, 1000, 3000],
   warmRates: [30, 100, 300, 1000, 3000, 10_000, 30_000, 100_000],
   /** The token orders the first of these loads and the sequencer the second, so they run different code. */
-  warmUps: [{ rate: 3000, seconds: 4 }, { rate: 1000, seconds: 8 }],
+  warmUps: [
+    { rate: 3000, seconds: 4 },
+    { rate: 1000, seconds: 8 },
+  ],
   /** A new ring first probes its paths. */
   settleSeconds: 2,
 };
@@ -228,7 +237,12 @@ export function planOf(options: PlanOptions): Job[] {
   for (const on of [MAIN_RING, ENCRYPTED_RING]) {
     add('start', on, mainRuns, { kind: 'first pings', size: 64, count: FIRST_PINGS }, { kind: 'start' });
   }
-  const large = { kind: 'load', size: 64, seconds: seconds * LARGE_LOAD_LONGER, warmUp: LARGE_WARM_UP_SECONDS } as const;
+  const large = {
+    kind: 'load',
+    size: 64,
+    seconds: seconds * LARGE_LOAD_LONGER,
+    warmUp: LARGE_WARM_UP_SECONDS,
+  } as const;
   add('large-ring', LARGE_RING, otherRuns, large, { ...large, isPlugin: true });
   for (const kind of ['mixed flood', 'mixed ping'] as const) {
     add('rings', DIVIDED_RING, otherRuns, { kind, size: 1000, seconds: seconds * LARGE_LOAD_LONGER });

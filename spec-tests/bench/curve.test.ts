@@ -15,7 +15,10 @@ describe('the latency at offered loads', () => {
   });
 
   it('is drawn for fresh and for warm daemons', () => {
-    const report = reportWith(['curve'], jobs.flatMap((job) => measured(job, 'chorale', 'microsecondsP50', 900, 1100)));
+    const report = reportWith(
+      ['curve'],
+      jobs.flatMap((job) => measured(job, 'chorale', 'microsecondsP50', 900, 1100)),
+    );
     const lines = [...curvePictureOf(report).matchAll(/points="([^"]+)"/g)];
     expect(lines.map(([, points]) => points!.split(' ').length)).to.deep.equal([5, 8]);
     expect(markdownOf(report, 'results.svg')).to.include('(results-curve.svg)');
@@ -23,7 +26,13 @@ describe('the latency at offered loads', () => {
 });
 
 describe('stolen CPU time', () => {
-  const attempt = (stolenPercent: number): Measurement => ({ ring: 'r', work: 'w', system: 'chorale', run: 1, stolenPercent });
+  const attempt = (stolenPercent: number): Measurement => ({
+    ring: 'r',
+    work: 'w',
+    system: 'chorale',
+    run: 1,
+    stolenPercent,
+  });
 
   it('is a share of the time between two readings', () => {
     const texts = ['cpu  10 0 10 70 0 0 0 10 5 0\ncpu0 1', 'cpu  60 0 30 190 0 0 0 20 55 0\ncpu0 1'];
@@ -31,7 +40,11 @@ describe('stolen CPU time', () => {
   });
 
   it('repeats a disturbed step at most twice', () => {
-    expect([0, 1, 2].map((repeats) => needsRepeat([attempt(0), attempt(9)], repeats))).to.deep.equal([true, true, false]);
+    expect([0, 1, 2].map((repeats) => needsRepeat([attempt(0), attempt(9)], repeats))).to.deep.equal([
+      true,
+      true,
+      false,
+    ]);
     expect(needsRepeat([attempt(1)], 0)).to.equal(false);
   });
 
@@ -44,6 +57,8 @@ describe('stolen CPU time', () => {
 
   it('is reported above the tables', () => {
     const report = reportWith(['curve'], [attempt(0), { ...attempt(7), repeats: 2 }]);
-    expect(markdownOf(report, 'a.svg')).to.include('up to 7 % of the CPU time. Of 2 measurements, 1 had to be repeated, and 1 stayed');
+    expect(markdownOf(report, 'a.svg')).to.include(
+      'up to 7 % of the CPU time. Of 2 measurements, 1 had to be repeated, and 1 stayed',
+    );
   });
 });

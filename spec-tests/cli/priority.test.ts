@@ -35,9 +35,9 @@ function machine(refuses: (call: string) => boolean, withoutRealTime?: string) {
     setRoundRobin: (priority) => call(`rr ${priority}`),
     setNice: (value) => call(`nice ${value}`),
     lowerBackgroundThreads: () => {
- call('lower');
- return true;
- },
+      call('lower');
+      return true;
+    },
     lockMemory: () => call('lock'),
   };
   const group = { leave: () => call('root group'), withoutRealTime };

@@ -1,9 +1,7 @@
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-
 /** The daemon's bundle and its loader each have a copy of this module, and so does a worker. They share the state through Node.js. */
 const IS_EARLY = 'chorale.optimizesEarly';
 
-type Threshold = readonly [flag: string, usual: number, early: number];
+type Threshold = readonly [flag: string, standard: number, early: number];
 
 /** By the version of Node.js. V8 renames these flags, and complains about one that it does not know. */
 const THRESHOLDS: Readonly<Record<number, Threshold>> = {
@@ -14,8 +12,8 @@ const THRESHOLDS: Readonly<Record<number, Threshold>> = {
 function setThreshold(isEarly: boolean): void {
   const threshold = THRESHOLDS[parseInt(process.versions.node)];
   if (threshold === undefined) return;
-  const [flag, usual, early] = threshold;
-  process.getBuiltinModule('v8').setFlagsFromString(`${flag}=${isEarly ? early : usual}`);
+  const [flag, standard, early] = threshold;
+  process.getBuiltinModule('v8').setFlagsFromString(`${flag}=${isEarly ? early : standard}`);
 }
 
 /**
@@ -23,13 +21,13 @@ function setThreshold(isEarly: boolean): void {
  * compiler's work, so it pays only where the compiler has a lower priority than the ring.
  */
 export function optimizeEarly(): void {
-  setEnvironmentData(IS_EARLY, true);
+  process.getBuiltinModule('worker_threads').setEnvironmentData(IS_EARLY, true);
   setThreshold(true);
 }
 
 /** V8 accepts a code cache only with the flags that it was written with. */
-export function withUsualThreshold<T>(useCache: () => T): T {
-  if (getEnvironmentData(IS_EARLY) !== true) return useCache();
+export function withDefaultThreshold<T>(useCache: () => T): T {
+  if (process.getBuiltinModule('worker_threads').getEnvironmentData(IS_EARLY) !== true) return useCache();
   setThreshold(false);
   try {
     return useCache();

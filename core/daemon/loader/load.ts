@@ -2,7 +2,7 @@ import { createRequire } from 'node:module';
 import type { Script } from 'node:vm';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileScript, writeCodeCache } from './code-cache.js';
-import { withUsualThreshold } from './early-optimization.js';
+import { withDefaultThreshold } from './early-optimization.js';
 import type * as Entries from './entries.js';
 
 export const HAS_BUNDLES = !import.meta.url.endsWith('.ts');
@@ -37,7 +37,11 @@ export function runBundle<Exports>(
 ): Exports {
   const file = bundleFile(name);
   const renew = mayWriteCache(file) ? () => cacheBundle(name) : undefined;
-  const bundle = withUsualThreshold(() => compileScript(file, renew)).runInThisContext() as Bundle<Exports>;
+  const compile = (): Script => compileScript(file, renew);
+  // A command never changes the threshold, and starts sooner without node:worker_threads.
+  const bundle = (
+    name === 'commands' ? compile() : withDefaultThreshold(compile)
+  ).runInThisContext() as Bundle<Exports>;
   const require = createRequire(file);
   return bundle((specifier) => shared[specifier] ?? require(specifier), pathToFileURL(file).href, load);
 }

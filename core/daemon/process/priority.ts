@@ -4,7 +4,10 @@ import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
 import { ControlGroup } from './control-group.js';
 
-export type PriorityCalls = Pick<NativeAddon, 'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lowerBackgroundThreads' | 'lockMemory'>;
+export type PriorityCalls = Pick<
+  NativeAddon,
+  'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lowerBackgroundThreads' | 'lockMemory'
+>;
 
 type OwnGroup = Pick<ControlGroup, 'leave' | 'withoutRealTime'>;
 

@@ -1,13 +1,16 @@
 // @slow
 // @needs root
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { inCheckout } from '../../../bench/checkout.js';
+import { spawnSync } from '../../support/commands.js';
 import { PATIENCE_MS } from '../../support/wait.js';
 
-const FILES = ['spec-tests/daemon/priority/scenarios.cjs', 'native/build/Release/chorale.node'].map((file) => inCheckout(file));
+const FILES = ['spec-tests/daemon/priority/scenarios.cjs', 'native/build/Release/chorale.node'].map((file) =>
+  inCheckout(file),
+);
 
 async function run(scenario: string, env: NodeJS.ProcessEnv = {}, wrapper: readonly string[] = []): Promise<unknown> {
   const [program, ...words] = [...wrapper, process.execPath, ...FILES, scenario];

@@ -54,12 +54,15 @@ const scenarios = {
   async idle() {
     // The main thread, the guard, and the job thread that was there before.
     await until(() => raised().length <= 3);
-    return threads().map(priorityOf).filter((priority) => priority === RING).length;
+    return threads()
+      .map(priorityOf)
+      .filter((priority) => priority === RING).length;
   },
   async overloaded(threadsOfNode) {
     await promisify(pbkdf2)('a', 'b', 1, 8, 'sha256');
     const pool = threads().filter((thread) => !threadsOfNode.includes(thread) && read(thread, 'comm') !== 'ring-job\n');
-    const isOnlyV8Raised = () => threadsOfNode.every((one) => priorityOf(one) > 0) && !pool.some((one) => priorityOf(one) > 0);
+    const isOnlyV8Raised = () =>
+      threadsOfNode.every((one) => priorityOf(one) > 0) && !pool.some((one) => priorityOf(one) > 0);
     for (const end = Date.now() + 3000; !isOnlyV8Raised();) if (Date.now() > end) return threads().map(priorityOf);
     await scenarios.idle();
     return { ordinary: pool.length };
@@ -83,8 +86,8 @@ const scenarios = {
   async secondLoop() {
     const cell = newCell();
     await once(startWorker('holder', cell), 'message');
-    const leases = startWorker('leases', cell);
-    const [[result]] = await Promise.all([once(leases, 'message'), once(leases, 'exit')]);
+    const worker = startWorker('leases', cell);
+    const [[result]] = await Promise.all([once(worker, 'message'), once(worker, 'exit')]);
     await scenarios.idle();
     return result;
   },
@@ -96,9 +99,9 @@ async function main() {
   const sampler = new native.CallSampler();
   native.setRoundRobin(RING);
   native.lowerBackgroundThreads();
-  console.log(JSON.stringify(await scenarios[name](threadsOfNode)));
+  const result = await scenarios[name](threadsOfNode);
   sampler.close();
-  process.exit();
+  process.stdout.write(JSON.stringify(result), () => process.exit());
 }
 
 void (isMainThread ? main() : roles[name]());
