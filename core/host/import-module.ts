@@ -12,6 +12,11 @@ type RegisterHooks = (hooks: { resolve(...all: [...Parameters<Resolve>, Resolve]
 type Exports = Record<string, unknown>;
 type CommonJs = NodeJS.Dict<NodeJS.Module>;
 
+interface CommonJsLoader {
+  _load(request: string, parent: NodeJS.Module | undefined, ...rest: unknown[]): unknown;
+  _resolveFilename(request: string, parent: NodeJS.Module | undefined): string;
+}
+
 // These two are functions because a program's CommonJS bundle has no `import.meta`, and must still load.
 /** The directory of Chorale's own code, which is never reloaded. */
 const ownCode = (): string => dirname(import.meta.dirname);
@@ -41,6 +46,7 @@ export async function importFresh(file: string): Promise<Exports> {
   rules ??= { ownCode: ownCode(), sinceMs: startedMs };
   markModules(rules);
   const entry = realpathSync(file);
+  if (imports === 0) loadReExports();
   const old = dropCommonJs(packageFolder(entry), rules.sinceMs);
   const kept = new Set(Object.keys(requireCache()).map(packageFolder));
   try {
@@ -85,6 +91,21 @@ function markModules(data: FreshRules): void {
       }
     },
   });
+}
+
+/**
+ * When a CommonJS module that re-exports another is imported, Node.js first puts an empty entry for the other into the cache. If the
+ * same directory has required that file before its eviction, a shortcut in `require` mistakes the entry for a cycle, and returns no
+ * exports. A load without a parent skips the shortcut, and tells such an entry from a real cycle.
+ */
+function loadReExports(): void {
+  const loader = module as unknown as CommonJsLoader;
+  const [load, cache] = [loader._load.bind(loader), requireCache()];
+  loader._load = (request, parent, ...rest) => {
+    const file = attempt(() => loader._resolveFilename(request, parent));
+    const isUnfinished = file !== undefined && cache[file]?.loaded === false;
+    return isUnfinished ? load(file, undefined, ...rest) : load(request, parent, ...rest);
+  };
 }
 
 /** Evicts the package in `home` and all changed packages from the CommonJS cache. Returns the evicted modules. */

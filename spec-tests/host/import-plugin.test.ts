@@ -185,6 +185,16 @@ describe('import of plugins', () => {
       expect(loaded()).to.deep.equal(['own']);
     });
 
+    it('reads a CommonJS module again that only re-exports another, as the entry of protobufjs does', async () => {
+      write('facade/index.js', `import library from './library.cjs'; ${named('library.name')}`);
+      write('facade/library.cjs', `module.exports = require('./inner.cjs');`);
+      write('facade/cycle.cjs', `exports.inner = require('./inner.cjs');`);
+      for (const name of ['first', 'second', 'third']) {
+        write('facade/inner.cjs', `exports.early = '${name}'; exports.name = require('./cycle.cjs').inner.early;`);
+        expect(await fresh('./facade')).to.equal(name);
+      }
+    });
+
     it('reads an installed plugin again with its own files', async () => {
       write('node_modules/installed/package.json', '{ "type": "module" }');
       write('node_modules/installed/index.js', `import { name } from './name.js'; ${named('name')}`);
