@@ -118,13 +118,13 @@ describe('connect() on real daemons', () => {
     await queue.clear();
   });
 
-  it("runs the guide's tour as written", async () => {
+  it("runs the manual's tour as written", async () => {
     const given = `
       const signal = AbortSignal.timeout(120_000), say = (...words) => console.log(JSON.stringify(words));
       const schedule = (token) => say('leads', token > 0), write = (token) => say('locks', token > 0);
       const use = say, work = say, show = (members) => (say(members.map(({ name }) => name)), process.exit());`;
     // The loops are endless, so each is left after its first round.
-    const tour = programsOf('docs/guides/writing-an-application.md')[0]!
+    const tour = programsOf('docs/reference/client/overview.md')[1]!
       .replace('use(change.value);', '{ use(change.value); break; }')
       .replace('job.done();', 'job.done(); break;');
     const { lines, closed } = program(SATELLITE, given + tour);
@@ -168,8 +168,8 @@ describe('connect() on real daemons', () => {
     expect((await read).value).to.equal(1);
   });
 
-  it("keeps the README's application running while each daemon is restarted or killed", async () => {
-    const [application] = programsOf('README.md');
+  it("keeps the manual's application running while each daemon is restarted or killed", async () => {
+    const [application] = programsOf('docs/reference/client/overview.md');
     const copies = [1, SATELLITE].map((node) => program(node, application!));
     await Promise.all(copies.map(({ lines }) => lines.find(/painting it/)));
     const [onRing, onSatellite] = [await client(1), await client(SATELLITE)];

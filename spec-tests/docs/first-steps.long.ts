@@ -1,5 +1,5 @@
-// @minutes 7
-// @needs root unshare setpriv ip curl openssl
+// @minutes 10
+// @needs root unshare setpriv ip cc make pkg-config
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
 
   /** Its processes end with it. Nodes have the standard sockets and ports, so they get a network of their own. */
   async function run(script: string, cwd: string, isOffline: boolean): Promise<void> {
-    const asUser = `setpriv --reuid ${NOBODY} --regid ${NOBODY} --clear-groups timeout 400 bash -exc "$0"`;
+    const asUser = `setpriv --reuid ${NOBODY} --regid ${NOBODY} --clear-groups timeout 900 bash -exc "$0"`;
     const namespaces = ['--pid', '--kill-child', '--mount-proc', ...(isOffline ? ['--net'] : [])];
     const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|XDG_|CHORALE_|NODE_OPTIONS)/i.test(name));
     const child = spawn(
@@ -51,22 +51,31 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
     expect(code, output).to.equal(0);
   }
 
-  const projects = [
-    ['README.md'],
-    ['docs/guides/plugin-tutorial.md'],
-    ['docs/reference/services/deploying.md', 'docs/reference/services/definition.md'],
-    ['docs/guides/service-tutorial.md'],
-  ];
-  for (const [index, pages] of projects.entries()) {
-    it(`runs ${pages.join(' and ')}`, async () => {
+  const guides = (...names: string[]): string[] => names.map((name) => `docs/guides/${name}.md`);
+  const projects = {
+    'the README': ['README.md'],
+    'the examples of the reference': ['client/overview', 'services/deploying', 'services/definition'].map(
+      (name) => `docs/reference/${name}.md`,
+    ),
+    'the guides for service engines': [
+      ...guides('engines/first-service', 'engines/first-plugin', 'test-cluster'),
+      ...guides('engines/deploying', 'engines/running-a-plugin', 'engines/production'),
+    ],
+    'the guides for the SA Forum services': [
+      ...guides('ais/first-program', 'test-cluster', 'ais/locks-and-checkpoints'),
+      ...guides('ais/messages', 'ais/failover', 'ais/production'),
+    ],
+  };
+  for (const [index, [title, pages]] of Object.entries(projects).entries()) {
+    it(`runs ${title}`, async () => {
       const folder = join(home, `project${index}`);
       mkdirSync(folder);
       chownSync(folder, NOBODY, NOBODY);
       copyFileSync(join(home, tarball), join(folder, tarball));
-      for (const [installation, rest] of pages.map(scriptsOf)) {
-        await run(installation, folder, false);
-        await run(rest, folder, true);
-      }
+      // A guide goes on with the nodes and the variables of the one before, so all run in one shell.
+      const scripts = pages.map(scriptsOf);
+      await run(scripts.map(([installation]) => installation).join('\n'), folder, false);
+      await run(scripts.map(([, rest]) => rest).join('\n'), folder, true);
     });
   }
 });

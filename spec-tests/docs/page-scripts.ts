@@ -49,7 +49,9 @@ function stepsOf(kind: string, code: string): string[] {
 
 /** A page's files and commands as scripts for `bash -e`. The first ends with the installation, if the page has one. */
 export function scriptsOf(page: string): [installation: string, rest: string] {
-  const blocks = readFileSync(resolve(CHECKOUT, page), 'utf8').matchAll(/^```(c|js|ts|proto|sh|console)\n([^]*?)^```/gm);
+  const blocks = readFileSync(resolve(CHECKOUT, page), 'utf8').matchAll(
+    /^```(c|js|ts|proto|sh|console)\n([^]*?)^```/gm,
+  );
   const steps = [...blocks].flatMap(([, kind, code]) => stepsOf(kind!, code!));
   const installed = 1 + steps.findLastIndex((step) => step.includes('npm install'));
   if (installed === steps.length) throw new Error(`${page} has no commands to run`);

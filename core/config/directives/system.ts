@@ -96,7 +96,7 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
     field: 'coordination',
     value: true,
     meaning:
-      'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/guides/writing-an-application.md.',
+      'Serve `connect()`: the durable map, locks, queues and topics. Must be the same on every node. See docs/reference/client/overview.md.',
     own: true,
   },
   manage_config: {
