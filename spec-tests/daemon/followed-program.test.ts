@@ -110,6 +110,38 @@ describe('the verdict on the processes that a start has left', function () {
       expect(await stateAt(201)).to.equal('running');
     });
 
+  it('follows a program that was restarted from outside when a job of its start ends much later', async () => {
+    await start('[ $1 = restart ] || { sleep 60 & echo $! > job; };', '');
+    await end('SIGTERM', false);
+    // Start times count in ticks of 10 ms.
+    await sleep(20);
+    spawn(script, ['restart'], { stdio: 'ignore' });
+    await untilStarted();
+    await sleep(20);
+    const later = spawn('sleep', ['60']);
+    const states = [await stateAt(100), await stateAt(200)];
+    later.kill();
+    process.kill(Number(readFileSync(join(folder, 'job'), 'utf8')));
+    await eventually("the job's end", () => !tree.isReporting());
+    states.push(await stateAt(4000), await stateAt(4100));
+    expect(states.join(' ')).to.equal('running running running running');
+  });
+
+  it('takes no second worker with the same command line for the replacement of the first', async () => {
+    const setup = 'open G, ">>all"; print G "$$ "; close G;';
+    await start('twice() { "$@" & sleep 0.02; "$@" & }; twice', setup);
+    const workers = () => readFileSync(join(folder, 'all'), 'utf8').trim().split(' ').map(Number);
+    const orphans = () => processTable(workers()).filter(({ parent }) => parent === tree.subreapers[0]!.pid);
+    await eventually('both workers', () => orphans().length === 2);
+    await stateAt(1);
+    // An earlier kill counts as the script's own.
+    await sleep(250);
+    pid = workers()[0]!;
+    await end('SIGKILL', false);
+    await eventually('its report', () => tree.hasFailed(pid));
+    expect(await stateAt(100)).to.equal('ended');
+  });
+
   it('takes no process for ended when the file descriptors run out', () => {
     const code = `import { openSync } from 'node:fs';
       import { ProcessScan } from './dist/core/daemon/process-helper/process-scan.js';

@@ -87,18 +87,19 @@ export class FollowedProgram {
       if (successors.length === 0 || end.kind === 'none') state = end;
       else [this.main, this.wasReplaced, this.changedAt] = [successors, true, now];
     }
+    const [horizon = 0] = this.horizons;
     if (state.kind === 'running') await this.remember(scan);
     this.kind = state.kind;
-    if (state.kind === 'running') state = (await this.reviewSiblings(scan, now)) ?? state;
+    if (state.kind === 'running') state = (await this.reviewSiblings(scan, now, horizon)) ?? state;
     this.scanAt = nextScanAt(now, Math.min((now - this.changedAt) / 2, MAX_PAUSE_MS[state.kind]));
     return state;
   }
 
-  private async reviewSiblings(scan: ProcessScan, now: number): Promise<ProgramState | undefined> {
+  private async reviewSiblings(scan: ProcessScan, now: number, horizon: number): Promise<ProgramState | undefined> {
     if (this.isServer || this.wasReplaced) return void this.siblings.clear();
     // Later orphans are the program's own jobs, which may fail.
     if (now - this.startedAt < JOB_MS.detached && this.main.length > 1) await this.siblings.add(this.main, scan);
-    const name = await this.siblings.review(scan);
+    const name = await this.siblings.review(scan, horizon);
     return name === undefined ? undefined : { kind: 'ended', text: `its process ${JSON.stringify(name)} has failed` };
   }
 
@@ -130,7 +131,9 @@ export class FollowedProgram {
     for (const one of scan.all) {
       // After a graceful reload the old process may serve its connections for hours, so the pid file's owner can have any age.
       if (this.pidFiles.size > 0 && this.pidFiles.has(await scan.pidFileOf(one))) return [one];
-      if (one.startTime < (this.horizons[0] ?? Infinity) || !(await scan.isLocal(one))) continue;
+      // The program may have been restarted long ago, while another process of its start was still running.
+      const isUnrelated = one.startTime < (this.horizons[0] ?? Infinity) && !this.siblings.includes(one);
+      if (isUnrelated || !(await scan.isLocal(one))) continue;
       const parent = scan.parentOf(one);
       // Chorale has started that one, perhaps for another resource with the same command.
       if (parent !== undefined && isSubreaper(parent)) continue;

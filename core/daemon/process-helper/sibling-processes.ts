@@ -3,6 +3,8 @@ import { isAlive, type ProcessEntry } from './process-table.js';
 
 interface Sibling {
   readonly commandLine: string;
+  /** The process that the start has left. `entry` may be a replacement. */
+  readonly pid: number;
   entry: ProcessEntry;
   /** It stays true for a replacement from outside, whose exit status no subreaper learns. */
   hasFailed: boolean;
@@ -24,7 +26,7 @@ export class SiblingProcesses {
   /** Whether one has failed since the last review. */
   get hasNewFailure(): boolean {
     return [...this.siblings.values()].some(
-      ({ entry, hasFailed, isMissing }) => !isMissing && (hasFailed || this.hasFailed(entry.pid)) && !isAlive(entry),
+      ({ pid, entry, hasFailed, isMissing }) => !isMissing && (hasFailed || this.hasFailed(pid)) && !isAlive(entry),
     );
   }
 
@@ -32,7 +34,7 @@ export class SiblingProcesses {
     for (const entry of entries) {
       const commandLine = await this.commandLineOf(scan, entry);
       if (commandLine !== '')
-        this.siblings.set(entry.identity, { entry, commandLine, hasFailed: false, isMissing: false });
+        this.siblings.set(entry.identity, { pid: entry.pid, entry, commandLine, hasFailed: false, isMissing: false });
     }
   }
 
@@ -40,24 +42,33 @@ export class SiblingProcesses {
     this.siblings.clear();
   }
 
-  /** Returns the name of a process that has failed, and has no replacement. */
-  async review(scan: ProcessScan): Promise<string | undefined> {
-    const siblings = [...this.siblings.values()];
-    for (const sibling of siblings) {
-      if (isAlive(sibling.entry)) continue;
-      sibling.hasFailed ||= this.hasFailed(sibling.entry.pid);
-      if (!sibling.hasFailed) continue;
-      const replacement = await this.replacementOf(sibling, scan);
-      sibling.entry = replacement ?? sibling.entry;
-      sibling.isMissing = replacement === undefined;
-    }
-    return siblings.find(({ isMissing }) => isMissing)?.entry.name;
+  /** Whether the process is one of them, or has replaced one. */
+  includes({ identity }: ProcessEntry): boolean {
+    return [...this.siblings.values()].some(({ entry }) => entry.identity === identity);
   }
 
-  private async replacementOf({ entry, commandLine }: Sibling, scan: ProcessScan): Promise<ProcessEntry | undefined> {
+  /** Returns the name of a process that has failed, and has no replacement. A replacement's start time is at least `horizon`. */
+  async review(scan: ProcessScan, horizon: number): Promise<string | undefined> {
+    const ended = [...this.siblings.values()].filter(({ entry }) => !isAlive(entry));
+    for (const sibling of ended) sibling.hasFailed ||= this.hasFailed(sibling.pid);
+    // The failed ones choose first, because a parent that has daemonized and succeeded has the same command line.
+    for (const sibling of ended.sort((a, b) => Number(b.hasFailed) - Number(a.hasFailed))) {
+      const replacement = await this.replacementOf(sibling, scan, horizon);
+      sibling.entry = replacement ?? sibling.entry;
+      sibling.isMissing = sibling.hasFailed && replacement === undefined;
+    }
+    return ended.find(({ isMissing }) => isMissing)?.entry.name;
+  }
+
+  private async replacementOf(
+    { entry, commandLine }: Sibling,
+    scan: ProcessScan,
+    horizon: number,
+  ): Promise<ProcessEntry | undefined> {
     for (const one of scan.all) {
-      const isLater = one.startTime > entry.startTime;
-      if (isLater && (await this.commandLineOf(scan, one)) === commandLine && (await scan.isLocal(one))) return one;
+      // A start may have left several workers with the same command line.
+      const isNew = one.startTime > entry.startTime && one.startTime >= horizon && !this.includes(one);
+      if (isNew && (await this.commandLineOf(scan, one)) === commandLine && (await scan.isLocal(one))) return one;
     }
     return undefined;
   }
