@@ -129,7 +129,7 @@ export class Replica<S> implements Durability {
    * round, and a new round is no reason to trust the node again. So this is set in any phase, and only a new epoch clears it.
    */
   private verdict: Availability | undefined;
-  /** Those of the last epoch, until the next election. */
+  /** The copies of the last epoch, until the next election. */
   private copies: EntryCopies<S> | undefined;
   /** This node has sent a `RESTART` for the current round. */
   private wantsRound = false;

@@ -10,7 +10,7 @@ import type { LogOrder } from './log-order.js';
 
 /** After the epoch and the index: two u32, the positions of the stamp, and the entry. Without these, the message only reports a commit. */
 const Field = { FRAME: PAIR_BYTES, LOGS: PAIR_BYTES + 4, POSITIONS: PAIR_BYTES + 8 } as const;
-/** Those fields, and the headers of the service and the ring. */
+/** The fields above, and the headers of the service and the ring. */
 const OVERHEAD_BYTES = 128;
 
 interface Copy {
