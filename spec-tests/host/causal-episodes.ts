@@ -45,6 +45,7 @@ export const EPISODES = [
   'handlerBeforeCrash',
   'handlerBeforeNewRing',
   'lossBehindMessage',
+  'proposerAhead',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -383,6 +384,16 @@ class Episode extends ClusterRun {
     this.cluster.node(1)['services'].router.ring.reform();
     await this.world.sleep(200);
     await this.expectHandlers(count);
+  }
+
+  /** Node 2 learns of its entry's commit before the leader does, and then changes the map. */
+  async proposerAhead(): Promise<void> {
+    const { client, journal } = await this.world.programOn(2);
+    this.world.replica(1, 'journal').direct!.commits.onStored = () => undefined;
+    const { length } = await journal!.append('line');
+    await client.map.set('other', 1);
+    await this.receiver.client.map.get('other');
+    if (this.handled < length) this.violate(CAUSAL, 'a change of the map has overtaken one of the journal');
   }
 
   /** Returns the number of the journal's entries. */

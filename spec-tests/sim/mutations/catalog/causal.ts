@@ -34,7 +34,7 @@ export const causalMutations: readonly Mutation[] = [
     '!this.causal.order.hasFrame(next.frame)',
     'false',
   ),
-  rule(
+  episode(
     'forgets-the-proposer',
     "the leader passes on the proposer's stamp",
     LINKS,
