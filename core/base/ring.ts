@@ -183,6 +183,8 @@ export interface RingContact {
   lastConfirmedBy(node: number): number;
   /** Whether the daemon of a node that has left this ring is known to have exited. */
   hasEnded(node: number): boolean;
+  /** @internal For a node that was excluded sooner than `timeoutMs` after the last token: the end of that time. */
+  toleratedUntil?(node: number): number | undefined;
   /** @internal The round trip to a member, or to the most distant one. Where it is not measured, the token's rotation bounds it. */
   roundTripMs?(node?: number): number;
 }

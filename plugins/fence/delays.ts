@@ -71,7 +71,7 @@ export class Delays {
     return reason === 'startup' && delay === 'join' && failures === 0 && followsStop ? 'boot' : undefined;
   }
 
-  private delayMsOf(nodeId: number, one: Case, { leaseMs }: Schedule): number {
+  private delayMsOf(nodeId: number, one: Case, { since, leaseMs }: Schedule): number {
     const { reason, delay, failures, waiters } = one;
     const { configuration, contact } = this.dependencies;
     const { postFailDelayMs, postJoinDelayMs, startupWaitMs, retryMs } = configuration();
@@ -81,7 +81,17 @@ export class Delays {
     if (delay === 'none') return 0;
     const configuredMs = delay === 'join' ? postJoinDelayMs : postFailDelayMs;
     const getsGrace = postFailDelayMs === undefined && reason === 'failed' && !contact.hasEnded(nodeId);
-    return Math.max(configuredMs ?? 0, getsGrace ? this.graceMsOf(leaseMs) : 0);
+    if (!getsGrace) return configuredMs ?? 0;
+    return Math.max(configuredMs ?? 0, leaseMs > 0 ? this.graceMsOf(leaseMs) : this.rejoinDeadlineOf(nodeId) - since);
+  }
+
+  /**
+   * When a third node exits, leaves or joins, the ring changes without a token timeout, and excludes a silent node after `consensus`
+   * alone. Two nodes have no third, and their race needs equal delays on both sides.
+   */
+  private rejoinDeadlineOf(nodeId: number): number {
+    const { configuration, contact } = this.dependencies;
+    return configuration().nodes.length > 2 ? (contact.toleratedUntil?.(nodeId) ?? -Infinity) + REJOIN_MS : -Infinity;
   }
 
   /** Leases exclude a node for a silence that a ring without them would outlast. The fencing waits for the difference. */

@@ -16,6 +16,7 @@ export class Contact implements RingContact {
   private mayHaveLeases = false;
   private readonly lastConfirmed = new Map<number, number>();
   private readonly ended = new Set<number>();
+  private readonly tolerated = new Map<number, number>();
 
   constructor(
     private readonly ring: RingState,
@@ -43,6 +44,11 @@ export class Contact implements RingContact {
   }
 
   /** @internal */
+  toleratedUntil(node: number): number | undefined {
+    return this.tolerated.get(node);
+  }
+
+  /** @internal */
   roundTripMs(node?: number): number {
     return node === undefined ? this.ring.roundTrips.longestMs : this.ring.roundTrips.to(node);
   }
@@ -52,7 +58,11 @@ export class Contact implements RingContact {
     if (ring.ringId.seq !== this.visitRingSeq) {
       // A member with a lease confirms its ring without the token, but only until this node may commit to a ring without it.
       for (const node of this.visitMembers) this.lastConfirmed.set(node, this.mayHaveLeases ? now : this.visitAt);
+      const until = this.visitAt + this.timeoutMs;
+      // The members receive the token one after another, so the timeout of another one may expire slightly earlier.
+      if (now + ring.parameters.joinMs < until) for (const node of this.visitMembers) this.tolerated.set(node, until);
       for (const node of ring.formingMembers) {
+        this.tolerated.delete(node);
         this.lastConfirmed.delete(node);
         this.ended.delete(node);
       }

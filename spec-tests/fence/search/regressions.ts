@@ -27,6 +27,8 @@ export const POWER_HISTORIES = {
     'majority 3 reboot amf 20 1: stop 3 3000, fence 1 2000, break 1 10000, heal 1 settle',
   'the vote of a node that is being switched off fences no other':
     'majority 3 dual amf 20 1 leases: fence 2 50, kill 3 settle',
+  'a killed daemon does not hasten the fencing of a silent node':
+    'ffsplit 4 fabric amf 20 2325 leases init: hang 4 5, kill 3 3258, break 3 10000',
   'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',
   'a failed stop leads to fencing although the first executor has no manager':
     'majority 3 off rgmanager 20 1 voter: jam 2 5, drain 2 settle',
