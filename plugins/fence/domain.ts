@@ -102,6 +102,12 @@ export class Domain {
     );
   }
 
+  /** Whether a victim is back, and is spared as soon as no attempt against it is open. */
+  wouldSpare(nodeId: number): boolean {
+    const record = this.state.records.get(nodeId);
+    return record?.case !== undefined && this.members.includes(nodeId) && this.isBackCleanly(nodeId, record, record.case);
+  }
+
   /** The time within which the node's watchdog resets it; 0 if it has none. */
   watchdogMsOf(nodeId: number): number {
     return this.state.records.get(nodeId)?.watchdogMs ?? 0;
@@ -292,7 +298,8 @@ export class Domain {
     for (const nodeId of this.members) {
       const record = this.recordOf(nodeId);
       if (record.case !== undefined) {
-        if (this.isBackCleanly(nodeId, record, record.case)) this.avert(nodeId, record.case, cause);
+        // A running agent may switch the node off at any moment.
+        if (record.case.attempt === undefined && this.wouldSpare(nodeId)) this.avert(nodeId, record.case, cause);
       } else if (record.state !== 'fenced' || this.hasRestarted(nodeId, record)) {
         // A member whose engine has failed stays one.
         if (record.state !== 'member' || this.nodes.has(nodeId)) this.admit(nodeId);
@@ -301,8 +308,6 @@ export class Domain {
   }
 
   private isBackCleanly(nodeId: number, record: NodeRecord, one: Case): boolean {
-    // A running agent may switch the node off at any moment.
-    if (one.attempt !== undefined) return false;
     const node = this.nodes.get(nodeId);
     if (!one.isConfirmed) return true;
     if (node === undefined) return one.reason === 'startup';

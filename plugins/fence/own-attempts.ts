@@ -81,6 +81,8 @@ export class OwnAttempts {
 
   /** `isRepeated`: whether a further attempt against the node will follow. */
   update(domain: Domain, isRepeated: (nodeId: number) => boolean): void {
+    for (const [id, { node, progress }] of this.running)
+      if (progress.isPreparing && domain.wouldSpare(node.nodeId)) this.end(id, 'it is back on the ring');
     for (const victim of this.orphans.take(domain)) this.restorer.adopt(victim);
     this.restorer.update(domain, isRepeated);
     this.saveCycles();

@@ -50,7 +50,6 @@ function* runMethod(
   const cycle = powerCycleOf(method, node, inventory);
   let error = cycle && progress.followsFailure ? yield* checkSupplies(cycle, node.name, inventory) : undefined;
   error ??= yield* admitMethod(method, node, inventory, gate);
-  progress.isPreparing = false;
   error ??= yield* switchAll(method, cycle, node, inventory, progress);
   progress.cycleEnded();
   // The domain grants one attempt at a time, so no other node is between its `off` lines until this one is cancelled.
@@ -81,14 +80,11 @@ function* switchAll(
     }
     const isOff = cycle?.off.includes(use) === true;
     const isOn = cycle?.on.includes(use) === true;
-    const cycleStarted = (): void => void (isOff && progress.switching(cycle, use));
-    const { exitCode, output, text } = yield {
-      use,
-      nodeName,
-      action,
-      isUrgent: true,
-      ...((isOff || isOn) && { cycleStarted }),
+    const started = (): void => {
+      progress.isPreparing = false;
+      if (isOff) progress.switching(cycle, use);
     };
+    const { exitCode, output, text } = yield { use, nodeName, action, isUrgent: true, isInCycle: isOff || isOn, started };
     if (isOn && exitCode === 0 && !hasStayedOff(output)) {
       cycle.hasPowerAgain = true;
       if (++onCount === cycle.on.length) progress.unfinished.delete(cycle);

@@ -16,8 +16,10 @@ export interface AgentCall {
   readonly action: string;
   /** It is part of a fencing or an unfencing. It goes ahead of the device's other calls, and interrupts them. */
   readonly isUrgent?: boolean;
-  /** Present if it is part of a power cycle, which an expired lease must not interrupt. It is called when the agent starts. */
-  readonly cycleStarted?: () => void;
+  /** It is part of a power cycle, which an expired lease must not interrupt. */
+  readonly isInCycle?: boolean;
+  /** Called when the device is free, and the agent starts. */
+  readonly started?: () => void;
   /** Default: `agent_timeout` beyond the agent's `delay`. */
   readonly timeoutMs?: number;
 }
@@ -105,7 +107,7 @@ export class Agents {
   }
 
   private start(job: Job, queue: Job[]): void {
-    const { use, nodeName, action, cycleStarted } = job.call;
+    const { use, nodeName, action, isInCycle, started } = job.call;
     const parameters = argumentsOf(use, nodeName, action);
     const secrets = secretsOf(parameters);
     const timeoutMs = job.call.timeoutMs ?? this.timeoutMs() + delayMsOf(use);
@@ -118,9 +120,9 @@ export class Agents {
     });
     timer.start(timeoutMs);
     const input = inputOf(parameters);
-    const name = cycleStarted === undefined ? PROCESS_NAME : CYCLE_PROCESS_NAME;
-    if (cycleStarted !== undefined) this.processes.exemptFromLease?.([name], timeoutMs);
-    cycleStarted?.();
+    const name = isInCycle ? CYCLE_PROCESS_NAME : PROCESS_NAME;
+    if (isInCycle) this.processes.exemptFromLease?.([name], timeoutMs);
+    started?.();
     const command = { program: use.device.agent, name, input, output: true, cleanEnvironment: true };
     job.process = this.processes.start({ ...command, secrets }, (event) => {
       if (event.kind === 'output' && output.length < MAX_OUTPUT_LENGTH)

@@ -56,7 +56,7 @@ export function hasSeveralSupplies({ off, on }: PowerCycle): boolean {
 export class AttemptProgress {
   /** The attempt must end with its present power cycle. */
   isEnding = false;
-  /** The present method still asks its devices or waits for its turn, and has switched nothing. */
+  /** The present method still asks its devices, or waits for its turn or for a busy device. It has switched nothing. */
   isPreparing = true;
   /** An earlier attempt against this victim has failed. */
   followsFailure = false;
