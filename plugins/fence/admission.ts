@@ -1,12 +1,12 @@
 import type { Configuration, QuorumRules } from 'chorale/sdk/engine';
-import { continuityOf } from './continuity.js';
+import { continuityOf, hasGrownAsOnlyQuorum, type RingChange } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
 import { MemberList } from './member-list.js';
 import type { Report } from './reports.js';
 import type { Unfencing } from './unfencing.js';
 
-export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'quorum'> {
+export interface AdmissionDependencies extends Pick<Dependencies, 'nodeId' | 'clock' | 'quorum'> {
   readonly unfencing: Unfencing;
   /** Startup fencing takes the node for reset, and its memory for erased, so it must have any configured watchdog. */
   isFenceable(): boolean;
@@ -27,6 +27,7 @@ export class Admission {
   private readonly list = new MemberList();
   /** It has had the complete list of a quorate ring, and no other ring can have been quorate since. */
   private isUpToDate = false;
+  private upToDateSince = 0;
   /** All nodes of the last quorate ring, and of each ring since, keep member lists. */
   private doAllKeepLists = false;
   private wasQuorate = false;
@@ -54,9 +55,10 @@ export class Admission {
   beginRing({ members: after }: Domain, hasLostMerge: boolean): void {
     const { before, survivors, dependencies } = this;
     const hasFailure = hasLostMerge || this.hasLostMember;
-    const continuity = continuityOf({ before, after, survivors, hasFailure }, dependencies.rules());
+    const change = { before, after, survivors, hasFailure };
+    const continuity = continuityOf(change, dependencies.rules());
     if (hasLostMerge) this.failures++;
-    this.isUpToDate &&= continuity === 'majority';
+    this.isUpToDate &&= continuity === 'majority' || this.continuesStartup(change);
     dependencies.unfencing.doubt(continuity);
     this.before = this.survivors = after;
     this.sent = '';
@@ -91,6 +93,7 @@ export class Admission {
     if (!wantsToJoin || state === 'fenced' || state === 'outside') this.resign();
     if (hasLists || quorum.quorate) this.list.update(domain, hasLists && this.isMember);
     if (!isCurrent) return;
+    if (!this.isUpToDate) this.upToDateSince = this.dependencies.clock.now();
     // A member's list has not grown with the ring's, so it depends on the port.
     this.isUpToDate ||= this.hasCompleteList(domain) && (!this.isMember || unfencing.port === 'open');
     const isReady = wantsToJoin && state === 'member' && unfencing.isDone && this.dependencies.isFenceable();
@@ -103,6 +106,15 @@ export class Admission {
   /** This node's report has been delivered on its ring. */
   reported({ quorate }: Report): void {
     if (!quorate) this.unreportedLosses--;
+  }
+
+  /**
+   * A new startup fencing at each arrival would cut the power of the victims that are still booting. Until an agent has succeeded it
+   * costs nothing, and lets the new node tell that the absent ones have watchdogs.
+   */
+  private continuesStartup(change: RingChange): boolean {
+    if (this.isMember || !this.list.hasFencedByAgent) return false;
+    return hasGrownAsOnlyQuorum(change, this.dependencies.rules(), this.upToDateSince);
   }
 
   private get hasLostMember(): boolean {

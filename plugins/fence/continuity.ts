@@ -1,4 +1,5 @@
 import type { QuorumRules } from 'chorale/sdk/engine';
+import { overlapOf, runtimeOverlapOf } from 'chorale/sdk/internal';
 
 /**
  * The kind of change between two rings of this node.
@@ -27,4 +28,17 @@ export function continuityOf(change: RingChange, rules: QuorumRules | undefined)
   }
   const isOneWay = survivors.length === before.length || survivors.length === after.length;
   return isOneWay && !hasFailure ? 'orderly' : 'broken';
+}
+
+/**
+ * Whether a ring that has been quorate since that time has only gained nodes, and has kept the votes that exclude any other quorum.
+ * It need not be a majority.
+ */
+export function hasGrownAsOnlyQuorum(change: RingChange, rules: QuorumRules | undefined, since: number): boolean {
+  const { before, after, survivors, hasFailure } = change;
+  if (hasFailure || survivors.length < before.length || after.length === before.length) return false;
+  const voting = rules?.voting?.();
+  if (voting === undefined || (overlapOf(voting) ?? runtimeOverlapOf(voting)) !== undefined) return false;
+  const { device, deviceVote } = voting;
+  return device === undefined || (deviceVote?.isReliable === true && deviceVote.since <= since);
 }

@@ -10,6 +10,10 @@ export class MemberList {
     return this.entries.get(nodeId)?.state === 'member';
   }
 
+  get hasFencedByAgent(): boolean {
+    return [...this.entries.values()].some(({ state, lastFence }) => state === 'fenced' && lastFence?.how === 'agent');
+  }
+
   absentFrom({ members }: Domain): Report['entries'] {
     return [...this.entries].filter(([nodeId]) => !members.includes(nodeId));
   }

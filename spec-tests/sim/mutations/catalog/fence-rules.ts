@@ -175,6 +175,15 @@ const RULES: readonly Mutation[] = [
     history: POWER_HISTORIES['a node is spared that returns while its agent waits for the device'],
   },
   {
+    id: 'startup-begins-again',
+    breaks: 'a ring that only gains nodes keeps its completed fencings',
+    file: 'admission.ts',
+    find: ' || this.continuesStartup(change)',
+    replace: '',
+    properties: [Property.TWO_CUTS],
+    history: POWER_HISTORIES['a node that arrives during startup fencing does not make it begin again'],
+  },
+  {
     id: 'fences-again',
     breaks: 'a node that has fenced its peer waits for it after a crash',
     file: 'last-run.ts',
