@@ -27,7 +27,8 @@ interface RunningAttempt {
 
 /**
  * The attempts whose agents run on this node. Invariant: a power cycle that has begun runs to its end, because the machine that it has
- * switched off may have the vote that the cluster needs. Any other agent is killed when its attempt is cancelled.
+ * switched off may have the vote that the cluster needs. Only an acknowledgement ends it sooner. Any other agent is killed when its
+ * attempt is cancelled.
  */
 export class OwnAttempts {
   /** By attempt id. */
@@ -83,6 +84,8 @@ export class OwnAttempts {
   update(domain: Domain, isRepeated: (nodeId: number) => boolean): void {
     for (const [id, { node, progress }] of this.running)
       if (progress.isPreparing && domain.wouldSpare(node.nodeId)) this.end(id, 'it is back on the ring');
+    // A merge brings the acknowledgements that were given on another ring.
+    for (const { nodeId } of this.awaitingPower) if (domain.state.isAcknowledged(nodeId)) this.acknowledged(nodeId);
     for (const victim of this.orphans.take(domain)) this.restorer.adopt(victim);
     this.restorer.update(domain, isRepeated);
     this.saveCycles();
@@ -117,18 +120,20 @@ export class OwnAttempts {
   }
 
   /**
-   * The operator has found the machine off. An agent that still runs is probably hanging, and could hit the machine after its next
-   * boot. So it is killed, and one separate `on` completes its cycle.
+   * The operator has switched the machine off, and may be working on it, so its power is no longer this node's to restore. An agent
+   * that still runs could switch it on, or hit it after its next boot.
    */
   acknowledged(nodeId: number): void {
+    const name = this.awaitingPower.find((node) => node.nodeId === nodeId)?.name;
+    if (name !== undefined)
+      this.dependencies.log.log('notice', `${name} stays off after the acknowledgement. To start it, check its outlets too`);
     this.restorer.forget(nodeId);
-    for (const [id, { node, progress, kill, bootTimer, withdraw }] of this.running) {
+    for (const [id, { node, kill, bootTimer, withdraw }] of this.running) {
       if (node.nodeId !== nodeId) continue;
       kill?.();
       bootTimer.stop();
       withdraw?.();
       this.running.delete(id);
-      if (progress.isCycling) this.restorer.add(node, [...progress.unfinished], 0);
     }
   }
 

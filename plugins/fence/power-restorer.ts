@@ -23,7 +23,6 @@ interface Victim {
   /** Undefined if a lost executor has begun the cycle, which can then be that of any method. */
   readonly cycles: readonly PowerCycle[] | undefined;
   readonly failedAt: number;
-  readonly retriesUntil: number;
   nextAt: number;
   running?: { readonly isExclusive: boolean; readonly kill: () => void };
 }
@@ -44,11 +43,11 @@ export class PowerRestorer {
     return [...this.victims.values()].map(({ node }) => node);
   }
 
-  add(node: ConfiguredNode, cycles: Victim['cycles'], retryForMs = RETRY_FOR_MS): void {
+  add(node: ConfiguredNode, cycles: Victim['cycles']): void {
     const now = this.dependencies.clock.now();
     const nextAt = cycles === undefined ? now + ORPHAN_WAIT_MS : now;
     this.forget(node.nodeId);
-    this.victims.set(node.nodeId, { node, cycles, failedAt: now, retriesUntil: now + retryForMs, nextAt });
+    this.victims.set(node.nodeId, { node, cycles, failedAt: now, nextAt });
   }
 
   /** Takes over from an executor that is lost. */
@@ -120,7 +119,7 @@ export class PowerRestorer {
     return agents.run(this.switchOn(victim, isExclusive), (error) => {
       delete victim.running;
       victim.nextAt = clock.now() + RETRY_MS;
-      const isLast = this.isStopping || victim.nextAt > victim.retriesUntil;
+      const isLast = this.isStopping || victim.nextAt > victim.failedAt + RETRY_FOR_MS;
       if (error === undefined || isLast) this.victims.delete(nodeId);
       if (error !== undefined && isLast)
         log.log('warning', `${name} may have stayed off after its fencing: ${error}. Check its power`);

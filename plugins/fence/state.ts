@@ -104,6 +104,12 @@ export class DomainState {
     return this.records.get(nodeId)?.state ?? 'outside';
   }
 
+  /** An operator has declared the node off, and it has not returned since. */
+  isAcknowledged(nodeId: number): boolean {
+    const record = this.records.get(nodeId);
+    return record?.state === 'fenced' && record.lastFence?.how === 'operator';
+  }
+
   /** See `Fencing.isPresumed`. */
   isPresumed(nodeId: number): boolean {
     const record = this.records.get(nodeId);

@@ -162,15 +162,30 @@ describe('fence: the power of the victims', () => {
     await world.until(() => world.log.join().includes('n3 is switched on'), 'a second "on"', 1000);
   });
 
-  it('keeps the service until an acknowledgement, which leaves no machine off', async () => {
+  it('keeps the service until an acknowledgement, which leaves the machine off', async () => {
     world = await FenceCluster.started({ parameters: QUICK_RING });
     world.behaviour = ({ action }) => (action === 'reboot' ? 'late' : 'works');
     world.freeze(3);
     await world.until(() => !world.up.has(3), 'the power cut');
     expect(world.engine(2).obstacleToUnload).to.contain('chorale fence ack n3');
     await world.cluster.settled((await world.client(2)).acknowledge('n3'));
-    await world.cluster.run(1000);
-    expect([words(), world.engine(2).obstacleToUnload]).to.deep.equal([['power reboot 3', 'power on 3'], undefined]);
+    await world.cluster.run(20_000);
+    expect([words(), world.engine(2).obstacleToUnload]).to.deep.equal([['power reboot 3'], undefined]);
+  });
+
+  it('leaves a machine off that was acknowledged while its executor was cut off', async () => {
+    world = await FenceCluster.started({ parameters: QUICK_RING, nodes: 5 });
+    await world.cluster.run(3000);
+    world.behaviour = () => 'fails';
+    world.powerOff(5);
+    await world.until(() => world.switches.length > 0, 'an attempt');
+    world.cluster.partition([1], [2, 3, 4]);
+    await world.cluster.run(4000);
+    await world.cluster.settled((await world.client(2)).acknowledge('n5'));
+    expect(world.engine(1).handoverStep).to.contain('power cycle of n5');
+    world.cluster.partition([1, 2, 3, 4]);
+    await world.cluster.run(4000);
+    expect(world.engine(1).handoverStep).not.to.contain('n5');
   });
 
   it('keeps the time slots of two nodes when a manager repeats its request', async () => {

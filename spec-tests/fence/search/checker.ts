@@ -88,6 +88,7 @@ export class Checker implements Observer {
   attempting(victim: Host, by: Host): void {
     const { setting, now } = this.world;
     const text = `n${by.id} begins to fence n${victim.id}`;
+    for (const { daemon } of this.world.hosts) daemon?.acknowledged.delete(victim.id);
     if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (setting.rule !== 'majority' || setting.method === 'fabric' || by.isBesideRelease) return;
     const isGoing = ({ daemon, switchedOff }: Host): boolean =>
@@ -141,6 +142,11 @@ export class Checker implements Observer {
     this.dropWitness(victim);
     // A side that has kept quorum sees an ordinary failure, and waits only `post_fail_delay`.
     if (victim === this.outage?.owner && this.outage.mayFence.has(by)) this.endOutage();
+  }
+
+  switchingOn(victim: Host, { id, daemon }: Host): void {
+    if (daemon?.acknowledged.has(victim.id) && !daemon.isReleased)
+      this.violate(Property.STAYS_OFF, `n${id} switches n${victim.id} on`);
   }
 
   resetting(victim: Host): void {

@@ -7,6 +7,8 @@ export class Daemon {
   isStopping = false;
   /** The operator has asked for its fencing. */
   isRequested = false;
+  /** The hosts whose acknowledgement it has accepted, until the next attempt against them. */
+  readonly acknowledged = new Set<number>();
 
   constructor(
     readonly node: ChoraleNode,

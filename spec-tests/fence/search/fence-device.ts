@@ -109,6 +109,7 @@ export class FenceDevice {
     if (action === 'status')
       return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
     world.note(`n${from.id} sends "${action}" for n${target.id}`);
+    if (action === 'on' && !isFabric) world.observer.switchingOn(target, from);
     if (action === 'on') this.switchOn(device, target);
     else this.switchOff(device, from, target, witnesses);
     return 0;

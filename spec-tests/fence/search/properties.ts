@@ -6,6 +6,7 @@ export const Property = {
   NO_STOPPED_VICTIM: 'fencing: no cleanly stopped victim',
   RIDES_OUT: 'fencing: a brief silence cuts no power',
   ENDS_ON: 'fencing: no working machine ends up off while its executor lives',
+  STAYS_OFF: 'fencing: an acknowledged machine stays off',
   TWO_CUTS: 'fencing: one fault causes at most two power cuts',
   OWN_QUORUM: 'fencing: no attempt relies on the vote of another victim',
   WORK_RETURNS: 'fencing: the work returns',

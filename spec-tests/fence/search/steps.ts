@@ -35,7 +35,11 @@ const STEPS: Record<Exclude<Action, ProductAction>, (host: Host, world: World) =
     );
     if (waiting === undefined) return;
     host.powerOff();
-    command(world, waiting, (client) => client.acknowledge(host.id));
+    const { acknowledged } = waiting.daemon!;
+    command(world, waiting, async (client) => {
+      await client.acknowledge(host.id);
+      if (!host.hasPower) acknowledged.add(host.id);
+    });
   },
   /** The operator runs `chorale fence node` on another node. */
   fence: (host, world) => {

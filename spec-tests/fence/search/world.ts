@@ -22,6 +22,7 @@ export interface Observer {
   attempting(victim: Host, by: Host): void;
   // These come just before their effect.
   fencing(victim: Host, by: Host): void;
+  switchingOn(victim: Host, by: Host): void;
   resetting(victim: Host): void;
   leaving(host: Host): void;
 }

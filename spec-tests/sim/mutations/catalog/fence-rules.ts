@@ -184,6 +184,15 @@ const RULES: readonly Mutation[] = [
     history: POWER_HISTORIES['a node that arrives during startup fencing does not make it begin again'],
   },
   {
+    id: 'on-after-acknowledgement',
+    breaks: 'an acknowledgement ends the power cycle',
+    file: 'own-attempts.ts',
+    find: 'if (node.nodeId !== nodeId) continue;',
+    replace: 'continue;',
+    properties: [Property.STAYS_OFF],
+    history: POWER_HISTORIES['a machine stays off that the operator has switched off during its reboot'],
+  },
+  {
     id: 'fences-again',
     breaks: 'a node that has fenced its peer waits for it after a crash',
     file: 'last-run.ts',
