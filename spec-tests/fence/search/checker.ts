@@ -117,6 +117,8 @@ export class Checker implements Observer {
   started(host: Host): void {
     this.checkCopies(`n${host.id} starts the work`);
     const daemon = host.daemon!;
+    // An acknowledgement must bring the work back while the device is down, and the node then cannot tell a closed port from an open one.
+    if (daemon.lacksPortStatus && daemon.mayPresumeOpenPort) return;
     if (!host.isPortOpen && this.closedOn.get(daemon) !== daemon.node.status.ringId)
       this.violate(Property.OPEN_PORT, `n${host.id} starts the work`);
   }

@@ -7,6 +7,10 @@ export class Daemon {
   isStopping = false;
   /** The operator has asked for its fencing. */
   isRequested = false;
+  /** Its last question about its own port has failed. */
+  lacksPortStatus = false;
+  /** The operator has acknowledged a victim on its ring since the last answer about its own port. */
+  mayPresumeOpenPort = false;
   /** The hosts whose acknowledgement it has accepted, until the next attempt against them. */
   readonly acknowledged = new Set<number>();
 

@@ -74,6 +74,10 @@ export class FenceDevice {
         if (!isAlive()) return;
         const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target, witnesses);
         if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
+        if (target === host && host.daemon) {
+          host.daemon.lacksPortStatus = exitCode === FAILED;
+          host.daemon.mayPresumeOpenPort &&= exitCode === FAILED;
+        }
         if (exitCode === 0 && rest.length > 0) send(POWER_WAIT_MS, rest);
         else agent.exit(exitCode);
       });

@@ -175,6 +175,15 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'the vote of a victim does not fence its executor, which has crashed in the attempt',
     history: 'majority 3 reboot rgmanager 5000 2065 leases init: fence 2 362, kill 1 10000',
   },
+  {
+    name: 'an acknowledgement starts the work on a node that has lost quorum and gets no status of its port',
+    history: 'ffsplit 2 fabric rgmanager 20 1: break 2 5, split 2 10000, power 1 15000, ack 1 5000',
+    owner: 2,
+  },
+  {
+    name: 'that node sees the same if its port is closed, and no second copy results',
+    history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, power 1 15000, ack 1 5000',
+  },
 ];
 
 /** These need a built release. */

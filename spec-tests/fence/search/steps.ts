@@ -35,6 +35,7 @@ const STEPS: Record<Exclude<Action, ProductAction>, (host: Host, world: World) =
     );
     if (waiting === undefined) return;
     host.powerOff();
+    for (const { daemon } of waiting.ring) if (daemon) daemon.mayPresumeOpenPort = true;
     const { acknowledged } = waiting.daemon!;
     command(world, waiting, async (client) => {
       await client.acknowledge(host.id);
