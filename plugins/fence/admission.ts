@@ -1,5 +1,5 @@
 import type { Configuration, QuorumRules } from 'chorale/sdk/engine';
-import { continuityOf, hasGrownAsOnlyQuorum, type RingChange } from './continuity.js';
+import { continuityOf, hasOnlyGrown, type RingChange } from './continuity.js';
 import type { Dependencies } from './dependencies.js';
 import type { Domain } from './domain.js';
 import { MemberList } from './member-list.js';
@@ -52,13 +52,13 @@ export class Admission {
   }
 
   /** Call it when a ring is synchronized, before `update`. */
-  beginRing({ members: after }: Domain, hasLostMerge: boolean): void {
+  beginRing({ members: after, nodes }: Domain, hasLostMerge: boolean): void {
     const { before, survivors, dependencies } = this;
     const hasFailure = hasLostMerge || this.hasLostMember;
     const change = { before, after, survivors, hasFailure };
     const continuity = continuityOf(change, dependencies.rules());
     if (hasLostMerge) this.failures++;
-    this.isUpToDate &&= continuity === 'majority' || this.continuesStartup(change);
+    this.isUpToDate &&= continuity === 'majority' || this.continuesStartup(change, nodes);
     dependencies.unfencing.doubt(continuity);
     this.before = this.survivors = after;
     this.sent = '';
@@ -112,9 +112,11 @@ export class Admission {
    * A new startup fencing at each arrival would cut the power of the victims that are still booting. Until an agent has succeeded it
    * costs nothing, and lets the new node tell that the absent ones have watchdogs.
    */
-  private continuesStartup(change: RingChange): boolean {
+  private continuesStartup(change: RingChange, nodes: Domain['nodes']): boolean {
     if (this.isMember || !this.list.hasFencedByAgent) return false;
-    return hasGrownAsOnlyQuorum(change, this.dependencies.rules(), this.upToDateSince);
+    // A node that has been a member may have seen a victim enter since its fencing.
+    if (change.after.some((nodeId) => !change.before.includes(nodeId) && nodes.get(nodeId)?.served)) return false;
+    return hasOnlyGrown(change, this.dependencies.rules(), this.upToDateSince);
   }
 
   private get hasLostMember(): boolean {

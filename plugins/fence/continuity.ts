@@ -1,5 +1,4 @@
 import type { QuorumRules } from 'chorale/sdk/engine';
-import { overlapOf, runtimeOverlapOf } from 'chorale/sdk/internal';
 
 /**
  * The kind of change between two rings of this node.
@@ -30,15 +29,10 @@ export function continuityOf(change: RingChange, rules: QuorumRules | undefined)
   return isOneWay && !hasFailure ? 'orderly' : 'broken';
 }
 
-/**
- * Whether a ring that has been quorate since that time has only gained nodes, and has kept the votes that exclude any other quorum.
- * It need not be a majority.
- */
-export function hasGrownAsOnlyQuorum(change: RingChange, rules: QuorumRules | undefined, since: number): boolean {
+/** Whether the ring has only gained nodes, and any quorum device has voted for it without a break since that time. */
+export function hasOnlyGrown(change: RingChange, rules: QuorumRules | undefined, since: number): boolean {
   const { before, after, survivors, hasFailure } = change;
   if (hasFailure || survivors.length < before.length || after.length === before.length) return false;
-  const voting = rules?.voting?.();
-  if (voting === undefined || (overlapOf(voting) ?? runtimeOverlapOf(voting)) !== undefined) return false;
-  const { device, deviceVote } = voting;
+  const { device, deviceVote } = rules?.voting?.() ?? {};
   return device === undefined || (deviceVote?.isReliable === true && deviceVote.since <= since);
 }

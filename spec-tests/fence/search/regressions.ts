@@ -32,7 +32,7 @@ export const POWER_HISTORIES = {
   'a node is spared that returns while its agent waits for the device':
     'lms 4 reboot amf 20 1: hang 2 5, hang 3 5, hang 4 6000, thaw 4 settle',
   'a node that arrives during startup fencing does not make it begin again':
-    'lms 5 reboot amf 20 1: power 1 5, power 2 5, power 3 5, power 4 5, power 5 5, break 5 5, start 1 60000',
+    'lms 5 reboot amf 20 1: kill 1 5, kill 2 5, kill 3 5, kill 4 5, kill 5 5, break 5 5, start 1 60000',
   'a machine stays off that the operator has switched off during its reboot':
     'majority 3 reboot amf 20 1: fence 3 2000, ack 3 10000',
   'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',
@@ -177,12 +177,12 @@ export const REGRESSIONS: readonly Regression[] = [
   },
   {
     name: 'an acknowledgement starts the work on a node that has lost quorum and gets no status of its port',
-    history: 'ffsplit 2 fabric rgmanager 20 1: break 2 5, split 2 10000, power 1 15000, ack 1 5000',
+    history: 'ffsplit 2 fabric rgmanager 20 1: break 2 5, split 2 10000, break 1 5, power 1 15000, ack 1 5000',
     owner: 2,
   },
   {
     name: 'that node sees the same if its port is closed, and no second copy results',
-    history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, power 1 15000, ack 1 5000',
+    history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, break 1 5, power 1 15000, ack 1 5000',
   },
 ];
 

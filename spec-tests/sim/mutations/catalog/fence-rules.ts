@@ -178,7 +178,7 @@ const RULES: readonly Mutation[] = [
     id: 'startup-begins-again',
     breaks: 'a ring that only gains nodes keeps its completed fencings',
     file: 'admission.ts',
-    find: ' || this.continuesStartup(change)',
+    find: ' || this.continuesStartup(change, nodes)',
     replace: '',
     properties: [Property.TWO_CUTS],
     history: POWER_HISTORIES['a node that arrives during startup fencing does not make it begin again'],
