@@ -72,7 +72,8 @@ export class Admission {
     this.wasQuorate = quorum.quorate;
     this.isUpToDate = this.allowsWork = false;
     this.failures++;
-    unfencing.doubt('broken');
+    // A gain counts like a loss: a port that was found open without quorum may have been closed just afterwards.
+    unfencing.doubt('broken', false);
   }
 
   /** Others may have entered without this node's knowledge, or may from now on. */

@@ -6,7 +6,7 @@ import type { Continuity } from './continuity.js';
 interface Doubt {
   /** The gravest change of the ring or of quorum since the last status. While there is one, a status is due. */
   readonly change?: Continuity | undefined;
-  /** The node has lost quorum since the port was last known to be open. */
+  /** The node has been without quorum since the port was last known to be open. */
   readonly hasLostQuorum?: boolean;
   /** The domain has recorded a fencing of the node since then. */
   readonly wasFenced?: boolean;
@@ -95,10 +95,10 @@ export const after = {
   },
 
   /** The ring or quorum has changed. */
-  change(state: PortState, continuity: Continuity, isQuorate: boolean): PortState {
+  change(state: PortState, continuity: Continuity, hasKeptQuorum: boolean): PortState {
     if (!hasPorts(state)) return state;
     const change = gravestOf(state.doubt.change, continuity);
-    const doubt = { ...state.doubt, change, hasLostQuorum: state.doubt.hasLostQuorum || !isQuorate };
+    const doubt = { ...state.doubt, change, hasLostQuorum: state.doubt.hasLostQuorum || !hasKeptQuorum };
     // No other ring can have been quorate beside a majority, so the port still counts as open.
     if (continuity === 'majority') return { ...state, doubt };
     const next: PortState = state.kind === 'open' ? { ...state, kind: 'checking', doubt } : { ...state, doubt };

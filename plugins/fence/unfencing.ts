@@ -105,8 +105,8 @@ export class Unfencing {
   }
 
   /** The ring or quorum has changed, so an earlier answer proves nothing. */
-  doubt(continuity: Continuity): void {
-    this.state = after.change(this.state, continuity, this.dependencies.quorum.quorate);
+  doubt(continuity: Continuity, hasKeptQuorum = this.dependencies.quorum.quorate): void {
+    this.state = after.change(this.state, continuity, hasKeptQuorum);
     if (!this.isNeeded || continuity === 'majority') return;
     if (this.running?.action !== 'metadata') this.cancel();
     this.pause.stop();

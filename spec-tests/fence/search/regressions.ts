@@ -184,6 +184,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'that node sees the same if its port is closed, and no second copy results',
     history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, break 1 5, power 1 15000, ack 1 5000',
   },
+  {
+    name: 'a status from a time without quorum does not let a node presume that its port is open',
+    history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, power 1 15000',
+  },
 ];
 
 /** These need a built release. */
