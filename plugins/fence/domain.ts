@@ -105,7 +105,9 @@ export class Domain {
   /** Whether a victim is back, and is spared as soon as no attempt against it is open. */
   wouldSpare(nodeId: number): boolean {
     const record = this.state.records.get(nodeId);
-    return record?.case !== undefined && this.members.includes(nodeId) && this.isBackCleanly(nodeId, record, record.case);
+    return (
+      record?.case !== undefined && this.members.includes(nodeId) && this.isBackCleanly(nodeId, record, record.case)
+    );
   }
 
   /** The time within which the node's watchdog resets it; 0 if it has none. */

@@ -126,7 +126,10 @@ export class OwnAttempts {
   acknowledged(nodeId: number): void {
     const name = this.awaitingPower.find((node) => node.nodeId === nodeId)?.name;
     if (name !== undefined)
-      this.dependencies.log.log('notice', `${name} stays off after the acknowledgement. To start it, check its outlets too`);
+      this.dependencies.log.log(
+        'notice',
+        `${name} stays off after the acknowledgement. To start it, check its outlets too`,
+      );
     this.restorer.forget(nodeId);
     for (const [id, { node, kill, bootTimer, withdraw }] of this.running) {
       if (node.nodeId !== nodeId) continue;

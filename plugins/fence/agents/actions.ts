@@ -84,7 +84,14 @@ function* switchAll(
       progress.isPreparing = false;
       if (isOff) progress.switching(cycle, use);
     };
-    const { exitCode, output, text } = yield { use, nodeName, action, isUrgent: true, isInCycle: isOff || isOn, started };
+    const { exitCode, output, text } = yield {
+      use,
+      nodeName,
+      action,
+      isUrgent: true,
+      isInCycle: isOff || isOn,
+      started,
+    };
     if (isOn && exitCode === 0 && !hasStayedOff(output)) {
       cycle.hasPowerAgain = true;
       if (++onCount === cycle.on.length) progress.unfinished.delete(cycle);
