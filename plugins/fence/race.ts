@@ -1,9 +1,11 @@
 import type { AgentWork } from './agents/agents.js';
 import { delayMsOf, switchesOff, valueOf } from './agents/arguments.js';
 import { hasAction } from './agents/metadata.js';
+import { portStateOf } from './agents/output.js';
 import { isAnswer } from './agents/queries.js';
-import type { Method } from './configuration/types.js';
+import type { DeviceUse, Method } from './configuration/types.js';
 import type { Dependencies } from './dependencies.js';
+import { withStatusListener } from './evidence/checks.js';
 
 /** The share of `two_node_delay` by which the preferred node may be late for its slot. */
 const TOLERANCE = 0.2;
@@ -93,14 +95,19 @@ export class Race {
     // In the first attempt, this node asks when the preferred node switches.
     if (!isRepeated) yield* this.awaitSlot(this.preferredSlot, 0);
     const askedAt = clock.now();
-    const error = yield* this.probe(method, nodeName);
+    const off = new Set<DeviceUse>();
+    const error = yield* withStatusListener(this.probe(method, nodeName), (use, result) => {
+      if (portStateOf(result) === 'off') off.add(use);
+    });
     const tookMs = clock.now() - askedAt;
     durations.set(method.name, Math.max(tookMs, durations.get(method.name) ?? 0));
     if (error !== undefined) return error;
     // The preferred node may just have missed the device's return, and then needs a whole attempt.
     const calls = this.hasSeparateDevices ? 2 : 1;
     const attemptMs = [...durations.values()].reduce((sum, ms) => sum + calls * ms + periodMs, configuration().retryMs);
-    const needsAttempt = isRepeated || tookMs > (1 - TOLERANCE) * gapMs;
+    // A node that is off makes no attempt, and may be waiting for the "on" of a power cycle that has failed halfway.
+    const isOff = method.uses.every((use) => !switchesOff(use) || off.has(use));
+    const needsAttempt = !isOff && (isRepeated || tookMs > (1 - TOLERANCE) * gapMs);
     yield* wait((needsAttempt ? attemptMs : 0) + leadMs - delayMs);
     yield* this.awaitSlot([leadMs, leadMs + gapMs], delayMs);
     return undefined;

@@ -188,6 +188,10 @@ export const REGRESSIONS: readonly Regression[] = [
     name: 'a status from a time without quorum does not let a node presume that its port is open',
     history: 'ffsplit 2 fabric rgmanager 20 1: split 2 10000, break 2 5, power 1 15000',
   },
+  {
+    name: 'one of two nodes does not wait for an attempt of the peer that it has left off',
+    history: 'cman_pair 2 reboot amf 5000 4833: kill 1 10609, cut 2 320',
+  },
 ];
 
 /** These need a built release. */
