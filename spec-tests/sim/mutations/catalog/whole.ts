@@ -25,7 +25,7 @@ export const wholeMutations: readonly Mutation[] = [
     'half-reboot',
     'a reboot that has begun runs to its end',
     'agents/actions.ts',
-    'isOff && progress.switching(cycle, use)',
+    'progress.switching(cycle, use)',
     '0',
     ['fencing: no working machine ends up off'],
   ),
