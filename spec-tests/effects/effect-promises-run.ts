@@ -1,10 +1,10 @@
-import { PermanentError } from 'chorale/sdk';
+import { PermanentError, type ServiceContext } from 'chorale/sdk';
 import { formatTimer, selectTimers, type Selection } from '../../core/coordination/cli/timer-selection.js';
 import { repairTimers } from '../../core/coordination/client/service-contents.js';
 import { TIMER_METRICS } from '../../core/coordination/defined/timer-metrics.js';
 import { maintenanceOf } from '../../core/services/maintenance/contract.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
-import { EffectWorld, SETTINGS, type Attempt } from './effect-world.js';
+import { EffectWorld, SETTINGS, shopOf, type Attempt } from './effect-world.js';
 
 const keysOf = (count: number, prefix = 'k'): string[] => Array.from({ length: count }, (_, at) => prefix + at);
 const distinct = <T>(values: T[]): T[] => [...new Set(values)].sort();
@@ -19,6 +19,9 @@ export const EFFECT_SCENARIOS = [
   crashes,
   attemptLimits,
   operator,
+  fileMigration,
+  partialSettings,
+  loops,
 ];
 
 /** The seed chooses the scenario, and within it the nodes and the times. */
@@ -37,18 +40,23 @@ async function results(world: EffectWorld): Promise<void> {
   await world.deploy({
     work: { run: ({ key }) => values[key] },
     late: { timeoutMs: 1000, run: ({ wait }) => wait(1001 + world.random.below(900)) },
+    aware: {
+      timeoutMs: 1000,
+      run: ({ wait, signal, key }) => wait(1100).then(() => (key === 'aware' ? signal.aborted : undefined)),
+    },
   });
   await world.start('work', ...Object.keys(values));
   await world.start('late', 'late');
+  await world.start('aware', 'aware', 'cut short');
   const { dated, ...others } = await world.outcomes();
   world.expect('a Date is stored', dated, values['dated']);
   const found = [others, world.attempts.length, world.engine(1).current.timers.failedCount];
-  world.expect('a run that has returned is final', found, [{ late: 'done' }, 4, 2]);
+  world.expect('a run that has returned is final', found, [{ aware: true, late: 'done' }, 6, 3]);
 }
 
 async function plannedWork(world: EffectWorld): Promise<void> {
   const { cluster, random, attempts } = world;
-  let delays = [100, 700, 1500];
+  const delays = [100, 700, 1500];
   const effects = { work: { concurrency: 3, run: ({ wait }: Attempt) => wait(random.pick(delays)) } };
   await world.deploy(effects);
   await world.start('work', ...keysOf(60));
@@ -70,9 +78,15 @@ async function plannedWork(world: EffectWorld): Promise<void> {
     await cluster.formed(1, 2, 3);
   }
   await world.deploy(effects);
-  await world.deploy(effects, 2);
-  delays = [0];
+  await world.deploy(
+    { work: { run: () => 2, done: ({ state }, version, key) => state.set(key, version ?? 'of version 1') } },
+    2,
+  );
   await world.connect(1);
+  world.expect('a result goes to the version that has run', distinct(Object.values(await world.outcomes())), [
+    2,
+    'done',
+  ]);
   world.expect('planned work repeats no run', [Object.keys(await world.outcomes()).length, attempts.length], [60, 60]);
 }
 
@@ -106,7 +120,14 @@ async function restore(world: EffectWorld): Promise<void> {
       ship: { run: () => 'shipped' },
     },
     1,
-    { timers: { pause: ({ timers }) => timers.start('ship', 0, 'ship', 'ship') } },
+    {
+      timers: {
+        pause({ timers, now }) {
+          timers.start('ship', 0, 'ship', 'ship');
+          timers.start('batch', 0, 'ship', `orders until ${now}`);
+        },
+      },
+    },
   );
   await world.connect(1);
   await world.start('charge', 'charge');
@@ -134,6 +155,7 @@ async function restore(world: EffectWorld): Promise<void> {
   await world.outcomes();
   const ids = world.attemptsOf('ship').map(({ id }) => id);
   world.expect('later steps keep their ids', ids, [ids[0], ids[0]]);
+  world.expect('other work has another id', distinct(world.attemptsOf('batch').map(({ id }) => id)).length, 2);
 }
 
 async function renaming(world: EffectWorld): Promise<void> {
@@ -182,19 +204,94 @@ async function hangs(world: EffectWorld): Promise<void> {
 
 async function crashes(world: EffectWorld): Promise<void> {
   await world.deploy({
-    fatal: { attempts: 3, run: ({ wait, thread }) => wait(100).then(thread.crash) },
-    beside: { attempts: 1, run: ({ wait }) => wait(1000) },
+    work: {
+      attempts: 3,
+      run: ({ key, wait, thread }) => (key === 'fatal' ? wait(100).then(thread.crash) : wait(1000)),
+    },
+    other: { run: ({ wait }) => wait(1000) },
   });
-  await world.start('fatal', 'fatal');
-  await world.start('beside', ...keysOf(6));
+  await world.start('work', 'fatal', ...keysOf(6));
+  await world.start('other', 'other');
   await world.cluster.until(() => !world.attempts[0]!.thread.isAlive, 'the crash');
-  await world.start('beside', 'unrelated');
+  await world.start('work', 'later');
   await world.cluster.run(50);
   const promise = 'the end of a thread delays no other';
-  world.expect(promise, world.attemptsOf('unrelated').length, 1);
+  const runs = (): number[] => ['other', 'later'].map((key) => world.attemptsOf(key).length);
+  world.expect(promise, runs(), [1, 1]);
   const { fatal, ...others } = await world.outcomes();
-  const found = [fatal, distinct(Object.values(others)), world.attemptsOf('unrelated').length];
-  world.expect(promise, found, ['an effect of service shop has crashed', ['done'], 1]);
+  const retried = distinct(world.attempts.flatMap(({ key, attempt }) => (attempt > 1 ? key : [])));
+  const found = [fatal, distinct(Object.values(others)), runs(), retried];
+  world.expect(promise, found, ['an effect of service shop has crashed', ['done'], [1, 1], ['fatal']]);
+}
+
+async function loops(world: EffectWorld): Promise<void> {
+  const { cluster, client } = world;
+  const run = async ({ key, wait, thread }: Attempt): Promise<void> => {
+    await wait(key === 'loop' ? 50 : 200);
+    if (key === 'loop') thread.isBlocked = true;
+  };
+  await world.deploy({ work: { run }, other: { run } });
+  await world.start('work', 'loop');
+  await world.start('other', 'other');
+  await cluster.run(100);
+  await world.start('work', 'later');
+  await cluster.run(1500);
+  const found = [await cluster.settled(client.call('shop', 'outcomes')), world.attempts.length];
+  world.expect('an endless loop blocks no other', found, [{ later: 'done', other: 'done' }, 3]);
+}
+
+/** The nodes reload version 2 as the command does. They get version 3 without a handover, as after a crash. */
+async function fileMigration(world: EffectWorld): Promise<void> {
+  const { cluster, attempts, nodeIds } = world;
+  const migrate = ({ timers }: Pick<ServiceContext, 'timers'>): void => {
+    for (const { key, handler } of timers.list!()) timers.start(key, 0, handler, key);
+  };
+  const codeOf = (version: number) => {
+    const run = ({ wait, key }: Attempt) =>
+      world.attemptsOf(key).length === 1 ? Promise.reject(new Error('down')) : wait(1500).then(() => version);
+    return shopOf(
+      { work: { concurrency: 2, run, done: ({ state }, ran, key) => state.set(key, ran === version) } },
+      version,
+      { migrate },
+    );
+  };
+  const reload = async (node: number, version: number, handsOver = true): Promise<void> => {
+    const { host } = cluster.node(node);
+    if (handsOver) await cluster.settled(host.prepareUnload('shop'));
+    host.restart('shop', codeOf(version));
+    await cluster.run(400);
+  };
+  const promise = 'planned work repeats no run';
+  for (const node of nodeIds) cluster.node(node).host.load([{ plugin: codeOf(1) }]);
+  await cluster.run(1000);
+  await world.start('work', ...keysOf(10));
+  for (const node of nodeIds) await reload(node, 2);
+  world.expect(promise, [Object.values(await world.outcomes()), attempts.length], [Array(10).fill(true), 20]);
+  for (const node of [1, 2]) await reload(node, 3);
+  world.settings.delete(3);
+  await cluster.run(500);
+  await world.start('work', 'last');
+  await cluster.run(400);
+  await reload(3, 3, false);
+  world.expect(promise, [(await world.outcomes())['last'], attempts.length], [false, 22]);
+}
+
+async function partialSettings(world: EffectWorld): Promise<void> {
+  const { settings, nodeIds, random } = world;
+  const odd = random.pick(nodeIds);
+  const full = { ...SETTINGS, url: 'api' };
+  const onOddNode = async (key: string): Promise<boolean[]> => {
+    await world.start('work', key);
+    await world.outcomes();
+    return world.attemptsOf(key).map(({ node }) => node === odd);
+  };
+  for (const node of nodeIds) settings.set(node, node === odd ? { url: 'api', pasword: 'misspelt' } : full);
+  await world.deploy({ work: { attempts: 3, run: () => Promise.reject(new Error('down')) } });
+  const found = [await onOddNode('fewer'), world.warnings(1).includes(`node ${odd} runs no effects`)];
+  world.expect('only an able node runs them', found, [[false, false, false], true]);
+  settings.set(odd, { ...full, proxy: 'only here' });
+  await world.cluster.run(500);
+  world.expect('another node has tried', await onOddNode('more'), [true, true, false]);
 }
 
 async function attemptLimits(world: EffectWorld): Promise<void> {

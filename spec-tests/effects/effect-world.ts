@@ -13,6 +13,8 @@ export const SETTINGS = { password_from_file: '/password', password: 'hunter2' }
 
 export interface ModelledThread {
   isAlive: boolean;
+  /** A run is in an endless loop. */
+  isBlocked?: true;
   /** As a full heap does. */
   crash(): void;
 }
@@ -126,9 +128,9 @@ export class EffectWorld extends ClusterRun {
           thread.isAlive = false;
         };
         const thread: ModelledThread = (opening = { isAlive: true, crash });
-        const inner = open((event) => void (thread.isAlive && emit(event)));
+        const inner = open((event) => void (works(thread) && emit(event)));
         return {
-          send: (job) => void (thread.isAlive && inner.send(job)),
+          send: (job) => void (works(thread) && inner.send(job)),
           kill: () => clock.timer(crash).start(20),
           close: () => void (thread.isAlive = false),
         };
@@ -136,7 +138,7 @@ export class EffectWorld extends ClusterRun {
       wrapEffects: (clock) => {
         const thread = opening;
         const wait = (ms: number): Promise<void> =>
-          new Promise((end) => clock.timer(() => void (thread.isAlive && end())).start(ms));
+          new Promise((end) => clock.timer(() => void (works(thread) && end())).start(ms));
         return (_name, run) => (context) => {
           this.attempts.push(Object.assign(context, { node, thread, wait }));
           return run(context);
@@ -146,7 +148,11 @@ export class EffectWorld extends ClusterRun {
   }
 }
 
-function shopOf(effects: Effects, version: number, more: Pick<ServiceDescription, 'timers'>) {
+function works({ isAlive, isBlocked }: ModelledThread): boolean {
+  return isAlive && !isBlocked;
+}
+
+export function shopOf(effects: Effects, version: number, more: Pick<ServiceDescription, 'timers' | 'migrate'> = {}) {
   const keeps: Omit<Effect, 'run'> = {
     done: ({ state }, result, key) => state.set(key, result ?? 'done'),
     failed: ({ state }, error, key) => state.set(key, error),

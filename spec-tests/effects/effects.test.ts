@@ -105,11 +105,19 @@ describe('an effect', () => {
     expect([await call('outcome'), runs.length]).to.deep.equal([['receipt'], 1]);
   });
 
-  it('has timed out if it returns because of its signal', async () => {
+  it('gives a Date in its result to done as a string', async () => {
+    const done: Effect['done'] = (context, { at }) => keep(context, typeof at, at);
+    await form(shop({ run: async () => ({ at: new Date(0) }), done }));
+    await call('start');
+    expect(await call('outcome')).to.deep.equal(['string', '1970-01-01T00:00:00.000Z']);
+  });
+
+  it('is set aside if it returns nothing after its signal', async () => {
     const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(null)));
-    await form(shop({ run, done: keep, timeoutMs: 100, attempts: 1 }));
+    await form(shop({ run, done: keep, failed: keep, timeoutMs: 100, backoffMs: 10 }));
     await call('start');
     expect((await failed())[0]!.error).to.include('TimeoutError');
+    expect([runs.length, await call('outcome')]).to.deep.equal([1, undefined]);
   });
 
   it('stores the causes of an error that has no message', async () => {

@@ -8,6 +8,7 @@ import { timerState } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../protocol/idempotency.js';
 import { DEFINED } from './conditions.js';
+import { missingSettings } from './effects/needed-settings.js';
 import type { DefinedEngine } from './engine.js';
 import { TIMER_METRICS, effectDelayMs } from './timer-metrics.js';
 import { MIGRATION_KEY, TIMER_PREFIX, hasHandler } from './timers.js';
@@ -101,8 +102,14 @@ function* timerWarnings({ name, current: { keys, timers } }: DefinedEngine): Ite
 }
 
 function* effectWarnings(engine: DefinedEngine): Iterable<Condition> {
-  for (const [node, { ability }] of engine.effectRuns.reports)
-    if (ability?.problem) yield DEFINED.raise('defined-settings-missing', { node, problem: ability.problem });
+  const { reports } = engine.effectRuns;
+  const members = Array.from(reports.values(), ({ ability }) => ability!);
+  for (const [node, { ability }] of engine.code.effects ? reports : []) {
+    const missing = missingSettings(ability!, members).join(', ');
+    const problem =
+      ability!.problem || (missing && `other members have settings that it lacks: add ${missing}, and reload`);
+    if (problem) yield DEFINED.raise('defined-settings-missing', { node, problem });
+  }
   const delayMs = effectDelayMs(engine);
   if (delayMs > DELAYED_MS)
     yield DEFINED.raise('defined-effects-delayed', {

@@ -29,6 +29,7 @@ import { EFFECT_PREFIX, callOf, effectOf } from '../protocol/timer-call.js';
 import { decodeValue, encodeValue, invalid, isWellFormed, limitExceeded } from '../protocol/values.js';
 import { Layer } from '../store/layer.js';
 import { PagedTable } from '../store/table.js';
+import { historyOf } from './effects/completion.js';
 import { derivedId, newEffectId } from './effects/definition.js';
 import { hideSecrets } from './settings.js';
 import { TIMER_PREFIX } from './timers.js';
@@ -221,7 +222,8 @@ export class Transaction {
       throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers" or "effects"`);
     const timer = { ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) };
     const { kind, invocation } = this.input;
-    const seed = kind === 'timers' && invocation.seed ? derivedId(invocation.seed, key, handler) : undefined;
+    const request = own(effects, handler) ? timer.args : [];
+    const seed = kind === 'timers' && invocation.seed ? derivedId(invocation.seed, key, handler, request) : undefined;
     const stored = own(effects, handler) ? this.asEffect(key, timer, seed) : { ...timer, ...(seed && { seed }) };
     this.write(TIMER_PREFIX + key, Invocation.encode(stored));
   }
@@ -236,7 +238,9 @@ export class Transaction {
     const id = (converted && effectOf(converted)?.id) ?? derived ?? newEffectId(() => this.random());
     const call = { name, args: [encodeValue(id), ...timer.args], startedAt: converted?.startedAt ?? now };
     if (converted?.result !== undefined) return { ...timer, ...call, result: converted.result };
-    return { ...(converted?.history?.hasReturned ? converted : timer), ...call };
+    if (converted?.history?.hasReturned) return { ...converted, ...call };
+    // The history is a part of the stamp, by which a run that is under way still counts.
+    return { ...timer, ...call, ...(converted && { history: historyOf(converted) }) };
   }
 
   private write(key: string, value: Uint8Array): void {

@@ -49,14 +49,14 @@ export function newEffectId(random: () => number): string {
   return uuidOf(hex);
 }
 
-/** The id of a workflow's next step. A restore repeats the transaction that starts it, and the other system must recognize it then. */
-export function derivedId(seed: string, key: string, handler: string): string {
-  return uuidOf(
-    createHash('sha256')
-      .update(JSON.stringify([seed, key, handler]))
-      .digest('hex')
-      .slice(0, 30),
-  );
+/**
+ * The id of a workflow's next step. A restore repeats the transaction that starts it, and the other system must recognize it then.
+ * With other arguments it is other work, which that system must not discard as a repetition.
+ */
+export function derivedId(seed: string, key: string, handler: string, args: readonly Uint8Array[]): string {
+  const hash = createHash('sha256').update(JSON.stringify([seed, key, handler, args.map(({ length }) => length)]));
+  for (const arg of args) hash.update(arg);
+  return uuidOf(hash.digest('hex').slice(0, 30));
 }
 
 /** A UUID of version 4 from 30 digits. */

@@ -62,7 +62,8 @@ export class EffectMember {
     return {
       effects: isWilling && runsHandlers && servingState === 'serving' ? Object.keys(code.effects ?? {}) : [],
       version: code.version,
-      settings: settings.names.length,
+      settings: settings.names,
+      isStopping: handover.isStopping,
       isRecovering: isWilling && servingState === 'recovering',
       problem,
     };
@@ -91,7 +92,7 @@ export class EffectMember {
     this.sendReport({ survey: id });
   }
 
-  onOrder({ key, stamp, index, timer }: Order, node: number): void {
+  onOrder({ key, stamp, index, timer, version: needed }: Order, node: number): void {
     const { runs } = this;
     // The sender has yet to apply the entry that outdates its order.
     if (index < runs.index && runs.stampOf(key) !== stamp) return;
@@ -100,8 +101,7 @@ export class EffectMember {
     const invocation = Invocation.view(timer);
     const name = effectOf(invocation)?.name ?? '';
     const { effects, version } = this.ability;
-    if (node !== this.surveyor.node || !effects.includes(name) || !stamp.startsWith(`${version} `))
-      return this.askForSurvey();
+    if (node !== this.surveyor.node || !effects.includes(name) || version !== needed) return this.askForSurvey();
     if (before !== undefined) this.drop(before);
     const run: Run = {
       key,
@@ -175,8 +175,8 @@ export class EffectMember {
     this.wantsSurvey = false;
     this.pool.closeUnused();
     if (wantsSurvey || JSON.stringify(report) !== this.lastReport) this.sendReport({ wantsSurvey });
-    // A reload that corrects the settings does not call the engine.
-    if (report.ability!.problem !== '') this.proceed();
+    // A reload that corrects the settings does not call the engine, nor does the end of a wait.
+    if (report.ability!.problem !== '' || this.runs.handover.expectsMigration) this.proceed();
   }
 
   private sendReport(more: Partial<Report>): void {

@@ -7,6 +7,7 @@ import { Invocation } from '../../protocol/defined.proto.js';
 import { RESULT_PREFIX } from '../../protocol/idempotency.js';
 import type { DefinedEngine } from '../engine.js';
 import { environmentOf } from '../environment.js';
+import type { Ability } from './messages.proto.js';
 
 /** Every release hides the results of idempotency keys from handlers and operators, and none has an empty key. */
 const RECORD_KEY = RESULT_PREFIX;
@@ -45,7 +46,7 @@ export class NeededSettings {
     if (sameBytes(value, record ?? NO_BYTES)) return undefined;
     // An executor that has missed a push must not erase the names with which other nodes run the effects.
     const reports = [...this.host.effectRuns.reports.values()];
-    const hasFewer = reports.some(({ ability }) => (ability?.settings ?? 0) > names.length);
+    const hasFewer = reports.some(({ ability }) => (ability?.settings.length ?? 0) > names.length);
     return hasFewer && record !== undefined ? undefined : new Entry(RECORD_KEY, value, 0);
   }
 
@@ -78,6 +79,21 @@ export class NeededSettings {
     const [history, needed] = Invocation.view(record).args.map(decodeOptional) as [number, string[]];
     return history === this.history ? [] : needed.filter((name) => !names.includes(name));
   }
+}
+
+/**
+ * The settings that a member lacks, although they are in the most common list of names. Of equally common lists the longer one counts.
+ * The union of all lists would leave no other candidate beside a node with a setting of its own, such as a proxy.
+ */
+export function missingSettings({ settings }: Ability, members: readonly Ability[]): string[] {
+  const lists = members.map((member) => member.settings).filter(({ length }) => length > 0);
+  const countOf = (list: string[]): number => lists.filter((other) => String(other) === String(list)).length;
+  const missingOf = (list: string[]): string[] => list.filter((name) => !settings.includes(name));
+  if (lists.every((list) => missingOf(list).length === 0)) return [];
+  const [usual] = lists.toSorted(
+    (a, b) => countOf(b) - countOf(a) || b.length - a.length || missingOf(a).length - missingOf(b).length,
+  );
+  return missingOf(usual!);
 }
 
 function nameOf(key: string): string {

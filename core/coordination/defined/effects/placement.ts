@@ -4,6 +4,8 @@ import type { Ability } from './messages.proto.js';
 
 /** A node gets an effect's first attempts again this long after another node has succeeded where it had failed. */
 const AVOIDED_MS = 60_000;
+/** Endless attempts have no last one, and must not stay on one node either. */
+const MAX_ATTEMPTS_ALONE = 5;
 
 /** Chooses the node for an attempt. */
 export class Placement {
@@ -19,20 +21,28 @@ export class Placement {
   }
 
   /** The attempts of one effect visit the nodes in turn, because the cause of a failure may lie in its node. */
-  choose({ name, history }: Invocation, able: readonly (readonly [number, Ability])[]): number {
+  choose(
+    { name, history, attempts = 0 }: Invocation,
+    able: readonly (readonly [number, Ability])[],
+    isLast: boolean,
+  ): number {
     const { nodeId, clock } = this.context;
     const lastFailure = (node: number): number => history?.failedOn.indexOf(node) ?? -1;
     const isAvoided = (node: number): boolean => (this.avoidedUntil.get(`${node} ${name}`) ?? -Infinity) > clock.now();
-    const [best] = able.toSorted(
-      ([a, ofA], [b, ofB]) =>
-        lastFailure(a) - lastFailure(b) ||
-        Number(isAvoided(a)) - Number(isAvoided(b)) ||
-        // A node with fewer settings may have missed a push.
-        ofB.settings - ofA.settings ||
-        // A run on the executor needs no message.
-        Number(b === nodeId) - Number(a === nodeId) ||
-        a - b,
-    );
+    // A node with fewer settings may have missed a push, so it gets a retry only if no second node has tried otherwise.
+    const triesAny = attempts === 0 || attempts >= MAX_ATTEMPTS_ALONE || (isLast && history?.failedOn.length === 1);
+    const most = Math.max(...able.map(([, { settings }]) => settings.length));
+    const [best] = able
+      .filter(([, { settings }]) => triesAny || settings.length === most)
+      .sort(
+        ([a, ofA], [b, ofB]) =>
+          lastFailure(a) - lastFailure(b) ||
+          Number(isAvoided(a)) - Number(isAvoided(b)) ||
+          ofB.settings.length - ofA.settings.length ||
+          // A run on the executor needs no message.
+          Number(b === nodeId) - Number(a === nodeId) ||
+          a - b,
+      );
     return best![0];
   }
 }

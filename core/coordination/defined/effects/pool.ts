@@ -3,20 +3,16 @@ import { sum } from '../../../base/sum.js';
 import type { DefinedEngine } from '../engine.js';
 import { EffectThread, type ThreadOwner, type Work } from './thread.js';
 
-/** The threads for runs that may end theirs. Each may fill a heap, so there are few. */
+/** An effect's threads for runs that may end theirs. Each may fill a heap, so there are few. */
 const MAX_SINGLE_THREADS = 4;
-const SHARED = Symbol('all effects');
-const SINGLE = Symbol('one run at a time');
 
-/** The runs that may share a thread. A string is the name of an effect. */
-type Group = string | typeof SHARED | typeof SINGLE;
+/** The runs that may use a thread. */
+type Group = Readonly<Pick<Work, 'name' | 'runsAlone'>>;
 
-/** Gives each of this node's runs a thread. All share one until a run hangs or ends it. */
+/** Gives each of this node's runs a thread. Only the runs of one effect share one, because any run can block or end it. */
 export class ThreadPool implements ThreadOwner {
   private readonly threads = new Map<EffectThread, Group>();
   private readonly waiting = new Set<Work>();
-  /** The effects that have hung. Each has threads of its own, whose end need not wait for the long runs of another effect. */
-  private readonly separated = new Set<string>();
   private readonly timer: Timer;
 
   constructor(private readonly host: DefinedEngine) {
@@ -37,17 +33,13 @@ export class ThreadPool implements ThreadOwner {
     if (!this.waiting.delete(work)) for (const thread of this.threads.keys()) thread.cancel(work);
   }
 
-  hung({ name }: Work): void {
-    this.separated.add(name);
-  }
-
   wake(): void {
     if (!this.timer.running) this.timer.start(0);
   }
 
   closeUnused(): void {
     for (const [thread, group] of this.threads) {
-      if (thread.size > 0 || (thread.code === this.host.code && !thread.isRetired && group !== SINGLE)) continue;
+      if (thread.size > 0 || (thread.code === this.host.code && !thread.isRetired && !group.runsAlone)) continue;
       thread.close();
       this.threads.delete(thread);
     }
@@ -63,14 +55,13 @@ export class ThreadPool implements ThreadOwner {
   }
 
   private threadFor({ name, code, runsAlone }: Work): EffectThread | undefined {
-    const group = runsAlone ? SINGLE : this.separated.has(name) ? name : SHARED;
-    const usable = [...this.threads.keys()].filter(
-      (thread) => this.threads.get(thread) === group && thread.code === code && !thread.isRetired,
+    const usable = [...this.threads].flatMap(([thread, group]) =>
+      group.name === name && group.runsAlone === runsAlone && thread.code === code && !thread.isRetired ? thread : [],
     );
     const found = usable.find(({ size }) => !runsAlone || size === 0);
     if (found !== undefined || usable.length >= MAX_SINGLE_THREADS) return found;
     const thread = new EffectThread(this.host, code, this);
-    this.threads.set(thread, group);
+    this.threads.set(thread, { name, runsAlone });
     return thread;
   }
 }

@@ -71,13 +71,17 @@ export class EffectRuns {
     return [...this.reports.values()].some(isOfUse) ? undefined : node;
   }
 
-  /** Identifies the run that a timer waits for. It changes with each end and each migration, but not with an operator's retry. */
+  /** Whether another node's last report has announced its stop. That still holds when it has left. */
+  hasAnnouncedStop(node: number): boolean {
+    return this.peerReports.get(node)?.ability?.isStopping === true;
+  }
+
+  /** Identifies the run that a timer waits for. It changes with each end, but not with a migration or an operator's retry. */
   stampOf(key: string): string | undefined {
-    const { keys, header } = this.host.current;
-    const entry = keys.get(key);
+    const entry = this.host.current.keys.get(key);
     const timer = entry && Invocation.view(entry.value);
     const effect = timer && timer.result === undefined ? effectOf(timer) : undefined;
-    return effect && `${header.version} ${effect.id} ${historyOf(timer!).ends}`;
+    return effect && `${effect.id} ${historyOf(timer!).ends}`;
   }
 
   /** This node gets the message at once, except for a survey, whose place among the orders of others matters. */
@@ -127,6 +131,7 @@ export class EffectRuns {
     if (end !== undefined) this.scheduler.onEnd(end, node);
     if (report !== undefined && node !== this.nodeId) this.peerReports.set(node, report);
     if (report !== undefined) this.scheduler.onReport(report, node);
+    if (report?.ability?.isStopping) this.member.proceed();
     if (order === undefined) this.host.executor.wake();
   }
 }

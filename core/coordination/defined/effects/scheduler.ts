@@ -3,6 +3,7 @@ import type { DefinedEngine } from '../engine.js';
 import { EffectEnd } from '../jobs.proto.js';
 import { effectLimitsOf } from './definition.js';
 import type { Ability, Report, RunEnd, RunReport } from './messages.proto.js';
+import { missingSettings } from './needed-settings.js';
 import { Placement } from './placement.js';
 import type { EffectRuns } from './runs.js';
 
@@ -105,13 +106,13 @@ export class EffectScheduler {
   private startQueue(name: string, keys: ReadonlySet<string>, abilities: ReadonlyMap<number, Ability>): void {
     const { code } = this.host;
     const { concurrency, attempts } = effectLimitsOf(code, name);
-    const needsSettings = [...abilities.values()].some(({ settings }) => settings > 0);
+    const members = [...abilities.values()];
     const able = [...abilities].filter(
-      ([, { version, effects, settings }]) =>
-        version === code.version && effects.includes(name) && (settings > 0 || !needsSettings),
+      ([, one]) =>
+        one.version === code.version && one.effects.includes(name) && missingSettings(one, members).length === 0,
     );
     if (able.length === 0) return;
-    const expectsMore = [...abilities.values()].some(({ isRecovering }) => isRecovering);
+    const expectsMore = members.some(({ isRecovering }) => isRecovering);
     let free = concurrency;
     let ended = 0;
     for (const run of this.running.values()) if (run.name === name && !run.isOverdue) free--;
@@ -120,8 +121,9 @@ export class EffectScheduler {
       if (this.ends.has(key)) ended++;
       else if (!this.running.has(key) && !this.postponed.has(key)) {
         const timer = Invocation.view(this.timerOf(key));
-        const node = this.placement.choose(timer, able);
-        const isOnlyJudge = (timer.attempts ?? 0) + 1 >= attempts && String(timer.history?.failedOn) === String(node);
+        const isLast = (timer.attempts ?? 0) + 1 >= attempts;
+        const node = this.placement.choose(timer, able, isLast);
+        const isOnlyJudge = isLast && String(timer.history?.failedOn) === String(node);
         if (isOnlyJudge && expectsMore) this.postponed.add(key);
         else {
           this.order(key, name, node);
@@ -135,7 +137,7 @@ export class EffectScheduler {
     const { runs } = this;
     const stamp = runs.stampOf(key)!;
     this.running.set(key, { key, stamp, name, isOverdue: false });
-    const order = { node, index: runs.index, key, stamp, timer: this.timerOf(key) };
+    const order = { node, index: runs.index, key, stamp, timer: this.timerOf(key), version: this.host.code.version };
     runs.send({ order }, node !== this.host.context.nodeId);
   }
 }

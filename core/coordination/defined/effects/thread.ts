@@ -13,6 +13,8 @@ import { inlineEffects } from './host.js';
 const SETTLE_MS = 250;
 /** An aborted run then has this long to clean up before its thread is ended. Neither time exceeds the effect's timeout. */
 const CLEAN_UP_MS = 750;
+/** New runs get another thread if theirs leaves a job unanswered for this long. */
+const BLOCKED_MS = 1000;
 
 /** An attempt that this node has to make. */
 export interface Work {
@@ -32,7 +34,6 @@ export interface Work {
 export interface ThreadOwner {
   /** The work needs another thread. */
   start(work: Work): void;
-  hung(work: Work): void;
   /** The thread has something to flush, or fewer runs. */
   wake(): void;
 }
@@ -63,12 +64,16 @@ export class EffectThread {
   /** The runs in the job that the thread has not answered. */
   private sent: Run[] | undefined;
   private lastRun = 0;
+  /** The thread has just answered a job that started nothing. */
+  private isResponsive = false;
+  private readonly blocked: Timer;
 
   constructor(
     private readonly host: DefinedEngine,
     readonly code: Code,
     private readonly owner: ThreadOwner,
   ) {
+    this.blocked = host.context.clock.timer(() => this.retire());
     this.thread = openThread(host, code, (event) => this.onEvent(event));
   }
 
@@ -92,13 +97,18 @@ export class EffectThread {
     this.isKilled = runs.length > 0 && runs.every(({ phase }) => phase === 'abandoned');
     if (this.isKilled) return this.thread.kill!();
     const ready = runs.some(({ phase }) => phase === 'settling') ? [] : [...this.unsent];
+    // A run that was sent to a blocked thread could start at any time, and so cannot move. An empty job finds that out first.
+    const mayStart = this.isResponsive || runs.length === 0;
+    this.isResponsive = false;
     if (this.sent !== undefined || ready.length + this.aborts.length === 0) return;
-    this.sent = ready.map((work) => this.begin(work));
+    if (runs.length > 0) this.blocked.start(BLOCKED_MS);
+    this.sent = mayStart ? ready.map((work) => this.begin(work)) : [];
     const effects = { starts: this.sent, aborts: this.aborts.splice(0) };
     this.thread.send(Job.encode({ ...Job.decode(NO_BYTES), effects, settings: settingsText(this.host.context) }));
   }
 
   close(): void {
+    this.blocked.stop();
     this.thread.close();
   }
 
@@ -139,7 +149,6 @@ export class EffectThread {
     } else if (run.phase === 'settling') {
       run.phase = 'cleaning up';
       run.deadline.start(Math.min(CLEAN_UP_MS, this.timeoutOf(run)));
-      this.owner.hung(run.work);
       this.retire();
       run.work.overdue();
     } else {
@@ -186,6 +195,8 @@ export class EffectThread {
   private started(): void {
     for (const run of this.sent ?? [])
       if (this.runs.has(run.run) && run.phase === 'running') run.deadline.start(this.timeoutOf(run));
+    this.blocked.stop();
+    this.isResponsive = this.sent?.length === 0;
     this.sent = undefined;
     this.owner.wake();
   }
