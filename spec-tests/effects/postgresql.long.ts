@@ -1,18 +1,17 @@
 // @busy
 // @minutes 3
-// @needs root psql /usr/lib/postgresql
+// @needs root psql unshare /usr/lib/postgresql
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chownSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { freePort } from '../../core/platform/free-port.js';
-import type { TestDaemon } from '../cli/processes.js';
-import { ManagedDaemons } from '../deployment/managed-daemons.js';
 import { eventually } from '../support/wait.js';
+import { JoinedHosts } from './joined-hosts.js';
 import rows from './rows.js';
 
 const ROWS = 10_000;
@@ -25,10 +24,9 @@ const execute = promisify(execFile);
 
 describe('a service that inserts rows into PostgreSQL without an idempotency key', function () {
   this.timeout(1_200_000);
-  const daemons = new Map<number, TestDaemon>();
   let [directory, bin, port] = ['', '', 0];
   let server: ChildProcess | undefined;
-  let rig: ManagedDaemons;
+  let rig: JoinedHosts;
 
   async function sql(statement: string): Promise<string> {
     const url = `postgresql://postgres:${PASSWORD}@127.0.0.1:${port}`;
@@ -36,11 +34,19 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
   }
   const count = async (): Promise<number> => Number(await sql('select count(*) from rows'));
   const pace = (seconds: number) => sql(`update pace set seconds = ${seconds}`);
-  const deploy = (source: string) => rig.run(2, 'service', 'deploy', rig.write(source, 'rows.ts'));
   /** Each query starts two processes, so they are few. */
   const poll = (what: string, test: () => Promise<boolean>) => eventually(what, () => sleep(500).then(test), WAIT_MS);
-  const settingsOf = (node: number, file: string): string =>
-    `service_settings {\nrows {\nport: ${port}\nnode: ${node}\npassword_from_file: ${join(directory, file)}\n}\n}\n`;
+
+  function deploy(source: string): Promise<string> {
+    writeFileSync(join(directory, 'rows.ts'), source);
+    return rig.run(2, 'service', 'deploy', join(directory, 'rows.ts'));
+  }
+
+  function pushSettings(node: number): Promise<string> {
+    const files = ['node', 'password'].map((name) => `${name}_from_file: ${rig.local}/${name}\n`).join('');
+    appendFileSync(rig.fileOf(node), `service_settings {\nrows {\nport: ${port}\n${files}}\n}\n`);
+    return rig.run(node, 'config', 'push');
+  }
 
   async function withRows<T>(node: number, operation: string, ...args: number[]): Promise<T> {
     await using client = await rig.connect(node);
@@ -48,8 +54,7 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
   }
 
   async function start(node: number): Promise<void> {
-    daemons.set(node, rig.cluster.start(node));
-    await daemons.get(node)!.synchronized();
+    await rig.start(node);
     await withRows(node, 'counts');
   }
 
@@ -58,9 +63,9 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
     await poll('more rows', async () => (await count()) > before + CONCURRENCY);
   }
 
-  async function finish(total: number): Promise<void> {
+  async function finish(total: number, node = 2): Promise<void> {
     await pace(0);
-    await using client = await rig.connect(2);
+    await using client = await rig.connect(node);
     await poll('all results', async () => {
       const { done, failed } = await client.service(rows).counts();
       expect(failed).to.deep.equal([]);
@@ -85,21 +90,18 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
     server = spawn(`${bin}/postgres`, [...data, ...options], { ...NOBODY, stdio: 'ignore' });
     const tables = 'create table rows (n int, node int, serial serial); create table pace as select 1.0 as seconds';
     await poll('PostgreSQL', () => sql(tables).then(Boolean, () => false));
-    rig = await ManagedDaemons.make(3);
-    // Node 1 lacks the password, and is the first choice for a new executor.
-    for (const node of [1, 2, 3])
-      rig.edit(
-        node,
-        (text) => text.replace('token: 3000', 'token: 10000') + settingsOf(node, node === 1 ? 'missing' : 'password'),
-      );
-    for (const node of [2, 3]) daemons.set(node, rig.cluster.start(node));
-    for (const daemon of daemons.values()) await daemon.isWith(rig.cluster, [2, 3]);
+    rig = new JoinedHosts(directory, [1, 2, 3, 4]);
+    for (const node of [1, 2, 3, 4]) writeFileSync(rig.fileOf(node, 'node'), `${node}`);
+    for (const node of [1, 2, 4]) writeFileSync(rig.fileOf(node, 'password'), PASSWORD);
+    await rig.init(1);
+    await pushSettings(1);
+    await rig.join(2);
     await deploy(SOURCE);
   });
   after(async () => {
-    await rig?.close();
+    rig?.kill();
     if (server?.kill('SIGQUIT')) await once(server, 'close');
-    rmSync(directory, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   });
 
   it(`has each of ${ROWS} rows once after a join, a drained rolling restart, deployments and a rollback`, async () => {
@@ -107,12 +109,11 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
     const restart = (node: number) => async () => {
       await rig.run(node, 'node', 'drain');
       await rig.run(node, 'leave');
-      await daemons.get(node)!.ended();
       await start(node);
     };
     for (const step of [
-      () => start(1),
-      ...[2, 3, 1].map(restart),
+      () => rig.join(3),
+      ...[1, 2, 3].map(restart),
       () => deploy(SOURCE.replace('slice(0, 10)', 'slice(0, 7)')),
       () => rig.run(2, 'service', 'rollback', 'rows'),
       () => deploy(SOURCE.replace("name: 'rows',", '$& version: 2,')),
@@ -121,10 +122,12 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
       await step();
     }
     expect(await count()).to.be.below(ROWS);
-    expect((await rig.cluster.command(3, 'status')).stdout).to.include('node 1 runs no effects');
+    expect(await rig.run(1, 'status')).to.include('node 3 runs no effects');
     await finish(ROWS);
     expect(await sql('select count(*), count(distinct n) from rows')).to.equal(`${ROWS}|${ROWS}`);
-    expect([...daemons.values()].map(({ log }) => log.all.join()).join()).not.to.include('has failed in attempt');
+    expect([1, 2, 3].map((node) => readFileSync(rig.fileOf(node, 'log'), 'utf8')).join()).not.to.include(
+      'has failed in attempt',
+    );
   });
 
   it('repeats only the runs in flight at a kill', async () => {
@@ -132,7 +135,7 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
     for (let kills = 0; kills < 2; kills++) {
       await moreRows();
       const node = Number(await sql('select node from rows order by serial desc limit 1'));
-      await daemons.get(node)!.kill();
+      rig.kill([node]);
       await start(node);
     }
     await finish(ROWS + 2000);
@@ -146,33 +149,20 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
   it('waits for its settings after a restore, while an operator cancels a part of the work', async () => {
     await pace(50);
     await withRows(2, 'add', 20_000, 200);
-    const running = () => rig.run(1, 'service', 'timers', 'rows', '--state', 'running', '-n', '1');
-    await poll('a run', async () => /^row\/\d+ .* running on node [23] {2}age /.test(await running()));
+    const running = () => rig.run(3, 'service', 'timers', 'rows', '--state', 'running', '-n', '1');
+    await poll('a run', async () => /^row\/\d+ .* running on node [12] {2}age /.test(await running()));
     const backup = join(directory, 'backup');
     await rig.run(2, 'backup', backup);
-    await Promise.all([...daemons.values()].map((daemon) => daemon.kill()));
+    rig.kill();
     await sql('truncate rows; update pace set seconds = 0');
-    for (const node of [2, 3]) {
-      rig.edit(node, (text) => text.replace(/service_settings[^]*/, ''));
-      await rig.run(
-        node,
-        'restore',
-        '--replace',
-        '--state-dir',
-        rig.cluster.stateDirectory(node),
-        '--node',
-        `${node}`,
-        backup,
-      );
-    }
-    await Promise.all([2, 3].map(start));
-    expect((await rig.cluster.command(2, 'status')).stdout).to.include('add node, password, port to service_settings');
-    expect(await rig.run(2, 'service', 'drop', 'rows', '--prefix', 'row/201', '--state', 'pending')).to.include(
+    await rig.init(4, '--from-backup', backup);
+    await withRows(4, 'counts');
+    expect(await rig.run(4, 'status')).to.include('add node, password, port to service_settings');
+    expect(await rig.run(4, 'service', 'drop', 'rows', '--prefix', 'row/201', '--state', 'pending')).to.include(
       '100 timers removed',
     );
-    rig.edit(3, (text) => text + settingsOf(3, 'password'));
-    await rig.run(3, 'reload');
-    await finish(ROWS + 2100);
+    await pushSettings(4);
+    await finish(ROWS + 2100, 4);
     expect(await count()).to.equal(100);
   });
 });
