@@ -35,6 +35,7 @@ export function openLibqbServer({ node, rules, config, log, path }: LibqbDepende
     rules,
     restricted: new Set([CONTROL_SERVICE]),
     isReady: (service) => node.hub.ready || service === CONTROL_SERVICE,
+    hasSessions: (service) => node.hub.hasSessions(service),
     queueUsed: () => {
       const { available, waiting } = node.ringCounters;
       return (waiting * 100) / Math.max(1, waiting + available);

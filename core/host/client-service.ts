@@ -27,7 +27,7 @@ export interface ClientService {
   isBulk?(id: number): boolean;
   /** It has such requests. Default: false. */
   readonly hasBulk?: boolean;
-  /** @internal On a satellite: the parent's engine is a SessionEngine. */
+  /** @internal Its engine, which for a satellite runs on the parent, is a SessionEngine. */
   readonly hasSessions?: boolean;
   /** See `ServiceEngine.readOnce`. Default: false. */
   readsOnce?(id: number): boolean;

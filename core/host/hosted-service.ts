@@ -2,6 +2,7 @@ import type { Clock } from '../base/clock.js';
 import type { Condition } from '../base/conditions.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceState } from '../protocol/node-status.js';
+import { SESSIONS } from '../protocol/sessions.js';
 import { CsError, messageOf } from '../base/errors.js';
 import type { Ballot } from '../base/leases.js';
 import type { Logger } from '../base/logger.js';
@@ -115,6 +116,11 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
   /** @internal */
   get takesBatches(): boolean {
     return this.engine.takesBatches === true;
+  }
+
+  /** @internal */
+  get hasSessions(): boolean {
+    return SESSIONS in this.engine;
   }
 
   isKept(id: number): boolean {

@@ -9,9 +9,6 @@ export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
  */
 const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap']);
 
-/** Its clients limit themselves, and must be able to renew their locks however busy the ring is. */
-const NEVER_LIMITED = 'coordination';
-
 /** Requests per client and round, by level. */
 const BUDGET: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
 
@@ -20,6 +17,8 @@ export class RateControl {
   level: QueueLevel = 'low';
   /** From the transitional configuration until the last service is synchronized. */
   synchronizing = false;
+
+  constructor(private readonly hasSessions?: (service: string) => boolean) {}
 
   /** Updates the level, which is unchanged between the bands (hysteresis). Returns true if it changed. */
   used(percent: number): boolean {
@@ -33,7 +32,8 @@ export class RateControl {
 
   /** The flow control value for a service's clients. Requests are read only while it is OPEN. */
   valueFor(service: string): number {
-    if (service === NEVER_LIMITED) return FlowControl.OPEN;
+    // Clients with sessions limit themselves, and must be able to renew them however busy the ring is.
+    if (this.hasSessions?.(service) === true) return FlowControl.OPEN;
     if (this.level === 'critical') return FlowControl.LIMITED;
     return this.synchronizing && !SERVED_IN_SYNCHRONIZATION.has(service) ? FlowControl.LIMITED : FlowControl.OPEN;
   }

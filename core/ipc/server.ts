@@ -37,6 +37,8 @@ export interface LibqbServerOptions extends BacklogLimits {
   readonly restricted?: ReadonlySet<string>;
   /** Whether clients are accepted, which requires the first synchronization. */
   readonly isReady: (service: string) => boolean;
+  /** Such a service is exempt from flow control. */
+  readonly hasSessions?: (service: string) => boolean;
   /** Fill level of the ring's send queue, in percent. */
   readonly queueUsed: () => number;
   /** Given if the daemon has a higher scheduling priority than its clients: see FloodPauses and Backlogs. */
@@ -91,7 +93,7 @@ export class LibqbServer implements ConnectionHost {
   private readonly turns = new TurnQueue<ConnectionRequest | Connection>((socket, who) =>
     who instanceof Connection ? this.remove(who) : this.admit(socket, who),
   );
-  private readonly rate = new RateControl();
+  private readonly rate = new RateControl((service) => this.options.hasSessions?.(service) === true);
   private readonly listening = new Map<number, Listening>();
   /** By each of a connection's sockets. */
   private readonly bySocket = new Map<number, Connection>();

@@ -248,6 +248,12 @@ describe("libqb's server", function () {
     expect(['cmap', 'cfg'].map((service) => rate.valueFor(service))).to.deep.equal([0, 2]);
   });
 
+  it('never limits a service with sessions, whatever its name', () => {
+    const rate = new RateControl((service) => service === 'orders');
+    rate.used(100);
+    expect(['orders', 'cpg'].map((service) => rate.valueFor(service))).to.deep.equal([0, 2]);
+  });
+
   it('tells all clients to wait while the queue to the ring is critical', async () => {
     const client = await connect('votequorum');
     fixture.ring.used = 80;
