@@ -8,11 +8,14 @@ import { Fn } from './engine-wire.js';
 import { Gone, Hello, type History } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { encoded } from './snapshot-blocks.js';
+import { NO_STATE } from './transfer/hellos.js';
 
 /** The fields that rank a state in a merge. */
 export interface StateRank {
-  readonly since: number | undefined;
-  readonly lastQuorate: QuorateRing | undefined;
+  /** See `Branch.since`. */
+  readonly since?: number | undefined;
+  /** The last ring on which the state was quorate. */
+  readonly lastQuorate?: QuorateRing | undefined;
 }
 
 /** The state that an engine leaves to the next one on its node. That one brings it to the ring like one side of a partition. */
@@ -63,7 +66,7 @@ export class LaterHolders {
     const gone = fn === Fn.GONE ? attempt(() => Gone.decode(bodyOf(message))) : undefined;
     if (gone !== undefined && gone.connection === undefined) this.current.delete(sender);
     const hello = fn === Fn.HELLO ? attempt(() => Hello.decode(bodyOf(message))) : undefined;
-    if (hello === undefined || hello.lineage === '' || hello.sequence < own.sequence) return;
+    if (hello === undefined || hello.lineage === NO_STATE || hello.sequence < own.sequence) return;
     if ((hello.since ?? Infinity) > (own.since ?? Infinity)) return;
     this.last = [...this.current.add(sender)].sort((a, b) => a - b);
   }

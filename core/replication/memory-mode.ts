@@ -29,6 +29,7 @@ import { StaleClients } from './quorum/stale-clients.js';
 import { encoded } from './snapshot-blocks.js';
 import { encodeChunk } from './snapshot-chunks.js';
 import { StateTransfer, type JoinRoles, type TransferResult } from './state-transfer.js';
+import { NO_STATE } from './transfer/hellos.js';
 import { TransferLog } from './transfer-log.js';
 
 /** Members of every release ignore a chunk of this ring. */
@@ -114,8 +115,10 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     });
     this.stale = new StaleClients(context.nodeId, engine);
     if (isThirdPartyId(engine.id) && context.reportBug !== undefined) {
-      this.exceptions = new HandlerExceptions(engine, (report) =>
-        this.originate('CHUNK', encodeChunk(NO_RING, report)),
+      this.exceptions = new HandlerExceptions(
+        engine,
+        (report) => this.originate('CHUNK', encodeChunk(NO_RING, report)),
+        () => context.synchronizeAgain?.(),
       );
       engine.clients.onCodecError = (error) => context.reportBug!('the codec of a reply or notice', error);
     }
@@ -331,13 +334,13 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
 
   /** The holders of each state in the last catch-up. */
   private get holders(): (readonly number[])[] {
-    return [...this.lineages].flatMap(([lineage, nodes]) => (lineage === '' ? [] : [nodes]));
+    return [...this.lineages].flatMap(([lineage, nodes]) => (lineage === NO_STATE ? [] : [nodes]));
   }
 
   /** A member uses what it has received only at the end. In a merge, every member lacks something. */
   private checkCatchUp(remains: (node: number) => boolean): DepartureAnswer {
     const { holders } = this;
-    const catchingUp = [...(this.lineages.get('') ?? []), ...(holders.length > 1 ? holders.flat() : [])];
+    const catchingUp = [...(this.lineages.get(NO_STATE) ?? []), ...(holders.length > 1 ? holders.flat() : [])];
     const answer = { catchingUp: catchingUp.sort((a, b) => a - b), progress: this.transfer.current?.bytes ?? 0 };
     const lost = holders.find((nodes) => !nodes.some(remains));
     if (lost === undefined) return answer;
@@ -354,7 +357,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   private logLostStates(arrived: readonly number[]): void {
     const { log, nodeId } = this.context;
     // A member that had no state may have received all of it.
-    const isSaved = this.lineages.get('')?.some((node) => arrived.includes(node)) === true;
+    const isSaved = this.lineages.get(NO_STATE)?.some((node) => arrived.includes(node)) === true;
     for (const nodes of isSaved ? [] : this.holders) {
       if (nodes.some((node) => node === nodeId || arrived.includes(node))) continue;
       log.log(
@@ -367,10 +370,11 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
   }
 
   private onHello(hello: Hello, sender: number): void {
+    this.exceptions?.helloArrived(hello, sender);
     if (this.quorum?.isRequired === true) this.stale.helloArrived(hello, this.quorum.servedSeq);
     this.transfer.current?.onHello(hello, sender);
     // An engine that fails before it has received the state must not take that for empty.
-    if (!this.touched && hello.lineage !== '') this.laterHolders.last = [sender];
+    if (!this.touched && hello.lineage !== NO_STATE) this.laterHolders.last = [sender];
   }
 
   private discardStaleWrites(wasLeftOut: boolean): void {
@@ -502,7 +506,7 @@ export class MemoryMode<S> implements ReplicationMode, InMemoryReplica {
     const { context, engine, expiries, backlog, catchUp } = this;
     if (roles.joiners.includes(context.nodeId))
       this.lineages = new Map([
-        ['', roles.joiners],
+        [NO_STATE, roles.joiners],
         [formatRingId(result.ringId), result.branches[0]!.nodes],
       ]);
     this.join = new Join({

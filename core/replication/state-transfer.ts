@@ -14,13 +14,9 @@ export type { Branch, JoinRoles, Participant, TransferResult } from './transfer/
 const NS_IN_MS = 1_000_000n;
 
 /** Identifies the state that an engine holds, and ranks it in a merge. */
-interface Provenance {
+interface Provenance extends StateRank {
   /** Two members with the same lineage have handled the same messages, and so have equal states. */
   readonly lineage: string;
-  /** See `Branch.since`. */
-  readonly since?: number | undefined;
-  /** The last ring on which the state was quorate. */
-  readonly lastQuorate?: QuorateRing | undefined;
 }
 
 /**

@@ -48,8 +48,8 @@ describe("users' plugins and satellites beside release 0.6.0", function () {
     const daemons = [cluster.start(1, [], {}, released), cluster.start(2)];
     for (const daemon of daemons) await daemon.isWith(cluster, [1, 2]);
     await addTag(cluster, 1, { tag: 'a' });
-    await rejects(addTag(cluster, 2, {}), /ERR_LIBRARY/);
-    for (const node of [1, 2]) expect((await cluster.command(node, 'plugin', 'restart', 'tags')).code).to.equal(0);
+    await rejects(addTag(cluster, 2, {}), /ERR_FAILED_OPERATION/);
+    expect((await cluster.command(1, 'plugin', 'restart', 'tags')).code).to.equal(0);
     expect(await addTag(cluster, 1, { tag: 'b' })).to.deep.equal(['a', 'b']);
   });
 });

@@ -39,6 +39,12 @@ class ExceptionsRun extends ClusterRun {
       void (/a bug in|'trim'|failed while it sent/.test(text) || problem(property, text));
   }
 
+  /** As on release 0.6.0, any exception isolates it. */
+  get earlier(): Plugin {
+    const create = (context: PluginContext) => this.corrected.create!({ ...context, reportBug: undefined as never });
+    return { ...this.corrected, create };
+  }
+
   get failed(): number[] {
     return this.nodeIds.filter((node) => this.cluster.node(node).host.service('tags')!.state === 'failed');
   }
@@ -129,15 +135,23 @@ export const EXCEPTIONS: Readonly<Record<string, (run: ExceptionsRun) => Promise
     await run.expectTags(['a', 'b'], [1, 2]);
   },
 
-  async 'beside an earlier release an exception isolates the engine, and the state stays'(run) {
-    const earlier = (context: PluginContext) => run.corrected.create!({ ...context, reportBug: undefined as never });
-    await run.restart([3], { ...run.corrected, create: earlier });
-    await rejects(run.cluster.settled((await run.open(1)).perform(Tags.add, {})), /ERR_LIBRARY/);
+  async 'beside an earlier release a bad request isolates only its engines, which get the state back'(run) {
+    await run.restart([2, 3], run.earlier);
+    await rejects(run.cluster.settled((await run.open(1)).perform(Tags.add, {})), /ERR_FAILED_OPERATION/);
     await run.cluster.run(3000);
-    deepEqual(run.failed, run.nodeIds);
+    deepEqual(run.failed, [2, 3]);
     await run.restart([3], undefined, false);
-    await run.restart([1, 2]);
-    await run.expectTags(['a']);
+    await run.expectTags(['a'], [1, 3]);
+  },
+
+  async 'a node whose handler has thrown is isolated if that of an earlier release has not'(run) {
+    await run.restart([2, 3], run.earlier);
+    run.fails = (hook) => hook === 'add';
+    await rejects(run.add(1, 'b'), /ERR_LIBRARY/);
+    await run.cluster.run(3000);
+    deepEqual(run.failed, [1]);
+    await run.restart([1]);
+    await run.expectTags(['a', 'b']);
   },
 
   async 'restarts after a failure on all nodes keep the state and its deadlines, and revive nothing'(run) {
