@@ -3,6 +3,9 @@ import type { MessageView } from '../base/message-view.js';
 import type { RequestMerging } from '../protocol/list.js';
 import type { Client, RequestRoom } from './service-engine.js';
 
+/** @internal The reason with which a node that stops ends its connections. Satellites recognize it. */
+export const NODE_LEAVES = 'the node is leaving the ring';
+
 /** Makes the clients of a service take turns. */
 export interface RequestTurns {
   /** The time between these two calls counts towards the turn. */

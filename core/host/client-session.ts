@@ -97,6 +97,11 @@ export class ClientSession implements Client, ClientPort {
     if (this.open) this.channel.refuseMulticasts?.(refuses);
   }
 
+  /** @internal */
+  pin(): void {
+    if (this.open) this.channel.pin?.();
+  }
+
   backlog(state: number): void {
     if (this.open) this.service.clientBacklog?.(this, state);
   }

@@ -46,6 +46,8 @@ export interface ClientChannel {
   readonly tunnel?: TunnelOutput;
   /** See `Client.refuseMulticasts`. */
   refuseMulticasts?(refuses: boolean): void;
+  /** @internal See `Client.pin`. */
+  pin?(): void;
   /** See `Client.eventList`. Without it, the events are queued one by one. */
   eventList?(list: EventList): void;
   /** Missing for a channel that queues nothing itself. */

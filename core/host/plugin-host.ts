@@ -5,6 +5,7 @@ import type { Ballot } from '../base/leases.js';
 import type { Configuration } from '../base/ring.js';
 import type { StoredStates } from '../base/service-disk.js';
 import type { ClientHub, ExpectedServices } from './client-hub.js';
+import { NODE_LEAVES } from './client-service.js';
 import type { Departure, ServiceAnswer } from './departure.js';
 import { answersOf } from './departure-check.js';
 import { PluginError } from './errors.js';
@@ -38,6 +39,8 @@ import { SharedPhase } from './shared-phase.js';
  * without the service only takes part in that phase's barrier and ignores its messages.
  */
 export class PluginHost {
+  /** @internal Throws to refuse a service whose engine has just been created. */
+  checkNewService: ((service: HostedService) => void) | undefined;
   private hasStoppedWorkloads = false;
   /** By service name, in the order of starting. */
   private loaded = new Map<string, PluginInstance>();
@@ -181,6 +184,7 @@ export class PluginHost {
         const localWork = () => this.localWork.of(this.services);
         const instance = createInstance(this.node, request, this.isolated, this.announceChange, localWork);
         made.push(instance);
+        this.checkNewService?.(instance.service);
         publish(this.node.container, instance);
       }
     } catch (error) {
@@ -284,7 +288,7 @@ export class PluginHost {
   stop(): void {
     for (const instance of [...this.loaded.values()].reverse()) {
       instance.service.stop();
-      this.remove(instance, 'the node is leaving the ring');
+      this.remove(instance, NODE_LEAVES);
     }
     this.started = false;
   }

@@ -15,6 +15,8 @@ import type { AnnouncedFeature } from '../base/features.js';
 /** Service ids 0 to 31 are Corosync's; Chorale's own and third parties' are 32 to 63. */
 export const FIRST_OWN_SERVICE_ID = 32;
 export const SERVICE_ID_LIMIT = 64;
+/** @internal An engine's property: it calls `Client.pin` before it keeps anything for a client. */
+export const PINS_CLIENTS = Symbol.for('chorale.pins-clients');
 
 /**
  * A service engine: a deterministic state machine whose replicated state changes only through ordered messages, identically on every
@@ -204,6 +206,8 @@ export interface Client {
   refuseMulticasts?(refuses: boolean): void;
   /** @internal Queues the events of a list, as `event` would one by one. Call it through `EventList.sendTo`. */
   eventList?(list: EventList): void;
+  /** @internal The engine may have kept something for this client of a satellite, so the connection must end with the link. */
+  pin?(): void;
   /** Closes the connection with an error. The client may reconnect. */
   end?(reason: CsError): void;
 }

@@ -14,6 +14,9 @@ export const RESPONSE_MEMBERS_LIMIT = 384;
 /** Largest message (or fragment of one) in one request. */
 export const FRAGMENT_LIMIT = 1048576 - 1024;
 
+/** No program may join this group, which carries EVS to and from satellites. */
+export const EVS_GROUP = new TextEncoder().encode('\0chorale.evs');
+
 /** The functions of CPG's messages on the ring. */
 export const RingFn = {
   PROCJOIN: 0,

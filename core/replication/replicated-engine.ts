@@ -9,6 +9,7 @@ import { IN_MEMORY_REPLICA } from '../host/in-memory-replica.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { PluginMachine } from '../host/plugin-machine.js';
 import {
+  PINS_CLIENTS,
   RequestPostponed,
   type Client,
   type RequestHandler,
@@ -17,6 +18,7 @@ import {
 } from '../host/service-engine.js';
 import type { SyncParticipant } from '../sync/participant.js';
 import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
+import { isThirdPartyId } from '../base/service-table.js';
 import { oneStep, type Turns, type Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { SaError, type SaErrorName } from '../protocol/ais/error.js';
@@ -29,6 +31,7 @@ import { LocalClients, NO_CALL } from './local-clients.js';
 import { MemoryMode } from './memory-mode.js';
 import { Expired, Gone } from './messages.proto.js';
 import type { EnginePort, ReplicationMode } from './mode.js';
+import { MovableClients, unwatched } from './movable-clients.js';
 import { OwnerNames, nodeOfOwner, ownerId, runOfOwner, type OwnerId } from './owner.js';
 import type { RejoinRules } from './quorum/rejoin.js';
 import type { ServiceQuorum } from './quorum/service-quorum.js';
@@ -97,6 +100,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly #mode: ReplicationMode;
   readonly #quorum: ServiceQuorum | undefined;
   readonly #clients: LocalClients;
+  readonly #movable = new MovableClients(() => this.ownersGone.length > 0);
   readonly #turns: Turns;
   private readonly run: number;
   private readonly ordered: (OrderedHandler | undefined)[] = [];
@@ -262,7 +266,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.ordered[operation.id] = {
       guarantee: guaranteeOf(operation),
       apply: (body, context) => {
-        const reply = handle(operation.inPlace === true ? viewed(request, body) : request.decode(body), context);
+        const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
+        const reply = handle(asked, this.#movable.watch(context, handle));
         if (reply === LATER) return;
         this.#mode.replied?.(operation.reply, reply);
         this.reply(context, operation, reply);
@@ -304,19 +309,19 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.answer(operation.id, (owner, call, body) => {
       this.#mode.checkReadable?.();
       const to = { owner, call };
-      const reply = handle(operation.request.decode(body), to);
+      const reply = handle(operation.request.decode(body), this.#movable.watch(to, handle));
       if (reply !== LATER) this.reply(to, operation, reply);
     });
   }
 
   /** Answers a call, if its client is connected to this node. Each call is answered once. */
   protected reply<R>(to: ReplyTo, operation: Pick<Operation<unknown, R>, 'reply'>, reply: R): void {
-    this.#clients.reply(to, operation.reply, reply);
+    this.#clients.reply(unwatched(to), operation.reply, reply);
   }
 
   /** Answers a call with an error and a readable cause, if its client is connected to this node. */
   protected refuse(to: ReplyTo, error: SaErrorName, cause = ''): void {
-    this.#clients.refuse(to, error, cause);
+    this.#clients.refuse(unwatched(to), error, cause);
   }
 
   /** Sends a notice to a client, if it is connected to this node. */
@@ -362,13 +367,24 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   // Methods that the host calls
 
+  /** @internal With one of these hooks, a subclass can know a client without a handler. */
+  get [PINS_CLIENTS](): boolean {
+    const { clientConnected, clientDisconnected } = ReplicatedEngine.prototype;
+    if (this.clientConnected !== clientConnected || this.clientDisconnected !== clientDisconnected) return false;
+    if (this.clientGone !== undefined || this.orderedRequestSuffix !== undefined) return false;
+    return isThirdPartyId(this.id) && this.requests.every((handler, id) => !handler || this.unanswered.has(id));
+  }
+
   clientConnected(client: Client): void {
     this.#clients.add(client);
+    if (client.satellite !== undefined && this[PINS_CLIENTS])
+      this.#movable.byOwner.set(this.#clients.owners.get(client)!, client);
   }
 
   clientDisconnected(client: Client): void {
     const owner = this.#clients.remove(client);
     if (owner === undefined) return;
+    this.#movable.byOwner.delete(owner);
     this.clientGone?.(owner, client);
     if (this.#clients.known.delete(owner))
       this.#mode.originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
@@ -405,7 +421,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       this.#mode.replied?.(operation.reply, reply);
       this.reply(to, operation, reply);
     } catch (thrown) {
-      if (!this.#failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(to, refusalOf(thrown));
+      if (!this.#failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(unwatched(to), refusalOf(thrown));
     }
   }
 

@@ -46,6 +46,7 @@ export abstract class Satellites {
   protected abstract readonly streams: VirtualStreams;
   /** See `ServerRules`. */
   protected readonly tail: number = 64 << 20;
+  protected readonly hasEvs: boolean = false;
   private readonly random: Random;
   private runs = 0;
 
@@ -63,6 +64,7 @@ export abstract class Satellites {
       cpgPlugin(),
       satellitesPlugin({
         counted: true,
+        hasEvs: this.hasEvs,
         times: () => this.times,
         isChorale: () => this.hasChoraleAlone,
         clients,

@@ -1,12 +1,14 @@
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { CsError, requestMessage, responseBody, type Plugin } from 'chorale/sdk';
 import { SessionClient } from 'chorale/sdk/sessions';
-import { openEvs } from '../../core/client/evs/index.js';
+import { silentLogger } from '../../core/base/logger.js';
+import { openEvs, type EvsClient, type EvsEvent } from '../../core/client/evs/index.js';
 import { ClientHub } from '../../core/host/client-hub.js';
 import type { ClientGate } from '../../core/host/client-transport.js';
 import { connectLocally } from '../../core/host/local-connection.js';
 import { SERVICE_BY_NAME } from '../../core/protocol/sessions.js';
 import { SERVICES_KEY } from '../../core/satellites/engine/forwarded-services.js';
+import { SatelliteEvs } from '../../core/satellites/engine/satellite-evs.js';
 import { Tunnel } from '../../core/satellites/engine/tunnel.js';
 import type { KeyChange } from '../../core/satellites/link/entries.js';
 import type { Satellite } from '../../core/satellites/satellite/satellite.js';
@@ -16,11 +18,14 @@ import { Random } from '../../core/sim/random.js';
 import sequencePlugin, { Operations } from '../../examples/sequence/index.js';
 import { SatelliteCluster } from './cluster.js';
 import { NEXT_SERIAL, Probe, Tags, openHandle, probePlugin, serialPlugin, tagsPlugin } from './user-plugins.js';
+import { range } from '../support/effort.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const SATELLITE = 1001;
 
 class Parents extends SatelliteCluster {
+  protected override readonly hasEvs = true;
+
   protected override pluginsOf(nodeId: number, clients: () => ClientGate): Plugin[] {
     const own = [tagsPlugin(), serialPlugin(), sequencePlugin, probePlugin()];
     return [
@@ -41,7 +46,7 @@ class ForwardingRun extends ClusterRun {
   /** It runs on the satellite. */
   readonly program: SimulatedProgram;
   private readonly parents: Parents;
-  private satellite: Satellite | undefined;
+  satellite: Satellite | undefined;
 
   constructor(
     seed: number,
@@ -66,6 +71,17 @@ class ForwardingRun extends ClusterRun {
     return new TextDecoder().decode(responseBody(response, 'probe'));
   }
 
+  async evsMember(program: SimulatedProgram): Promise<{ evs: EvsClient; events: EvsEvent[] }> {
+    const evs = await this.cluster.settled(openEvs(program));
+    const events: EvsEvent[] = [];
+    const read = async (): Promise<void> => {
+      for await (const event of evs.events()) events.push(event);
+    };
+    read().catch(() => undefined);
+    await this.cluster.settled(evs.join('g'));
+    return { evs, events };
+  }
+
   protected async go(): Promise<void> {
     const { tunnel, hub } = this;
     await this.parents.formed();
@@ -76,7 +92,9 @@ class ForwardingRun extends ClusterRun {
       if (value !== undefined) tunnel.announced(new TextDecoder().decode(value.subarray(0, -1)));
     };
     const listener = { keys, cluster: () => undefined, moved: () => undefined };
-    this.satellite = this.parents.satellite(SATELLITE, { tunnel, listener }).satellite;
+    const { satellite, cpg } = this.parents.satellite(SATELLITE, { tunnel, listener });
+    this.satellite = satellite;
+    tunnel.evs = new SatelliteEvs(cpg, silentLogger, () => tunnel.checkCurrent());
     tunnel.send = (entry) => this.satellite!.tunnel(entry);
     await this.cluster.run(1000);
     await this.scenario(this);
@@ -98,6 +116,7 @@ export const FORWARDING: Readonly<Record<string, (run: ForwardingRun) => Promise
       [1, 2, ['a'], ['a', 'b']],
     );
     const old = await cluster.settled(openHandle('tags', program));
+    const lowLevel = await program.connect('probe');
     const serial = new SessionClient('serial', program);
     await cluster.settled(serial.open());
     ok(run.hub.hasSessions('serial') && !run.hub.hasSessions('tags'));
@@ -109,9 +128,71 @@ export const FORWARDING: Readonly<Record<string, (run: ForwardingRun) => Promise
     await cluster.settled(serials);
     await cluster.until(() => run.parent !== parent, 'the next parent');
     await cluster.run(3000);
-    await rejects(cluster.settled(old.perform(Tags.list, {})), /ERR_LIBRARY/);
+    deepEqual(await cluster.settled(old.perform(Tags.list, {})), ['a', 'b']);
+    await rejects(cluster.settled(lowLevel.request(requestMessage(Probe.WHERE))), /ERR_LIBRARY/);
     deepEqual([await next(program), await add(program, 'c')], [3, ['a', 'b', 'c']]);
     equal(await run.probe('probe'), `${run.parent} ${SATELLITE}`);
+  },
+
+  async 'a connection moves to the next parent, unless the engine has kept something for it'(run) {
+    const { cluster, program, parent } = run;
+    const open = (service: string) => cluster.settled(openHandle(service, program));
+    const [numbers, owner] = [await open('sequence'), await open('tags')];
+    await cluster.settled(
+      Promise.all([
+        numbers.perform(Operations.next, {}),
+        numbers.perform(Operations.last, {}),
+        owner.perform(Tags.addOwner, {}),
+      ]),
+    );
+    cluster.crash(parent);
+    await rejects(cluster.settled(numbers.perform(Operations.next, {})), /ERR_TIMEOUT.*may still take effect/);
+    equal(await cluster.settled(numbers.perform(Operations.next, {})), 2);
+    await rejects(cluster.settled(owner.perform(Tags.list, {})), /ERR_LIBRARY/);
+    cluster.start(parent);
+    await cluster.formed(...run.nodeIds);
+    await cluster.run(1000);
+    await cluster.leave(run.parent);
+    await cluster.run(100);
+    equal(await cluster.settled(numbers.perform(Operations.next, {})), 3);
+  },
+
+  async 'an EVS client gets the events of a ring node, once each, through a change of parent'(run) {
+    const { cluster, random, parent } = run;
+    const members = [await run.evsMember(cluster.program(1 + (parent % 3))), await run.evsMember(run.program)];
+    const crashesAt = random.between(5, 15);
+    for (let number = 0; number < 20; number++) {
+      for (const { evs } of members) await cluster.settled(evs.mcastJoined(`${number}`, { safe: random.chance(0.3) }));
+      await cluster.run(random.logUniform(0.05, 5));
+      if (number === crashesAt) cluster.crash(parent);
+    }
+    await cluster.until(() => members.every(({ events }) => events.length >= 43), 'all events', 20_000);
+    cluster.start(parent);
+    await cluster.formed(...run.nodeIds);
+    await cluster.run(500);
+    const [onRing, onSatellite] = members.map(({ events }) => events);
+    // The first configuration differs in `joined`, because each node came from a ring of its own.
+    for (const at of range(1, onRing!.length))
+      deepEqual(onSatellite![at], onRing![at], `event ${at}: ${JSON.stringify([onSatellite![at], onRing![at]])}`);
+    const own = onRing!.flatMap((one) =>
+      one.kind === 'message' && one.nodeId === SATELLITE ? Number(new TextDecoder().decode(one.data)) : [],
+    );
+    deepEqual(own, range(0, 20));
+  },
+
+  async 'an EVS client that would miss events is disconnected'(run) {
+    const { evs } = await run.evsMember(run.program);
+    run.satellite!['restart']('it was declared gone');
+    await rejects(run.cluster.settled(evs.membership()), /ERR_LIBRARY/);
+    await run.cluster.run(2000);
+    const next = await run.evsMember(run.program);
+    // A member without the service ignores the messages that satellites send to groups.
+    run.cluster.node(1 + (run.parent % 3)).host.unload('satellites');
+    run.cluster.node(run.parent).host.restart('probe');
+    await run.cluster.run(2000);
+    await rejects(run.cluster.settled(next.evs.membership()), /ERR_LIBRARY/);
+    const tunnelled = await run.evsMember(run.program);
+    equal((await run.cluster.settled(tunnelled.evs.membership())).localNode, run.parent);
   },
 
   async 'a satellite offers the services that its parent forwards now, and no others'(run) {
@@ -145,7 +226,8 @@ export const FORWARDING: Readonly<Record<string, (run: ForwardingRun) => Promise
     await run.probe('probe');
   },
 
-  async 'the last EVS messages of a program on a satellite are delivered'({ cluster, program, parent }) {
+  async 'the last EVS messages of a program on a satellite are delivered'({ cluster, program, parent, tunnel }) {
+    tunnel.announced('evs');
     const sender = await cluster.settled(openEvs(program));
     const { host, hub } = cluster.node(parent);
     // The parent holds the requests until the program has gone.

@@ -11,7 +11,7 @@ const BUILT = new URL('../../dist/spec-tests/satellites/user-plugins.js', import
 export async function parentsWithPlugins(): Promise<TestCluster> {
   const cluster = await TestCluster.make({ nodes: 2, quorum: ['provider: corosync_votequorum', 'two_node: 1'] });
   for (const node of [1, 2]) cluster.configure(node, ['token: 5000']);
-  for (const name of ['tags', 'serial']) {
+  for (const name of ['tags', 'serial', 'probe']) {
     const file = join(cluster.directory, `${name}.mjs`);
     // The field `sdk` shows the daemon that this is no defined service, which saves it a thread.
     writeFileSync(file, `import { ${name}Plugin } from '${BUILT}';\nexport default { ...${name}Plugin(), sdk: 1 };\n`);

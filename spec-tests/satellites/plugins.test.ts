@@ -1,15 +1,16 @@
 // @slow
 import { rejects } from 'node:assert/strict';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { openConfdb } from 'chorale/confdb';
 import { openEvs } from 'chorale/evs';
-import { connect } from 'chorale/sdk';
+import { connect, daemonBindings, requestMessage, responseBody } from 'chorale/sdk';
 import { SessionClient, sessionBindings } from 'chorale/sdk/sessions';
 import { streamPath } from '../../core/protocol/stream.js';
 import { CHORALE, run, type TestCluster } from '../cli/processes.js';
 import { SATELLITE, socketIn, startSatellite } from '../coordination/satellite-daemon.js';
 import { addTag, parentsWithPlugins } from './plugin-daemons.js';
-import { NEXT_SERIAL } from './user-plugins.js';
+import { NEXT_SERIAL, Probe, Tags, openHandle } from './user-plugins.js';
 
 describe("users' plugins on two daemons and a satellite", function () {
   this.timeout(120_000);
@@ -27,9 +28,25 @@ describe("users' plugins on two daemons and a satellite", function () {
 
   it('have no private copy on the satellite', async () => {
     const { code, stderr } = await run(CHORALE, ['--socket', path, 'plugin', 'load', 'chorale/lck']);
-    expect([code, stderr.includes('a satellite runs no plugins')], stderr).to.deep.equal([1, true]);
+    expect([code, stderr.includes('would be a private copy')], stderr).to.deep.equal([1, true]);
     await rejects(connect('lck', { path }), /NOT_SUPPORTED.*from its parent/);
     expect(await addTag(cluster, SATELLITE, { tag: 'b' })).to.deep.equal(['a', 'b']);
+  });
+
+  it("run on the satellite if they do not use the ring, in the place of the parent's", async () => {
+    const plugin = async (...args: string[]): Promise<void> => {
+      const { code, stderr } = await run(CHORALE, ['--socket', path, 'plugin', ...args]);
+      expect(code, stderr).to.equal(0);
+    };
+    const where = async (): Promise<string> => {
+      const connection = await connect('probe', { path });
+      const response = await connection.request(requestMessage(Probe.WHERE)).finally(() => connection.close());
+      return new TextDecoder().decode(responseBody(response, 'probe'));
+    };
+    await plugin('load', join(cluster.directory, 'probe.mjs'));
+    expect(await where()).to.equal(`${SATELLITE} undefined`);
+    await plugin('unload', 'probe');
+    expect(await where()).to.equal(`1 ${SATELLITE}`);
   });
 
   it('keep their state through a bad request, and through the restarts after a failure on all nodes', async () => {
@@ -50,17 +67,20 @@ describe("users' plugins on two daemons and a satellite", function () {
     const clients = [path, streamPath(path)].map(
       (one) => new SessionClient('serial', sessionBindings({ path: one }), { timeoutMs: 60_000 }),
     );
+    await using tags = await openHandle('tags', daemonBindings({ path }));
+    await using evs = await openEvs({ path });
+    const events = evs.events()[Symbol.asyncIterator]();
+    await evs.join('g');
     const serials: number[] = [];
     const useAll = async (parent: number): Promise<void> => {
       for (const client of clients) serials.push(await client.call(NEXT_SERIAL, {}));
       expect(await counter.keyIncrement('value')).to.equal(parent);
-      expect(await addTag(cluster, SATELLITE, { tag: 'b' })).to.deep.equal(['a', 'b']);
-      await using evs = await openEvs({ path });
-      const events = evs.events();
-      await evs.join('g');
+      expect(await tags.perform(Tags.add, { tag: 'b' })).to.deep.equal(['a', 'b']);
       await evs.mcastJoined('text');
-      for await (const event of events) if (event.kind === 'message') return void expect(event.nodeId).to.equal(parent);
-      expect.fail('no EVS message');
+      let event;
+      do event = (await events.next()).value;
+      while (event.kind !== 'message');
+      expect(event.nodeId).to.equal(SATELLITE);
     };
     try {
       for (const client of clients) await client.open();

@@ -47,6 +47,7 @@ export const Tags = {
   addInSteps: ordered(1, tagRequest, texts),
   remove: ordered(2, text, Nothing),
   list: local(3, Nothing, texts),
+  addOwner: ordered(4, Nothing, texts),
 };
 
 export interface TagsOptions {
@@ -77,6 +78,7 @@ class TagsEngine extends ReplicatedEngine<Set<string>> {
       this.state.delete(tag);
       return {};
     });
+    this.serve(Tags.addOwner, (_, { owner }) => add(owner));
     this.serveLocal(Tags.list, () => [...this.state].sort());
   }
 

@@ -3,6 +3,7 @@ import type { PluginContext } from '../../host/plugin.js';
 import { SaError } from '../../protocol/ais/error.js';
 import type { Operation } from '../../protocol/operations.js';
 import type { EngineIdentity, ReplyTo } from '../engine-types.js';
+import { unwatched } from '../movable-clients.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
 import type { Availability } from './availability.js';
@@ -76,7 +77,7 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
    * before, or refuses the call. An SaError from `run` also refuses it.
    */
   protected afterBarrier(to: ReplyTo, run: () => void): void {
-    this.#mode.read(to, run);
+    this.#mode.read(unwatched(to), run);
   }
 
   /**

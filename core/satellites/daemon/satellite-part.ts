@@ -1,5 +1,6 @@
 import type { ClusterConfig } from '../../config/model.js';
 import { readOwnKey } from '../../config/satellite-keys.js';
+import type { PluginHost } from '../../host/plugin-host.js';
 import { NodeStreams } from '../../platform/node-streams.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
@@ -16,9 +17,17 @@ import { actionsPart } from '../../daemon/parts/services.js';
 import { ParentNetwork } from './parent-network.js';
 import { withSatellites } from './satellite-view.js';
 
-/** A satellite is alone on its own ring, so an engine there would have a state of its own. */
-const NO_PLUGINS =
-  'a satellite runs no plugins, and its programs use those of its parent: load the plugin on the ring nodes';
+/** A satellite is alone on its own ring, so an engine that uses the ring would have a state of its own there. */
+function refuseClusterServices(host: PluginHost): void {
+  const builtIn = new Set(host.services.map(({ plugin }) => plugin));
+  host.checkNewService = ({ plugin, name, functions, synchronizes }) => {
+    if (builtIn.has(plugin) || (functions === 0 && !synchronizes)) return;
+    throw new Error(
+      `service ${name} uses the ring, so on a satellite it would be a private copy: load the plugin on the ring nodes, ` +
+        "which serve this satellite's programs",
+    );
+  };
+}
 
 export const sectionOf = (config: ClusterConfig) => config.satellite!;
 
@@ -45,8 +54,11 @@ export const satellitePart = definePurePart('satellite services', (daemon): Part
       satellitePlugin(link, tunnel),
     ],
     extendOverview: (overview) => withSatellites(daemon.node, overview),
-    attach: ({ hub, host }) => tunnel.offerOn(hub, () => host.servicesChanged()),
-    control: { load: () => Promise.reject(new Error(NO_PLUGINS)) },
+    attach: ({ hub, host }) => {
+      tunnel.offerOn(hub, () => host.servicesChanged());
+      host.onServicesChanged(() => tunnel.registerMissing());
+      refuseClusterServices(host);
+    },
     configChanged: ({ entries }) => replaceEntries(daemon.map, entries, SATELLITE_PREFIXES),
   };
 });

@@ -47,6 +47,7 @@ function servicesOf(daemon: Composition): Plugin[] {
   if (satellites === undefined) return [];
   const plugin = satellitesPlugin({
     counted: quorum.provider === 'corosync_votequorum',
+    hasEvs: true,
     times: () => linkTimesOf(daemon.config),
     isChorale: (member) => isChorale(daemon.node.host, member),
     // The reports of the links are recorded, so the requests in them are no inputs of their own.

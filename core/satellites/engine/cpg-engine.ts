@@ -1,10 +1,13 @@
+import { setU32, u32At } from '../../base/bytes.js';
 import type { Clock } from '../../base/clock.js';
 import { CsError, CsErrorCode } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import { MessageView } from '../../base/message-view.js';
 import { Guarantee } from '../../base/ring.js';
 import type { Client, ServiceRing } from '../../host/service-engine.js';
-import { Reason, RingFn, processBody } from '../../protocol/cpg.js';
+import { Reason, ResponseId, RingFn, multicastHead, processBody } from '../../protocol/cpg.js';
+import { lengthOf } from '../../protocol/operations.js';
+import { REQUEST_HEADER } from '../../protocol/packet.js';
 import { EntryType, Question, type Entry } from '../link/entries.js';
 import {
   readChange,
@@ -43,6 +46,17 @@ function nameOf({ key }: Group, pid: number): string {
   return `${pid} ${key}`;
 }
 
+/** The offsets of the sender in a delivery event, and of the data's length in the body of an MCAST. */
+const SENDER_AT = 168;
+const LENGTH_AT = 152 - REQUEST_HEADER;
+
+/** The daemon's own membership in a group. */
+export interface OwnMember {
+  /** Call it only after the first message. Returns false if there is no room. */
+  multicast(parts: readonly Uint8Array[], guarantee?: Guarantee): boolean;
+  leave(): void;
+}
+
 export interface SatelliteCpgDependencies {
   readonly nodeId: number;
   readonly clock: Clock;
@@ -66,6 +80,7 @@ export class SatelliteCpgEngine extends CpgEngine {
   private cohort: readonly number[] = [];
   private readonly nodeId: number;
   private readonly log: Logger;
+  private lastOwnPid = 0;
 
   constructor({ nodeId, clock, logger }: SatelliteCpgDependencies) {
     const outgoing = new Outgoing(clock);
@@ -77,6 +92,32 @@ export class SatelliteCpgEngine extends CpgEngine {
 
   get groups(): readonly Uint8Array[] {
     return [...this.followed].map(({ name }) => name);
+  }
+
+  /** Joins like a program, with a new pid each time, because the last leave may be under way. Call `leave` also after `end`. */
+  joinOwn(
+    name: Uint8Array,
+    deliver: (sender: number, data: Uint8Array) => void,
+    end: (reason: CsError) => void,
+  ): OwnMember {
+    const { membership, nodeId } = this;
+    const pid = ++this.lastOwnPid;
+    const event: Client['event'] = ([head, data]) => {
+      if (u32At(head!, 0) === ResponseId.DELIVER_EVENT) deliver(u32At(head!, SENDER_AT), data!);
+    };
+    const client: Client = { id: 0, pid, uid: 0, gid: 0, respond: () => undefined, event, end };
+    const group = membership.table.open(name);
+    const head = multicastHead(group.field, pid, nodeId, client.id);
+    membership.connect(client);
+    membership.connection(client)!.enter(group, pid, 0, nodeId);
+    this.outbox.send(RingFn.PROCJOIN, processBody(group.field, pid, Reason.JOIN));
+    return {
+      multicast: (parts, guarantee) => {
+        setU32(head, LENGTH_AT, lengthOf(parts));
+        return this.requestRoom!.multicast(RingFn.MCAST, [head, ...parts], guarantee);
+      },
+      leave: () => this.clientDisconnected(client),
+    };
   }
 
   mayResumeAt(parent: number): boolean {

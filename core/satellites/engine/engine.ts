@@ -34,6 +34,7 @@ import type { Icmap } from '../../services/cmap/icmap.js';
 import type { CpgEngine } from '../../services/cpg/engine.js';
 import { ValueType } from '../../protocol/cmap.js';
 import type { CmapEngine } from '../../services/cmap/engine.js';
+import type { EvsEngine } from '../../services/evs/engine.js';
 import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumEngine } from '../../services/votequorum/engine.js';
 import { announcementOf } from './forwarded-services.js';
@@ -64,6 +65,8 @@ export const SATELLITE_LINKS = 'satellite links';
 export interface SatellitesOptions {
   /** Votequorum is the quorum provider. */
   readonly counted: boolean;
+  /** The node runs EVS. */
+  readonly hasEvs?: boolean;
   readonly times: () => LinkTimes;
   /** Whether a ring member runs any version of Chorale. */
   readonly isChorale: (member: number) => boolean;
@@ -84,6 +87,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   readonly administrativeRequests = { [SatelliteRequest.MOVE]: 'move satellites' };
   private readonly map: Icmap;
   private readonly cpg: CpgEngine;
+  private readonly evs: EvsEngine | undefined;
+  private allRelayEvs = false;
   private readonly quorum: QuorumEngine;
   private readonly votequorum: VotequorumEngine | undefined;
   private readonly programs: SatelliteRequests;
@@ -116,6 +121,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
     this.map = context.capability<CmapEngine>('cmap').map;
     this.cpg = context.capability<CpgEngine>('cpg');
+    this.evs = options.hasEvs ? context.capability<EvsEngine>('evs') : undefined;
     this.quorum = context.capability<QuorumEngine>('quorum');
     this.votequorum = options.counted ? context.capability<VotequorumEngine>('votequorum') : undefined;
     this.serve(Orders.attach, ({ name, address, resumes, ...link }, { node, time }) => {
@@ -166,13 +172,14 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       map: this.map,
       times: options.times,
       quorum: () => this.quorumState(),
-      services: () => announcementOf(this.enginesWithClients()),
+      services: () => announcementOf(this.enginesWithClients(), this.allRelayEvs ? this.evs : undefined),
       order: (order) => this.order(order),
       place: () => this.groups.tap.place,
     });
     this.groups = new SatelliteGroups({
       clock: this.clock,
       cpg: this.cpg,
+      evs: this.evs,
       log: this.log,
       proxies: () => this.state.proxies,
       isChorale: options.isChorale,
@@ -232,8 +239,10 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     super.clientDisconnected(client);
   }
 
-  configurationChanged({ kind, ringId, members }: Configuration): void {
+  configurationChanged(configuration: Configuration): void {
+    const { kind, ringId, members } = configuration;
     if (kind === 'regular') this.groups.begin(ringId, members);
+    this.groups.evs?.configurationChanged(configuration);
   }
 
   ringLeft(): void {
@@ -267,7 +276,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   }
 
   protected override announcement(): Uint8Array {
-    return ParentAnnouncement.encode({ address: this.options.address });
+    return ParentAnnouncement.encode({ address: this.options.address, ...(this.evs && { relaysEvs: true }) });
   }
 
   /** The satellites register again. */
@@ -306,6 +315,9 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
 
   protected override activated({ participants, ringId, merged }: Activation): void {
     this.hasMerged = merged;
+    this.allRelayEvs =
+      this.groups.unsupportedMembers.length === 0 &&
+      [...participants.values()].every(({ announcement }) => ParentAnnouncement.decode(announcement).relaysEvs);
     const { state } = this;
     const haveJoined = this.members.some((node) => !this.survivors.includes(node));
     this.survivors = this.members;

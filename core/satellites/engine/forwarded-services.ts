@@ -1,6 +1,6 @@
 import { isThirdPartyId } from '../../base/service-table.js';
 import { SERVICE_NAME } from '../../host/plugin.js';
-import type { ServiceEngine } from '../../host/service-engine.js';
+import { PINS_CLIENTS, type ServiceEngine } from '../../host/service-engine.js';
 import { DEFINITION, SESSIONS } from '../../protocol/sessions.js';
 
 /** A service of the parent that programs on its satellites may use. */
@@ -10,6 +10,10 @@ export interface ForwardedService {
   readonly hasSessions: boolean;
   /** Its engine has `clientLeaving`. */
   readonly handsOver: boolean;
+  /** A connection may move to the next parent until it is pinned. */
+  readonly isMovable?: boolean;
+  /** The satellite serves it from the ordered messages that all ring nodes relay. */
+  readonly isRelayed?: boolean;
 }
 
 /** The parent's announcement is a cmap key, because satellites of every release accept any key. */
@@ -28,10 +32,14 @@ export function isForwarded({ id, requests = [], servesSatellites }: ServiceEngi
 }
 
 /** The value of `SERVICES_KEY`. It leaves the defined services out, because they share one socket on a satellite. */
-export function announcementOf(engines: readonly ServiceEngine[]): string {
+export function announcementOf(engines: readonly ServiceEngine[], relayed?: ServiceEngine): string {
+  const flagsOf = (engine: ServiceEngine): string =>
+    (SESSIONS in engine ? ':sessions' : Reflect.get(engine, PINS_CLIENTS) === true ? ':movable' : '') +
+    (engine.clientLeaving ? ':handover' : '') +
+    (engine === relayed ? ':relayed' : '');
   return engines
     .filter((engine) => isForwarded(engine) && !(DEFINITION in engine))
-    .map((engine) => engine.name + (SESSIONS in engine ? ':sessions' : '') + (engine.clientLeaving ? ':handover' : ''))
+    .map((engine) => engine.name + flagsOf(engine))
     .sort()
     .join(' ');
 }
@@ -45,6 +53,8 @@ export function parseServices(announcement: string): ForwardedService[] {
       name,
       hasSessions: flags.includes('sessions'),
       handsOver: flags.includes('handover'),
+      isMovable: flags.includes('movable'),
+      isRelayed: flags.includes('relayed'),
     }))
     .filter(({ name }) => SERVICE_NAME.test(name));
 }

@@ -30,6 +30,8 @@ import {
   type ProxyAccess,
 } from '../../services/cpg/outside.js';
 import type { Group, Process } from '../../services/cpg/processes.js';
+import type { EvsEngine } from '../../services/evs/engine.js';
+import { EvsRelay } from './evs-relay.js';
 import { GroupLimit } from './group-limit.js';
 import { OrderTap } from './order-tap.js';
 import type { ProxyRecords } from './proxy-records.js';
@@ -42,6 +44,7 @@ const MAX_ANSWER_BYTES = 1 << 20;
 export interface SatelliteGroupsOptions {
   readonly clock: Clock;
   readonly cpg: CpgEngine;
+  readonly evs?: EvsEngine | undefined;
   readonly log: Logger;
   readonly proxies: () => ProxyRecords;
   /** Whether a ring member runs any version of Chorale. */
@@ -53,6 +56,7 @@ export interface SatelliteGroupsOptions {
 
 /** Connects a ring node's CPG to satellites: multicasts their messages, and records the events of their groups. */
 export class SatelliteGroups implements OutsideNodes {
+  readonly evs: EvsRelay | undefined;
   readonly tap: OrderTap;
   readonly tunnelOrder = new TunnelOrder();
   private readonly outside: ProxyAccess;
@@ -77,6 +81,7 @@ export class SatelliteGroups implements OutsideNodes {
   constructor(private readonly options: SatelliteGroupsOptions) {
     this.outside = options.cpg.proxyAccess;
     const { ring } = this.outside;
+    this.evs = options.evs && new EvsRelay(options.evs, (message) => this.record(message));
     this.queue = new ProxyQueue(ring);
     this.limit = new GroupLimit(this.outside.table, () =>
       [...this.ringMembers].filter((member) => !options.isChorale(member)),
@@ -109,12 +114,14 @@ export class SatelliteGroups implements OutsideNodes {
   }
 
   start(): void {
+    this.evs?.start();
     this.options.cpg.serveOutside(this);
     // A satellite gets the group messages of one frame together, so no other output can be placed between them.
     this.outside.ring.needsOwnFrames = () => this.followed.size > 0;
   }
 
   stop(): void {
+    this.evs?.stop();
     this.options.cpg.serveOutside(undefined);
     this.outside.ring.needsOwnFrames = undefined;
     this.tunnelOrder.release();
@@ -263,6 +270,7 @@ export class SatelliteGroups implements OutsideNodes {
       tap.add(EntryType.LEFT, (body) => writeGroup(body, group.name, nodeId));
     }
     if (satellites.size === 0) this.followed.delete(group);
+    this.evs?.groupChanged(group, joined);
   }
 
   /** A wide group also has members on other rings. */
@@ -275,6 +283,7 @@ export class SatelliteGroups implements OutsideNodes {
     for (const { nodeId, group } of this.outside.table.all) {
       if (!this.isSatellite(nodeId, group)) continue;
       this.followed.set(group, (this.followed.get(group) ?? new Set()).add(nodeId));
+      this.evs?.groupChanged(group, []);
     }
   }
 
@@ -282,7 +291,12 @@ export class SatelliteGroups implements OutsideNodes {
     return this.followed.has(group);
   }
 
-  delivered({ group, nodeId, pid, mark, data, part }: DeliveredMessage): void {
+  delivered(message: DeliveredMessage): void {
+    this.evs?.delivered(message);
+    this.record(message);
+  }
+
+  private record({ group, nodeId, pid, mark, data, part }: DeliveredMessage): void {
     const message = { nodeId, pid, ...mark, ...(part && { part }) };
     const write = (body: Parameters<typeof writeMessage>[0]): void => writeMessage(body, group.name, message, data);
     this.tap.add(EntryType.MESSAGE, write, functionOf(message));

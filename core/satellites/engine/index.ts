@@ -15,7 +15,14 @@ export type { SatelliteStatus } from './satellite-engine.js';
 /** The plugin for ring nodes that accept satellites. */
 export function satellitesPlugin(options: SatellitesOptions): Plugin {
   return corePlugin(SATELLITES_SERVICE.id, SATELLITES_SERVICE.name, {
-    requires: ['cmap', 'quorum', 'cpg', ...(options.counted ? ['votequorum'] : []), SATELLITE_LINKS],
+    requires: [
+      'cmap',
+      'quorum',
+      'cpg',
+      ...(options.counted ? ['votequorum'] : []),
+      ...(options.hasEvs ? ['evs'] : []),
+      SATELLITE_LINKS,
+    ],
     ringExtensions: ['safeDelivery', 'membershipHints', 'proxySend', 'orderPosition'],
     create: (context) => new SatellitesEngine(context, options),
   });

@@ -17,6 +17,7 @@ import type { SatelliteCpgEngine } from './cpg-engine.js';
 import { SERVICES_KEY } from './forwarded-services.js';
 import { GRANTED_REQUESTS, SatelliteRequests } from './requests.js';
 import { RingCopy, type RingNode } from './ring-copy.js';
+import { SatelliteEvs } from './satellite-evs.js';
 import type { Tunnel } from './tunnel.js';
 
 /** The link's dependencies that the node provides. */
@@ -91,6 +92,7 @@ export class SatelliteEngine implements ServiceEngine, SatelliteListener {
       cpg,
       tunnel,
     });
+    tunnel.evs = new SatelliteEvs(cpg, log, () => tunnel.checkCurrent());
     tunnel.send = (entry) => this.satellite.tunnel(entry);
   }
 

@@ -240,6 +240,10 @@ class TunnelEnd implements ClientChannel {
     if (!this.isMuted) this.send(TunnelOp.EVENT, concat(parts));
   }
 
+  pin(): void {
+    if (!this.isMuted) this.send(TunnelOp.PINNED, new Uint8Array(0));
+  }
+
   resume(): void {
     const { requests, port } = this;
     while (requests.length > 0) {

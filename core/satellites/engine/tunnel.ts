@@ -4,7 +4,7 @@ import { CsError } from '../../base/errors.js';
 import { grantFor } from '../../base/grant.js';
 import { MessageView } from '../../base/message-view.js';
 import type { ClientHub } from '../../host/client-hub.js';
-import type { ClientService } from '../../host/client-service.js';
+import { NODE_LEAVES, type ClientService } from '../../host/client-service.js';
 import { RequestPostponed, type Client } from '../../host/service-engine.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
 import { SERVICE_BY_NAME } from '../../protocol/sessions.js';
@@ -12,6 +12,8 @@ import { Writer } from '../../base/writer.js';
 import { TunnelOp, type TunnelEntry } from '../link/tunnel-entries.js';
 import { DeniedService } from './denied-service.js';
 import { IMPLIED_SERVICES, isImplied, parseServices, type ForwardedService } from './forwarded-services.js';
+import { OpenCalls } from './open-calls.js';
+import { SatelliteEvs } from './satellite-evs.js';
 
 /** The parent acknowledges handled requests after this many bytes. */
 export const ACK_BYTES = 32 << 10;
@@ -22,8 +24,10 @@ const NO_PARENT = 'this satellite has no parent at the moment; try again in a se
 const BY_NAME: ForwardedService = { name: SERVICE_BY_NAME, hasSessions: true, handsOver: false };
 const OLD_PARENT = "the satellite's parent cannot enforce access sections: upgrade the ring nodes";
 
-/** The satellite's end of the tunnel: offers the parent's services to local programs. Their connections end with the link. */
+/** The satellite's end of the tunnel: offers the parent's services to local programs. */
 export class Tunnel {
+  /** It takes the place of the parent's EVS while the ring nodes relay that. */
+  evs: SatelliteEvs | undefined;
   /** The services of the last parent. Their sockets stay while there is none, so that programs are told to try again. */
   private forwarded: readonly ForwardedService[] = [...IMPLIED_SERVICES, BY_NAME];
   /** Whether `forwarded` is from the present parent. */
@@ -32,6 +36,10 @@ export class Tunnel {
   private local: { readonly hub: ClientHub; readonly changed: () => void } | undefined;
   private readonly streams = new Map<Client, number>();
   private readonly clients = new Map<number, Client>();
+  /** The other connections end with the link. */
+  private readonly movable = new Map<Client, OpenCalls>();
+  /** The connections that wait for the next parent, with their services. */
+  private readonly moving = new Map<Client, string>();
   private last = BELOW_WRAP;
   /** The streams whose end a planned stop waits for. */
   private readonly awaited = new Set<number>();
@@ -42,7 +50,7 @@ export class Tunnel {
   /** Sends an entry to the parent. Returns false if there is no parent. */
   send: (entry: TunnelEntry) => boolean = () => false;
 
-  /** Whether a change of parent would disconnect programs. */
+  /** Whether a change of parent could disconnect programs, or fail their calls. */
   get isUsed(): boolean {
     return this.clients.size > 0;
   }
@@ -54,7 +62,7 @@ export class Tunnel {
   /** Keeps the parent's services registered in the satellite's hub, and calls `changed` after each change. */
   offerOn(hub: ClientHub, changed: () => void): void {
     this.local = { hub, changed };
-    for (const service of this.services) hub.register(service);
+    this.registerMissing();
     this.setCurrent(false);
   }
 
@@ -62,24 +70,38 @@ export class Tunnel {
   announced(announcement: string | undefined): void {
     this.expect(announcement);
     this.setCurrent(true);
+    if (this.moving.size === 0) return;
+    for (const [client, service] of this.moving) {
+      this.moving.delete(client);
+      this.openOrEnd(service, client);
+    }
+    this.handled(0);
   }
 
   /** Offers the services of an announcement, which may be that of an earlier parent. */
   expect(announcement: string | undefined): void {
     const { offered, local } = this;
     this.forwarded = [...(announcement === undefined ? IMPLIED_SERVICES : parseServices(announcement)), BY_NAME];
+    const relayedOf = (name: string) => (name === this.evs?.name && this.find(name)?.isRelayed ? this.evs : undefined);
     for (const [name, service] of offered) {
-      if (this.find(name) !== undefined) continue;
+      const isGone = this.find(name) === undefined;
+      if (!isGone && relayedOf(name) === (service instanceof SatelliteEvs ? service : undefined)) continue;
       offered.delete(name);
-      local?.hub.unregister(service, new CsError('ERR_LIBRARY', `the satellite's parent has no service "${name}" now`));
+      const why = isGone
+        ? `the satellite's parent has no service "${name}" now`
+        : `the ring nodes serve "${name}" in another way now, as during an upgrade; connect again`;
+      local?.hub.unregister(service, new CsError('ERR_LIBRARY', why));
     }
-    const taken = local?.hub.serviceNames ?? [...offered.keys()];
-    for (const { name } of this.forwarded) {
-      if (taken.includes(name)) continue;
-      offered.set(name, tunnelledService(name, this));
-      local?.hub.register(offered.get(name)!);
-    }
+    for (const { name } of this.forwarded)
+      if (!offered.has(name)) offered.set(name, relayedOf(name) ?? tunnelledService(name, this));
+    this.registerMissing();
     local?.changed();
+  }
+
+  /** A service on the satellite itself hides the parent's of that name, until it is unloaded. */
+  registerMissing(): void {
+    const taken = this.local?.hub.serviceNames;
+    for (const [name, service] of this.offered) if (!taken?.includes(name)) this.local?.hub.register(service);
   }
 
   find(service: string): ForwardedService | undefined {
@@ -92,6 +114,7 @@ export class Tunnel {
   }
 
   hasRoomFor(client: Client): boolean {
+    if (this.moving.has(client)) return false;
     return this.unhandled < MAX_UNHANDLED_BYTES || (this.unhandledOf.get(client) ?? 0) <= ACK_BYTES;
   }
 
@@ -114,6 +137,17 @@ export class Tunnel {
     this.streams.set(client, stream);
     this.clients.set(stream, client);
     if (handsOver) this.awaited.add(stream);
+    else if (this.find(service)?.isMovable) this.movable.set(client, new OpenCalls(service));
+  }
+
+  /** As `open`, for a client that is connected already. */
+  openOrEnd(service: string, client: Client, isDefined = false): void {
+    try {
+      this.open(service, client, isDefined);
+    } catch (error) {
+      if (!(error instanceof CsError)) throw error;
+      client.end?.(error);
+    }
   }
 
   /** Before a planned stop: lets the parent's services end their connections in good order. */
@@ -126,6 +160,7 @@ export class Tunnel {
   request(client: Client, bytes: Uint8Array): void {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
+    this.movable.get(client)?.sending(bytes);
     this.unhandled += bytes.length;
     this.unhandledOf.set(client, (this.unhandledOf.get(client) ?? 0) + bytes.length);
     this.send({ stream, op: TunnelOp.REQUEST, bytes });
@@ -138,6 +173,7 @@ export class Tunnel {
   }
 
   close(client: Client): void {
+    this.moving.delete(client);
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.forget(stream, client);
@@ -150,10 +186,14 @@ export class Tunnel {
     if (op === TunnelOp.HANDLED) return this.handled(MessageView.over(bytes).u32(0), client);
     if (client === undefined) return;
     if (op === TunnelOp.RESPONSE) client.respond([bytes]);
-    else if (op === TunnelOp.EVENT) client.event([bytes]);
-    else if (op === TunnelOp.END) {
-      this.forget(stream, client);
+    else if (op === TunnelOp.PINNED) this.movable.delete(client);
+    else if (op === TunnelOp.EVENT) {
+      this.movable.get(client)?.received(bytes);
+      client.event([bytes]);
+    } else if (op === TunnelOp.END) {
       const why = new TextDecoder().decode(bytes.subarray(4));
+      if (why === NODE_LEAVES) return this.moveOrEnd(stream, client, why);
+      this.forget(stream, client);
       // An earlier release quotes the grant as a part of the service's name.
       client.end?.(new CsError(MessageView.over(bytes).i32(0), why.includes('\0') ? OLD_PARENT : why));
     }
@@ -164,11 +204,17 @@ export class Tunnel {
     this.setCurrent(false);
     const clients = [...this.clients];
     const why = 'the ring node that served this connection is lost; connect again';
-    for (const [stream, client] of clients) {
-      this.forget(stream, client);
-      client.end?.(new CsError('ERR_LIBRARY', why));
-    }
+    for (const [stream, client] of clients) this.moveOrEnd(stream, client, why);
     this.handled(this.unhandled);
+  }
+
+  private moveOrEnd(stream: number, client: Client, why: string): void {
+    const calls = this.movable.get(client);
+    this.forget(stream, client);
+    if (calls?.canFail && this.find(calls.service)?.isMovable) {
+      this.moving.set(client, calls.service);
+      calls.fail(client);
+    } else client.end?.(new CsError('ERR_LIBRARY', why));
   }
 
   private setCurrent(isCurrent: boolean): void {
@@ -184,6 +230,7 @@ export class Tunnel {
 
   private forget(stream: number, client: Client): void {
     this.streams.delete(client);
+    this.movable.delete(client);
     this.unhandledOf.delete(client);
     this.clients.delete(stream);
     if (this.awaited.delete(stream) && this.awaited.size === 0) this.handedOver?.();
@@ -223,12 +270,7 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
       const service = new TextDecoder().decode(bytes.subarray(REQUEST_HEADER_BYTES));
       if (client.grant !== undefined && grantFor(client.grant, service).length === 0)
         return void denied.set(client, new DeniedService(service, client));
-      try {
-        tunnel.open(service, client, true);
-      } catch (error) {
-        if (!(error instanceof CsError)) throw error;
-        client.end?.(error);
-      }
+      tunnel.openOrEnd(service, client, true);
     },
   };
 }

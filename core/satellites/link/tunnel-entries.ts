@@ -30,6 +30,8 @@ export const TunnelOp = {
    * engine would misread the requests of a client that has taken it for a defined one.
    */
   OPEN_ANNOUNCED: 13,
+  /** To the satellite: the stream can no longer move to another parent. It precedes the reply of the call that causes it. */
+  PINNED: 14,
 } as const;
 export type TunnelOp = (typeof TunnelOp)[keyof typeof TunnelOp];
 

@@ -1,5 +1,6 @@
+import { sameBytes } from '../../base/bytes.js';
 import type { MessageView } from '../../base/message-view.js';
-import { NAME_BYTES, Size, nameAt, nameField } from '../../protocol/cpg.js';
+import { EVS_GROUP, NAME_BYTES, Size, nameAt, nameField } from '../../protocol/cpg.js';
 import { ringMessage } from '../../protocol/packet.js';
 
 /*
@@ -36,11 +37,11 @@ export function holdBody(group: Uint8Array, { nodeId, pid, level }: Hold): Uint8
 
 /** Whether an MCAST is a hold. */
 export function isHold(message: MessageView): boolean {
-  return message.u32(160) === NO_PROCESS && isCarrierGroup(nameAt(message, 16));
+  return message.u32(160) === NO_PROCESS && sameBytes(CARRIER_GROUP, nameAt(message, 16));
 }
 
 export function isCarrierGroup(name: Uint8Array): boolean {
-  return name.length === CARRIER_GROUP.length && name.every((byte, i) => byte === CARRIER_GROUP[i]);
+  return sameBytes(CARRIER_GROUP, name) || sameBytes(EVS_GROUP, name);
 }
 
 export function readHold(message: MessageView): Hold & { readonly name: Uint8Array } {

@@ -64,7 +64,11 @@ export class EvsEngine implements ServiceEngine {
   readonly unanswered: ReadonlySet<number> = new Set([RequestId.MCAST]);
   readonly bulk = this.unanswered;
   readonly servesSatellites = true;
-  private readonly ring: ServiceRing;
+  readonly ring: ServiceRing;
+  /** Delivers a ring message, including its header, to the clients of this node. */
+  readonly deliverLocally: MessageReceiver;
+  /** Gets each message at its position in the ring's order. Steps would delay the following messages, so there are none then. */
+  relay: MessageReceiver | undefined;
   private readonly turns: Turns | undefined;
   readonly refusals: Refusals;
   private readonly connections = new Map<Client, EvsConnection>();
@@ -80,9 +84,15 @@ export class EvsEngine implements ServiceEngine {
     this.turns = turns;
     this.ring = ring;
     this.refusals = new Refusals(logger);
-    this.messages = ringHandlers(this.refusals, [
+    this.deliverLocally = ringHandlers(this.refusals, [
       [GroupsAt.RING_MCAST, (message, sender) => this.multicastDelivered(message, sender)],
-    ]);
+    ])[0]!;
+    this.messages = [
+      (message, sender) => {
+        this.relay?.(message, sender);
+        this.deliverLocally(message, sender);
+      },
+    ];
     this.requests = requestHandlers(this.refusals, [
       [GroupsAt.JOIN, ResponseId.JOIN, (client, request) => this.join(client, request)],
       [GroupsAt.JOIN, ResponseId.LEAVE, (client, request) => this.leave(client, request)],
@@ -175,7 +185,7 @@ export class EvsEngine implements ServiceEngine {
       .u32(32, count)
       .u32(36, length);
     this.parts[1] = message.subarray(GroupsAt.RING_MCAST, rest);
-    if (this.turns !== undefined && this.connections.size > FEW_CLIENTS)
+    if (this.turns !== undefined && this.relay === undefined && this.connections.size > FEW_CLIENTS)
       return this.turns.inOrder(this.deliverInSteps(count));
     for (let i = 0; i < count; i++) this.deliver(message, GroupsAt.RING_MCAST + GROUP_BYTES * i);
   }

@@ -5,6 +5,9 @@ const breaking = (promise: string) => (id: string, file: string, find: string, r
   mutation(id, promise, file, find, replace, [promise]);
 
 const ofKinds = breaking("every kind of engine serves the ring's state on a satellite, through a change of parent");
+const ofMove = breaking('a connection moves to the next parent, unless the engine has kept something for it');
+const ofEvs = breaking('an EVS client gets the events of a ring node, once each, through a change of parent');
+const ofGap = breaking('an EVS client that would miss events is disconnected');
 const ofOffer = breaking('a satellite offers the services that its parent forwards now, and no others');
 const ofUnknown = breaking('a program is told to try again while the services of the parent are unknown');
 const ofDefined = breaking('the client of a defined service reaches no other engine');
@@ -15,7 +18,12 @@ const ofStop = breaking("a satellite's planned stop waits for an engine with cli
 /** Bugs in the forwarding of a parent's services (docs/reference/network/satellites.md). */
 export const forwardingMutations = [
   ofKinds('only-bundled', 'forwarded-services.ts', '?? isThirdPartyId(id)', '?? false'),
-  ofKinds('keeps-dead-connections', 'tunnel.ts', "client.end?.(new CsError('ERR_LIBRARY', why));", ''),
+  ofKinds('keeps-dead-connections', 'tunnel.ts', "client.end?.(new CsError('ERR_LIBRARY', why));", ';'),
+  ofMove('moves-an-owner', 'tunnel.ts', 'PINNED) this.movable.delete(client)', 'PINNED) return'),
+  ofMove('leaves-calls-open', 'tunnel.ts', 'calls.fail(client);', ''),
+  ofEvs('skips-a-configuration', 'evs-relay.ts', 'this.transitional = configuration', 'return'),
+  ofEvs('keeps-evs-from-the-ring', 'groups.ts', 'this.evs?.delivered(message);', ''),
+  ofGap('hides-a-gap', 'satellite-evs.ts', 'client.end?.(reason)', 'void client'),
   ofOffer('ignores-the-engine', 'forwarded-services.ts', 'servesSatellites ??', 'servesSatellites ||'),
   ofOffer('announces-once', 'ring-news.ts', 'this.sendServices();', ''),
   ofUnknown('trusts-the-last-parent', 'tunnel.ts', 'if (!this.isCurrent) throw', 'if (false) throw'),
