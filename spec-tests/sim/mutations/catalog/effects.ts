@@ -71,8 +71,8 @@ export const effectMutations: readonly Mutation[] = [
     'a run that has returned is final',
     'repeat-for-a-bad-result',
     'defined/effects/host.ts',
-    'isFinal: true',
-    'isFinal: false',
+    '`, isFinal: true',
+    '`, isFinal: false',
   ),
   inScenario(
     'a run that has returned is final',
