@@ -81,6 +81,7 @@ export class ThroughputEngine implements ServiceEngine {
   }
 
   configurationChanged(): void {
+    // The services synchronize next, and a flood would leave them no room in the send queue.
     this.sendsUntil = 0;
     this.senders.clear();
     this.last = undefined;

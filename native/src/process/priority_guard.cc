@@ -28,13 +28,21 @@ constexpr int64_t kAlertInterval = 2 * kMillisecond;
 constexpr int64_t kAlertTime = 50 * kMillisecond;
 /** Longer than the services' budget for a turn, so that an ordinary turn does not count. */
 constexpr int64_t kOverloadTime = 10 * kMillisecond;
-constexpr int64_t kStarvationTime = 50 * kMillisecond;
 /** From Linux 6.12 on, a waking thread preempts one with a longer time slice. The shares of CPU time stay the same. */
-constexpr int64_t kBackgroundSlice = 20 * kMillisecond;
-/** A loop spins if it makes ten turns a millisecond without rest. It then sleeps for a third of its time. */
-constexpr int64_t kSpinWindow = kMillisecond, kSpinTurn = kMillisecond / 10, kSpinPause = kMillisecond / 2;
+constexpr int64_t kBackgroundSlice = 5 * kMillisecond;
+/** A loop spins if it makes ten turns a millisecond without rest. */
+constexpr int64_t kSpinWindow = kMillisecond, kSpinTurn = kMillisecond / 10;
+/** A loop that makes room for V8 sleeps as long as it has just worked, up to this time. */
+constexpr int64_t kMaxPause = 4 * kMillisecond;
 /** An epoll_wait that returns sooner has not slept. */
 constexpr int64_t kShortestSleep = 10'000;
+/**
+ * A ring in a flood still rests while other nodes have the token, but runs several times faster once its code is compiled. So V8's
+ * threads are owed four times the CPU time that the main loop uses beyond a fifth of a CPU, up to three quarters of a CPU.
+ * A host with a free CPU pays that by itself.
+ */
+constexpr int64_t kLightLoadDivisor = 5, kDebtFactor = 4;
+constexpr int64_t kToleratedDebt = 20 * kMillisecond, kMaxDebt = 40 * kMillisecond;
 constexpr size_t kMaxLoans = 2048;
 constexpr char kJobThreadName[] = "ring-job";
 
@@ -53,6 +61,8 @@ struct GuardedLoop {
 
   /** Used by the guard's thread. */
   int64_t sampledAt = MonotonicNs(), restedAt = sampledAt, idleTime = 0, cpuTime = 0;
+  /** The CPU time that V8 is owed for the load since the previous sample. It is negative at a light load. */
+  int64_t owedTime = 0;
   bool isAtWork = false, isBlocked = false;
 
   int64_t IdleTime() const {
@@ -60,20 +70,22 @@ struct GuardedLoop {
     return static_cast<int64_t>(uv_metrics_idle_time(loop)) + (own < 0 ? own + MonotonicNs() : own);
   }
 
-  /** Call it once in each turn. */
-  bool MustYield(bool isV8Starved) {
+  /** Call it once in each turn. Returns how long the loop should sleep if V8 has work. */
+  int64_t PauseFor(bool isV8Starved) {
     const int64_t length = MonotonicNs() - windowAt;
     turns++;
-    if (length < kSpinWindow) return false;
+    if (length < kSpinWindow) return 0;
     windowAt += length;
     const int64_t idleBefore = std::exchange(windowIdleTime, IdleTime());
-    const bool isSpinning = std::exchange(turns, 0) >= length / kSpinTurn;
-    return (isSpinning || isV8Starved) && windowIdleTime - idleBefore < length / 10;
+    const int64_t rest = windowIdleTime - idleBefore;
+    const bool isSpinning = std::exchange(turns, 0) >= length / kSpinTurn && rest < length / 10;
+    return isSpinning || isV8Starved ? std::min(length - rest, kMaxPause) : 0;
   }
 
   void Sample(int64_t now, const ThreadList& threads) {
-    const int64_t tenth = (now - std::exchange(sampledAt, now)) / 10;
+    const int64_t length = now - std::exchange(sampledAt, now), tenth = length / 10;
     const int64_t idleBefore = std::exchange(idleTime, IdleTime()), cpuBefore = std::exchange(cpuTime, CpuTimeOf(thread));
+    owedTime = std::min(kDebtFactor * (cpuTime - cpuBefore - length / kLightLoadDivisor), length * 3 / 4);
     const bool hasRested = idleTime - idleBefore >= tenth;
     if (hasRested) restedAt = now;
     isAtWork = IdleTime() == idleTime;
@@ -139,7 +151,8 @@ class PriorityGuard {
     LoopHandles& handles = *(added.front().handles = std::make_unique<LoopHandles>(env, this, [this] { RemoveOwnLoop(); }));
     uv_check_start(handles.Add(uv_check_init), [](uv_check_t* check) {
       auto* self = static_cast<PriorityGuard*>(check->data);
-      if (ownLoop->MustYield(self->isV8Starved_)) self->YieldToV8();
+      const int64_t pause = ownLoop->PauseFor(self->isV8Starved_ && ownLoop->thread == self->main_);
+      if (pause > 0) self->YieldToV8(pause);
     });
     handles.KeepAlive(false);
     ownLoop = &added.front();
@@ -173,13 +186,13 @@ class PriorityGuard {
    * V8 waits for concurrent marking by posting a task to the loop again and again. Without a spare CPU, that keeps both the marking and
    * the guard's thread from running, so the loop itself must make room. So must an overloaded loop whose code V8 cannot compile.
    */
-  void YieldToV8() {
+  void YieldToV8(int64_t pause) {
     const std::lock_guard lock(mutex_);
     Scheduling ring;
-    if (!ring.Read(main_) || !IsV8Runnable(MonotonicNs())) return;
+    if (!ring.Read(main_) || !IsV8Runnable()) return;
     const bool hadLoans = !loans_.empty();
     for (const pid_t thread : v8Threads_) Lend(thread, Below(ring));
-    std::this_thread::sleep_for(std::chrono::nanoseconds(kSpinPause));
+    std::this_thread::sleep_for(std::chrono::nanoseconds(pause));
     // The next loan begins with another thread, because the first may be compiling.
     std::rotate(v8Threads_.begin(), v8Threads_.begin() + 1, v8Threads_.end());
     if (!hadLoans) EndLoans([](const Loan&) { return true; });
@@ -204,13 +217,14 @@ class PriorityGuard {
     int64_t busyTime = 0;
     for (GuardedLoop& loop : loops_) {
       loop.Sample(now, threads_);
+      if (loop.thread == main_) debt_ += loop.owedTime;
       isAtWork |= loop.isAtWork;
       isBlocked |= loop.isBlocked;
       busyTime = std::max(busyTime, now - loop.restedAt);
     }
     SampleV8(now);
-    isV8Starved_ = std::min(busyTime, now - v8RanAt_) >= kStarvationTime && IsV8Runnable(now);
-    const bool needsV8 = isBlocked || busyTime >= kOverloadTime;
+    isV8Starved_ = debt_ == kMaxDebt;
+    const bool needsV8 = isBlocked || busyTime >= kOverloadTime || debt_ > kToleratedDebt;
     // A thread that has run loses its loan and gets a new one, which queues it behind the others: one of those may hold the lock.
     EndLoans([&](const Loan& loan) { return isBlocked ? CpuTimeOf(loan.thread) != loan.cpuTime : !needsV8 || !IsOfV8(loan.thread); });
     if (Scheduling ring; needsV8 && ring.Read(main_)) {
@@ -224,17 +238,14 @@ class PriorityGuard {
   void SampleV8(int64_t now) {
     int64_t cpuTime = 0;
     for (const pid_t thread : v8Threads_) cpuTime += CpuTimeOf(thread);
-    if (cpuTime != v8CpuTime_) v8RanAt_ = now;
     if (cpuTime / kMillisecond != v8CpuTime_ / kMillisecond) alertUntil_ = now + kAlertTime;
+    debt_ = std::clamp(debt_ - (cpuTime - v8CpuTime_), -kMaxDebt, kMaxDebt);
+    if (debt_ > kToleratedDebt && !IsV8Runnable()) debt_ = 0;
     v8CpuTime_ = cpuTime;
   }
 
-  /** Threads without work are not starved, so their time starts again. */
-  bool IsV8Runnable(int64_t now) {
-    for (const pid_t thread : v8Threads_)
-      if (threads_.IsRunnable(thread, true)) return true;
-    v8RanAt_ = now;
-    return false;
+  bool IsV8Runnable() const {
+    return std::any_of(v8Threads_.begin(), v8Threads_.end(), [&](pid_t thread) { return threads_.IsRunnable(thread, true); });
   }
 
   bool IsOfV8(pid_t thread) const { return std::find(v8Threads_.begin(), v8Threads_.end(), thread) != v8Threads_.end(); }
@@ -266,7 +277,7 @@ class PriorityGuard {
   std::mutex mutex_;
   std::list<GuardedLoop> loops_;
   std::vector<Loan> loans_;
-  int64_t v8CpuTime_ = 0, v8RanAt_ = 0, alertUntil_ = 0;
+  int64_t v8CpuTime_ = 0, alertUntil_ = 0, debt_ = 0;
 };
 
 std::atomic<PriorityGuard*> priorityGuard{nullptr};

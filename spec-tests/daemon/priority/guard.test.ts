@@ -12,6 +12,9 @@ const FILES = ['spec-tests/daemon/priority/scenarios.cjs', 'native/build/Release
   inCheckout(file),
 );
 
+const CPU = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!;
+const ON_ONE_CPU = ['taskset', '-c', CPU];
+
 async function run(scenario: string, env: NodeJS.ProcessEnv = {}, wrapper: readonly string[] = []): Promise<unknown> {
   const [program, ...words] = [...wrapper, process.execPath, ...FILES, scenario];
   const { stdout } = await promisify(execFile)(program!, words, { env, timeout: PATIENCE_MS });
@@ -33,8 +36,11 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
   });
 
   it('lets V8 run while the event loop spins on the only CPU', async () => {
-    const cpu = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!;
-    expect(await run('spinning', {}, ['taskset', '-c', cpu])).to.be.below(200);
+    expect(await run('spinning', {}, ON_ONE_CPU)).to.be.below(200);
+  });
+
+  it('is lent to V8 during a flood on a busy host', async () => {
+    expect(await run('flooded', {}, ON_ONE_CPU)).to.be.below(150);
   });
 
   it('is lent to a worker while the event loop is blocked', async () => {

@@ -1,4 +1,5 @@
 // `scenarios.cjs ADDON NAME` raises this process like a daemon, runs one scenario, and prints its result as JSON.
+const { spawn } = require('node:child_process');
 const { pbkdf2 } = require('node:crypto');
 const { once } = require('node:events');
 const { readFileSync, readdirSync, readlinkSync } = require('node:fs');
@@ -32,6 +33,11 @@ function startWorker(role, cell) {
 function waitForHolder(cell) {
   Atomics.wait(cell, 0, 0);
   return cell[0];
+}
+
+/** Each of these empty modules needs one of V8's threads. */
+async function compileModules() {
+  for (let i = 0; i < 10; i++) await WebAssembly.compile(Buffer.from('\0asm\x01\0\0\0'));
 }
 
 const newCell = () => new Int32Array(new SharedArrayBuffer(4));
@@ -72,9 +78,26 @@ const scenarios = {
     const spin = () => setImmediate(spin);
     const before = process.cpuUsage();
     spin();
-    for (let i = 0; i < 10; i++) await WebAssembly.compile(Buffer.from('\0asm\x01\0\0\0'));
+    await compileModules();
     const { user, system } = process.cpuUsage(before);
     return (user + system) / 1000;
+  },
+  /** The loop works in short turns with rests, while V8 has work and no CPU. Returns the turns until V8 is done. */
+  async flooded() {
+    await scenarios.idle();
+    // This program takes the rest of the only CPU from ordinary threads.
+    const rival = spawn('timeout', ['3', 'chrt', '--rr', '1', 'sh', '-c', 'echo; while :; do :; done']);
+    const ended = once(rival, 'close');
+    await once(rival.stdout, 'data');
+    let [turns, isDone] = [0, false];
+    void compileModules().then(() => (isDone = true));
+    for (; !isDone; turns++) {
+      for (const end = performance.now() + 2; performance.now() < end;);
+      await delay(2);
+    }
+    rival.kill();
+    await ended;
+    return turns;
   },
   async blocked() {
     const cell = newCell();
