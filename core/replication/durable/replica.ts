@@ -1,6 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Configuration, MessageReceiver, RingContact, RingId } from '../../base/ring.js';
-import { SERVICE_IDS } from '../../base/service-table.js';
 import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { Departure, DepartureAnswer } from '../../host/departure.js';
 import type {
@@ -45,6 +44,7 @@ import { LocalCopy } from './local-copy.js';
 import { logOwnerOf } from './log-owner.js';
 import { Comparison, Promised, Round } from './messages.proto.js';
 import { ReadRunner } from './read-runner.js';
+import { ReplicaDepartures } from './replica-departures.js';
 import { DISKS_FAIL, Requests } from './requests.js';
 import { Rounds } from './rounds.js';
 import type { DurableService } from './service.js';
@@ -118,7 +118,7 @@ export class Replica<S> implements Durability {
   private readonly deadlineImport: DeadlineImport;
   private readonly transfers: Transfers<S>;
   private readonly founding: Founding;
-  private readonly departures: Departures;
+  private readonly departures: ReplicaDepartures<S>;
   private readonly progress: CatchUpProgress;
   private readonly handover: Handover;
   private readonly timer: Timer;
@@ -149,7 +149,6 @@ export class Replica<S> implements Durability {
     this.requests = new Requests(ring, service);
     this.deadlineImport = new DeadlineImport(nodeId, this.outbox, service.timekeeper);
     this.transfers = new Transfers(clock);
-    this.departures = new Departures(service.name);
     this.progress = new CatchUpProgress(this.outbox);
     this.handover = new Handover(nodeId, clock);
     this.timer = clock.timer(() => this.tick());
@@ -171,6 +170,16 @@ export class Replica<S> implements Durability {
     this.founding = new Founding(this.copy, this.rounds, () => this.candidacy.reported && this.requestRound());
     const { rounds, founding, handover, divergence } = this;
     this.candidacy = new Candidacy(this.copy, this.epochLease, { rounds, contact, founding, handover, divergence });
+    this.departures = new ReplicaDepartures(context, new Departures(service.name), {
+      rounds,
+      handover,
+      copy: this.copy,
+      requests: this.requests,
+      candidacy: this.candidacy,
+      progress: this.progress,
+      deadlineImport: this.deadlineImport,
+      isUsed: () => this.isUsed || this.copy.machine.isUsed,
+    });
     this.reading = new ReadRunner(turnsOf(context), this.requests, this.copy.machine);
     this.messages = receiversOf({
       [Fn.REPORT]: (body, sender) => this.onReport(body, sender),
@@ -298,29 +307,18 @@ export class Replica<S> implements Durability {
   get status(): DurabilityStatus {
     const { copy, epoch, requests, isTwoNode } = this;
     const isUsed = this.isUsed || copy.machine.isUsed;
-    const { nodeId, ring } = this.context;
-    // The service may be missing for good on Corosync and on earlier releases.
-    const shouldRun = (node: number): boolean => ring.servicesOf?.(node)?.has(SERVICE_IDS.maintenance) === true;
-    const faultsOfOthers = this.departures.faultsOfOthers(nodeId, shouldRun);
     return statusOf(copy, this.divergence, {
       epoch,
       isUsed,
       isTwoNode,
-      faultsOfOthers,
+      faultsOfOthers: this.departures.faultsOfOthers,
       counters: this.counters,
       availability: requests.availability,
     });
   }
 
   checkDeparture(departure: Departure): DepartureAnswer {
-    const { ringMembers } = this.rounds;
-    const members = ringMembers.length > 0 ? ringMembers : [this.context.nodeId];
-    const answer = this.departures.check(departure, members, this.isUsed || this.copy.machine.isUsed);
-    if (answer.isPermanent && this.candidacy.hasNewNodelist)
-      return { ...answer, obstacle: ELECTING.text, isPermanent: false };
-    const importing = this.requests.availability.state === 'serving' && this.deadlineImport.obstacleTo(departure);
-    if (importing && answer.obstacle === undefined) return { ...answer, obstacle: importing };
-    return answer.catchingUp === undefined ? answer : { ...answer, progress: this.progress.steps };
+    return this.departures.check(departure);
   }
 
   /** Whether this member has yet to acknowledge the epoch. Nodes see that at different revisions, so no state may depend on it. */
@@ -379,14 +377,8 @@ export class Replica<S> implements Durability {
     this.founding.start();
   }
 
-  /** With unanimous voters a node always resigns, since the others that it would rely on may be stopping too. */
   prepareStop(done: () => void): void {
-    const voters = this.copy.machine.start?.voters;
-    // A chartered service is about to get its first voters.
-    const isUnanimous = (voters ?? this.charter) !== undefined && (voters?.unanimous || this.cluster.rules().disjoint);
-    // With two_node, a second voter goes on by itself.
-    const hasSuccessor = voters?.tieRule === TieRule.fencing && voters.nodes.length > 1;
-    if (!isUnanimous || hasSuccessor || this.rounds.ringMembers.length <= 1) return done();
+    if (!this.departures.mustResign) return done();
     this.handover.begin(done);
     this.checkStanding();
     this.update();
@@ -561,7 +553,7 @@ export class Replica<S> implements Durability {
     this.epoch?.close();
     this.copies?.endRound();
     this.divergence.endEpoch();
-    this.departures.endRound();
+    this.departures.agreed.endRound();
     this.phase = { name: 'electing' };
     this.candidacy.reported = undefined;
     this.wantsRound = false;
@@ -595,7 +587,7 @@ export class Replica<S> implements Durability {
     if (this.phase.name === 'electing') this.phase = { name: 'excluded', observed: plan && new ObservedEpoch(plan) };
     const { verdict } = this;
     const epoch = this.epoch ?? this.observed;
-    this.departures.decided({ ringMembers: this.rounds.ringMembers, reports, epoch, verdict });
+    this.departures.agreed.decided({ ringMembers: this.rounds.ringMembers, reports, epoch, verdict });
     if (verdict?.reason === 'too-few-members' && reports.every(({ voters }) => voters.length === 0))
       this.epochLease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
@@ -742,18 +734,6 @@ export class Replica<S> implements Durability {
     const refusal = availability.state === 'unavailable' ? undefined : this.divergence.refusal;
     requests.update(refusal ?? (isRejoining ? ELECTING : availability), canCommit);
     this.reading.run();
-    if (this.handover.isPending) this.handOver(availability);
-  }
-
-  /** A unanimous voter that stops waits for an epoch without its vote, because the others could commit nothing after its stop. */
-  private handOver(availability: Availability): void {
-    const { handover, epoch } = this;
-    const { reported } = this.candidacy;
-    const hasNothingToGive = availability.state === 'unavailable' || this.copy.isLoading || this.copy.isStoring;
-    if (hasNothingToGive || (epoch?.isCatchingUp && epoch.plan.latecomers.includes(this.context.nodeId)))
-      return handover.end();
-    if (!this.isServing || !reported!.stopping) return;
-    const { catchingUp } = this.checkDeparture({ kind: 'stop', nodes: [] });
-    handover.committed(epoch!.plan.start.voters, reported!.configured, catchingUp !== undefined);
+    if (this.handover.isPending) this.departures.handOver(availability, this.epoch, this.isServing);
   }
 }

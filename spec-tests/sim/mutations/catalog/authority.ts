@@ -92,7 +92,7 @@ export const authorityMutations: readonly Mutation[] = [
   liveness(
     'relies-on-stopping-voters',
     'a stopping voter always resigns',
-    'replica.ts',
+    'replica-departures.ts',
     'voters?.tieRule === TieRule.fencing && voters.nodes.length > 1',
     'voters?.nodes.length > 1',
   ),

@@ -70,7 +70,7 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     id: 'procedures-relies-on-a-stopping-voter',
     breaks: 'a stopping voter always hands over',
     fault: 'two voters that stop rely on each other',
-    file: 'core/replication/durable/replica.ts',
+    file: 'core/replication/durable/replica-departures.ts',
     find: 'voters?.tieRule === TieRule.fencing && voters.nodes.length > 1;',
     replace: 'voters !== undefined && voters.nodes.length > 2;',
     properties: [Property.COMPLETES],
