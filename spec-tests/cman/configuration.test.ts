@@ -81,6 +81,29 @@ describe('cman: its configuration', () => {
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
   });
 
+  for (const outdated of [1, 5]) {
+    it(`a node that starts with the cluster's version joins, although node ${outdated} has missed the reload`, async () => {
+      const all = [1, 2, 3, 4, 5];
+      const others = all.filter((id) => id !== outdated);
+      const cluster = await CmanCluster.formed(all);
+      const { simulated } = cluster;
+      simulated.partition(others);
+      await simulated.formed(...others);
+      for (const id of all) write(cluster, id, { 'totem.config_version': 2 });
+      await cluster.settled(cluster.client(2).reload());
+      simulated.crash(3);
+      // Both meet the others in one change of the ring.
+      await simulated.until(() => simulated.node(2).state !== 'operational', 'a change of the ring');
+      simulated.partition();
+      simulated.start(3);
+      await simulated.formed(...all);
+      await simulated.run(100);
+      expect(cluster.machines.get(3)!.ended).to.deep.equal([]);
+      expect(all.filter((id) => cluster.isQuorate(id))).to.deep.equal(all);
+      expect((await cluster.settled(cluster.client(outdated).extra())).totalVotes).to.equal(5);
+    });
+  }
+
   it('a node that starts with a newer version than the others use ends, and they go on', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     const { simulated } = cluster;

@@ -2,7 +2,15 @@ import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId }
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import { votingDeviceOf, type QuorumDevice } from './device.js';
-import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME, type Transition } from './messages.js';
+import {
+  encodeFenceStatus,
+  encodeKill,
+  encodeTransition,
+  KillReason,
+  MAX_CLUSTER_NAME,
+  Notice,
+  type Transition,
+} from './messages.js';
 import { NodeTable, type CmanNode } from './node-table.js';
 import { count, type Count, type CountingRules } from './quorum.js';
 
@@ -47,6 +55,10 @@ export class Membership {
   /** This node has not been on a ring with others yet. */
   private isFirst = true;
   private synchronizing = true;
+  /** The newest version of the configuration among this ring's nodes that have been on a ring with others. */
+  private clusterVersion = 0;
+  /** By sender: the introductions that `clusterVersion` decides. That is known only when all nodes have introduced themselves. */
+  private readonly undecided = new Map<CmanNode, Transition>();
   /** The sequence number of the ring whose messages are being delivered. */
   messageRing = 0;
   /** The votes and rules before a change that other nodes may not have delivered. */
@@ -96,6 +108,8 @@ export class Membership {
     this.device?.ringChanged();
     if (kind === 'regular') {
       this.messageRing = ringId.seq;
+      this.clusterVersion = 0;
+      this.undecided.clear();
       for (const id of members) this.nodes.seen(id);
       return;
     }
@@ -134,13 +148,20 @@ export class Membership {
       const advice = 'give all nodes of the ring the same configuration';
       return this.log.log('error', `node ${sender} ${mismatch}: it is not a member; ${advice}`);
     }
-    if (this.isAhead(node, transition)) return;
+    if (!transition.isFirst) this.clusterVersion = Math.max(this.clusterVersion, configVersion);
+    this.undecided.delete(node);
+    if (!this.hasNewerNewcomer(transition)) this.admit(node, transition);
+    else if (this.synchronizing) this.undecided.set(node, transition);
+    else this.admitUnlessAhead(node, transition);
+  }
+
+  private admit(node: CmanNode, transition: Transition): void {
     if (transition.configVersion > this.configuration.version) this.listener.isOutdated(transition.configVersion);
     node.isDirty = transition.isDirty;
     if (this.configuration.refusesDirty && this.isRefused(node, transition)) return;
     const { fencing } = node;
     if (node !== this.own && fencing.time > 0n && transition.fencedAt === 0n) {
-      this.listener.send(encodeFenceStatus(sender, false, fencing.time, fencing.agent), sender);
+      this.listener.send(encodeFenceStatus(node.id, false, fencing.time, fencing.agent), node.id);
     }
     node.votes = transition.votes;
     node.expectedVotes = transition.expectedVotes;
@@ -249,7 +270,13 @@ export class Membership {
 
   /** All nodes of the ring have introduced themselves. */
   synchronized(): void {
+    const hasMetOutdated = this.isFirst && this.undecided.size > 0;
+    for (const [node, transition] of this.undecided)
+      if (!this.admitUnlessAhead(node, transition) && this.isFirst) return;
+    this.undecided.clear();
     if (this.nodes.members.length > 1) this.isFirst = false;
+    // Up to 0.6.0, an outdated node compares a newcomer only with itself, and so has refused this node's first introduction.
+    if (hasMetOutdated) this.listener.send(encodeTransition(this.transition, Notice.INTRODUCTION));
     this.synchronizing = false;
     this.publish();
   }
@@ -268,17 +295,24 @@ export class Membership {
     return major === VERSION.major ? undefined : `uses protocol ${major}, this node ${VERSION.major}`;
   }
 
-  /** A node that joins with a newer configuration must not stop the running cluster. */
-  private isAhead({ id }: CmanNode, { isFirst, configVersion }: Transition): boolean {
+  /** Of the sender and this node, only one has just started, and that one has the newer configuration. */
+  private hasNewerNewcomer({ isFirst, configVersion }: Transition): boolean {
     const { version } = this.configuration;
-    if (isFirst === this.isFirst) return false;
-    if (isFirst && configVersion > version) {
-      this.log.log('error', `node ${id} has version ${configVersion} of the configuration: ${adviceFor(version)}`);
-      return true;
-    }
-    if (isFirst || configVersion >= version) return false;
-    this.listener.end(`this node has version ${version} of the configuration: ${adviceFor(configVersion)}`);
-    return true;
+    return isFirst !== this.isFirst && (isFirst ? configVersion > version : configVersion < version);
+  }
+
+  /**
+   * A node that starts with a newer configuration than the running cluster's must not stop that, so it ends. A member that has missed a
+   * reload does not stand for the cluster: it has to catch up anyway.
+   */
+  private admitUnlessAhead(node: CmanNode, transition: Transition): boolean {
+    const version = this.isFirst ? this.configuration.version : transition.configVersion;
+    const isAhead = version > this.clusterVersion;
+    const text = `has version ${version} of the configuration: ${adviceFor(this.clusterVersion)}`;
+    if (!isAhead) this.admit(node, transition);
+    else if (this.isFirst) this.listener.end(`this node ${text}`);
+    else this.log.log('error', `node ${node.id} ${text}`);
+    return !isAhead;
   }
 
   /** Prevents the merge of two partitions whose clients have diverged state. */
