@@ -23,7 +23,7 @@ import {
 } from 'chorale/sdk/engine';
 import { SERVICE_IDS, responseMessage, type MessageView } from 'chorale/sdk/library';
 import { serveCcs } from './ccs/server.js';
-import { bitsOf, setBit } from './libcman/fields.js';
+import { hasBit, setBit } from './libcman/fields.js';
 import { confchgPacket, eventPacket } from './libcman/packet.js';
 import { Reason } from './libcman/protocol.js';
 import { commonPartOf, readConfiguration, type CmanConfiguration } from './model/configuration.js';
@@ -281,7 +281,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const unknown = others.filter(({ ports }) => ports === undefined);
     for (const { id } of unknown) this.link.send(Uint8Array.of(Notice.PORT_ENQUIRY), id);
     if (unknown.length > 0) return undefined;
-    return others.filter(({ ports }) => bitsOf(ports!).includes(port)).map(({ id }) => id);
+    return others.filter(({ ports }) => hasBit(ports!, port)).map(({ id }) => id);
   }
 
   dump(): unknown {

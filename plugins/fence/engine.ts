@@ -175,13 +175,12 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
 
   /** @internal */
   requestAbsent(nodeId: number, by: string, callers?: readonly number[]): boolean {
-    const { domain, configuration } = this.local;
+    const { domain } = this.local;
     // Without this rule, a request that is delivered on a later ring could hit a node that has returned.
     if (!domain?.isComplete || !domain.rules.has('guardsQuorum')) return false;
     if (domain.members.includes(nodeId) || this.stateOf(nodeId) !== 'outside' || this.hasStopped(nodeId)) return false;
     // A watchdog cannot fence a node that has left the domain.
-    const hasMethod = configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
-    if (!hasMethod || !this.context.quorum.quorate) return false;
+    if (!this.hasMethod(nodeId) || !this.context.quorum.quorate) return false;
     if (!this.local.awaitsPeer(nodeId)) return this.sendRequest(nodeId, by, callers);
     // A request would skip the wait for the peer. A demand keeps it, and the status then names it.
     this.demand(nodeId);
@@ -201,8 +200,14 @@ export class FenceEngine extends ReplicatedEngine<DomainState> implements Fencin
   }
 
   canFence(nodeId: number): boolean {
+    // The managers poll this, and the status is costly, so only a node without a method needs it.
+    if (this.hasMethod(nodeId)) return true;
     const { status } = this;
     return status.nodes.some((node) => node.nodeId === nodeId && !isUnprotected(node, status));
+  }
+
+  private hasMethod(nodeId: number): boolean {
+    return this.local.configuration.nodes.some((node) => node.nodeId === nodeId && node.methods.length > 0);
   }
 
   isPresumed(nodeId: number): boolean {

@@ -78,7 +78,11 @@ export function numbers(...values: readonly number[]): Uint8Array {
 
 /** The bits that are set. Bit 0 is the lowest of the first byte. */
 export function bitsOf(bitmap: Uint8Array): number[] {
-  return [...Array(8 * bitmap.length).keys()].filter((at) => (bitmap[at >> 3]! >> (at & 7)) & 1);
+  return [...Array(8 * bitmap.length).keys()].filter((at) => hasBit(bitmap, at));
+}
+
+export function hasBit(bitmap: Uint8Array, at: number): boolean {
+  return ((bitmap[at >> 3] ?? 0) & (1 << (at & 7))) !== 0;
 }
 
 export function setBit(bitmap: Uint8Array, at: number, isSet = true): void {

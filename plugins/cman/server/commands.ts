@@ -1,6 +1,6 @@
 import type { Clock, Logger } from 'chorale/sdk/engine';
 import { concat } from 'chorale/sdk/library';
-import { Fields, bitsOf, numbers } from '../libcman/fields.js';
+import { Fields, hasBit, numbers } from '../libcman/fields.js';
 import { reply, type Packet } from '../libcman/packet.js';
 import {
   Command,
@@ -263,7 +263,7 @@ export class Commands {
     const { membership, ports, link } = this.dependencies;
     const bitmap = node === membership.own ? ports.bitmap : node.ports;
     if (node.state !== NodeState.MEMBER) throw new Refusal('ENOTCONN');
-    if (bitmap !== undefined) return bitsOf(bitmap).includes(port);
+    if (bitmap !== undefined) return hasBit(bitmap, port);
     link.send(Uint8Array.of(Notice.PORT_ENQUIRY), node.id);
     throw new Refusal('EBUSY');
   }
