@@ -1,8 +1,24 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { initialConfig } from '../../../core/management/cli/initial-config.js';
 import { addressOf } from '../../interop/lab-configuration.js';
+import { commitOf } from '../../released/releases.js';
+import { edited } from '../../whole/files.js';
 import type { History } from './history.js';
 import { programOf, type Host } from './host.js';
+
+const SERVICES = ['chorale/fence', 'chorale/ckpt', 'chorale/msg', 'chorale/amf', './service.mjs'];
+const SETTINGS = [
+  ['totem.token_warning', 75],
+  ['logging.to_stderr', 'yes'],
+  ['logging.to_syslog', 'no'],
+  ['logging.timestamp', 'off'],
+  // All hosts share this machine's CPUs. Two busy real-time daemons would keep a third from renewing its lease.
+  ['system.busy_poll', 0],
+  ['system.rehearsal', 'no'],
+  ['system.sched_rr', 'no'],
+  ['system.priority', -10],
+] as const;
 
 const section = (name: string, ...lines: string[]): string => [`${name} {`, ...lines, '}'].join('\n');
 
@@ -11,28 +27,22 @@ export function fencingOf(host: number): string {
   return section('node', `name: n${host}`, section('method', 'name: power', device));
 }
 
-/** The settings of `chorale init`, with fencing and the services of the workloads. */
-export function configurationOf(hosts: readonly number[], quorum: readonly string[]): string {
-  const totem = ['version: 2', 'cluster_name: shop', 'config_version: 1', 'transport: knet', 'secauth: on'];
-  const services = ['chorale/fence', 'chorale/ckpt', 'chorale/msg', 'chorale/amf', './service.mjs'];
-  return [
-    section('totem', ...totem, 'host_timeout: 500', 'relay: yes', 'token_warning: 75'),
-    section(
-      'nodelist',
-      ...hosts.map((id) => section('node', `name: n${id}`, `nodeid: ${id}`, `ring0_addr: ${addressOf(id)}`)),
-    ),
-    section('quorum', 'provider: corosync_votequorum', ...quorum),
-    section('logging', 'to_stderr: yes', 'to_syslog: no', 'timestamp: off'),
-    // All hosts share this machine's CPUs. Two busy real-time daemons would keep a third from renewing its lease.
-    section('system', 'manage_config: yes', 'busy_poll: 0', 'rehearsal: no', 'sched_rr: no', 'priority: -10'),
-    ...services.map((name) => section('service', `name: ${name}`)),
-    section(
-      'fencing',
-      section('device', 'name: pdu', 'agent: /etc/corosync/fence', 'vouched: yes'),
-      ...hosts.map(fencingOf),
-    ),
-    '',
-  ].join('\n');
+/** The file of `chorale init`, with fencing and the services of the workloads. `hosts` begins with 1. */
+export function configurationOf(hosts: readonly number[], quorum: readonly string[], release?: string): string {
+  const initial = initialConfig('shop', 'n1', [addressOf(1)]);
+  const text = edited(initial.replace('corosync_votequorum', ['$&', ...quorum].join('\n')), (file) => {
+    for (const id of hosts.slice(1))
+      file.addNode([
+        ['name', `n${id}`],
+        ['nodeid', id],
+        ['ring0_addr', addressOf(id)],
+      ]);
+    for (const [path, value] of SETTINGS) file.set(path, value);
+    for (const name of SERVICES) file.addSection(file.root, 'service', [['name', name]]);
+  });
+  const device = section('device', 'name: pdu', 'agent: /etc/corosync/fence', 'vouched: yes');
+  const lacksAis = release === commitOf('0.4.0') || release === commitOf('0.5.0');
+  return `${lacksAis ? text.replace(/^ais \{[^}]*\}/m, '') : text}${section('fencing', device, ...hosts.map(fencingOf))}\n`;
 }
 
 /** Installs the defined service, the fence agent, and an AMF application with a unit on each present or future host. */

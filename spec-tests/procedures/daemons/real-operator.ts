@@ -37,6 +37,7 @@ export class RealOperator implements Operator {
   private readonly history: History;
   private readonly locked = new Set<number>();
   private readonly beginsWithoutDrain: boolean;
+  private readonly firstFile: string;
   private lastHost: number;
   private outages = 0;
   /** The ends of outages and of removed daemons, for which the operator does not wait. */
@@ -53,6 +54,7 @@ export class RealOperator implements Operator {
     this.workloads = new Workloads(this.history, all.length);
     this.lab = new Lab({ nodes: size, hosts: all.length + 1, transport: 'knet' });
     this.arbiter = hasDevice ? new Arbiter(all.length + 1, 'ffsplit') : undefined;
+    this.firstFile = configurationOf(this.hosts, this.arbiter?.section ?? [], beginsWith);
     this.machines = all.map((id) => {
       const log = (line: string): void => appendFileSync(join(logs, 'log'), `${timeText(Date.now())} n${id} ${line}\n`);
       const host = new Host(id, { directory: this.lab.file(`n${id}`), hasDevice, log });
@@ -67,7 +69,7 @@ export class RealOperator implements Operator {
     const key = randomBytes(256);
     for (const { etc } of this.listed) {
       writeFileSync(join(etc, 'authkey'), key, { mode: 0o400 });
-      writeFileSync(join(etc, 'corosync.conf'), configurationOf(this.hosts, this.arbiter?.section ?? []));
+      writeFileSync(join(etc, 'corosync.conf'), this.firstFile);
     }
     this.arbiter?.start();
     return this.outage(async () => {
