@@ -193,9 +193,9 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
     const { simNode, machine } = this.host;
     this.isRunning = false;
     for (const part of this.parts.toReversed()) void part.stop?.();
-    // The kernel closes the sockets of a process that ends, and feeds its watchdog.
+    // The kernel closes the sockets of a process that ends.
     for (const connection of this.connections)
       connection.ended(new CsError('ERR_LIBRARY', `node ${simNode.nodeId} is down`));
-    machine.watchdog.keepAlive();
+    machine.daemonEnded();
   }
 }

@@ -36,9 +36,15 @@ export class SimMachine implements SimulatedMachine {
   hasPower = false;
   /** No program runs, but the watchdog does. */
   isHung = false;
+  /** As a container does. */
+  keepsBootId = false;
+  /** Runs the programs that are not installed. Without it, they fail to start. */
+  otherPrograms: ((process: SimulatedProcess) => void) | undefined;
   private powerLosses = 0;
   private lastPid = FIRST_PID;
-  private readonly running = new Set<SimulatedProcess>();
+  private readonly spawned = new Set<SimulatedProcess>();
+  /** The keys of the state directory that the running daemon has given to `ClusterView.markExit`. */
+  private readonly exitMarks = new Set<string>();
   private readonly programs = new Map<string, (process: SimulatedProcess) => void>();
   /** The actions that have become due while the machine hangs. */
   private readonly overdue: (() => void)[] = [];
@@ -60,7 +66,12 @@ export class SimMachine implements SimulatedMachine {
   }
 
   get processes(): SimulatedProcess[] {
-    return [...this.running];
+    return this.processTrees.filter(({ running }) => running);
+  }
+
+  /** The processes that run, or whose descendants do. */
+  get processTrees(): SimulatedProcess[] {
+    return [...this.spawned].filter(({ isTreeRunning }) => isTreeRunning);
   }
 
   readFile(path: string): string | undefined {
@@ -86,11 +97,11 @@ export class SimMachine implements SimulatedMachine {
   spawn(
     command: ProcessCommand,
     emit: (event: ProcessEvent) => void,
-    run = this.find(command.program),
+    run = this.find(command.program) ?? this.otherPrograms,
   ): SimulatedProcess {
     const process = new SimulatedProcess(++this.lastPid, command, emit);
-    this.running.add(process);
-    process.watchers.add(() => this.running.delete(process));
+    for (const earlier of this.spawned) if (!earlier.isTreeRunning) this.spawned.delete(earlier);
+    this.spawned.add(process);
     this.after(LAUNCH_MS, () => {
       if (!process.running) return;
       if (run === undefined) return process.end({ kind: 'ended', failure: `spawn ${command.program} ENOENT` });
@@ -115,13 +126,24 @@ export class SimMachine implements SimulatedMachine {
     for (const action of this.overdue.splice(0)) this.after(0, action);
   }
 
+  /** Unless the power has gone too, the kernel feeds the daemon's watchdog, and the shells that wait for its end write their marks. */
+  daemonEnded(): void {
+    if (!this.hasPower) return;
+    this.watchdog.keepAlive();
+    for (const key of this.exitMarks) this.disk.put(key, new TextEncoder().encode('ended\n'));
+    this.exitMarks.clear();
+  }
+
   /** Call it when the daemon has ended. */
   losePower(): void {
-    for (const process of this.running) process.killTree(true);
+    for (const process of this.spawned) process.killTree(true);
     this.hasPower = this.isHung = false;
     this.overdue.length = 0;
-    this.files.set(BOOT_ID, `${++this.powerLosses}`);
+    this.powerLosses++;
+    this.exitMarks.clear();
     this.watchdog.close();
+    if (this.keepsBootId) return;
+    this.files.set(BOOT_ID, `${this.powerLosses}`);
     this.disk.records.reboot();
   }
 
@@ -150,6 +172,10 @@ export class SimMachine implements SimulatedMachine {
         powerOff: () => this.after(0, () => this.control.powerOff()),
       }),
       sockets: this.sockets.capability,
+      markExit: (user) => (key: string) => {
+        this.exitMarks.add(`${user.service}.${key}`);
+        this.disk.put(`${user.service}.${key}`, new Uint8Array());
+      },
     };
   }
 
@@ -160,6 +186,7 @@ export class SimMachine implements SimulatedMachine {
   }
 
   private absolute(path: string): string {
-    return resolve(dirname(this.configurationPath), path);
+    // Plugins poll some files, and `resolve` is slow.
+    return /^(\/[^./][^/]*)+$/.test(path) ? path : resolve(dirname(this.configurationPath), path);
   }
 }

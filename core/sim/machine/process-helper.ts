@@ -8,6 +8,9 @@ import type { SimMachine } from './machine.js';
 /** As in the real helper: a new ring may move the lease's deadline closer, but not closer than this. */
 const LEASE_POLL_MS = 100;
 
+/** The service that has started a process. `Processes.end` also finds those of its earlier engines and daemons. */
+const starters = new WeakMap<SimulatedProcess, string>();
+
 /** The programs of one engine. */
 interface Owner {
   /** One that has ended stays while its descendants run. */
@@ -33,7 +36,7 @@ export class SimProcessHelper {
   constructor(
     private readonly machine: SimMachine,
     private readonly daemonClock: Clock,
-    private readonly leases: LeaseTable,
+    private readonly leases?: LeaseTable,
   ) {}
 
   readonly capability = (user: CapabilityUser): Processes => {
@@ -54,12 +57,14 @@ export class SimProcessHelper {
         );
         for (const earlier of owner.processes) if (!earlier.isTreeRunning) owner.processes.delete(earlier);
         owner.processes.add(process);
-        if (!this.isWatching) this.watchLease(this.leases.lastExpiry(machine.clock.now()));
+        starters.set(process, user.service);
+        if (this.leases && !this.isWatching) this.watchLease(this.leases, this.leases.lastExpiry(machine.clock.now()));
         return process;
       },
       end: (name, ended, _failed, graceMs) => {
-        for (const process of owner.processes)
-          if (process.command.name === name) process.killTree(graceMs !== undefined);
+        for (const process of machine.processTrees)
+          if (process.command.name === name && starters.get(process) === user.service)
+            process.killTree(graceMs !== undefined);
         report(`end of ${name}`, ended);
       },
       watch: (pid, _depth, ended) => {
@@ -72,8 +77,8 @@ export class SimProcessHelper {
     };
   };
 
-  private watchLease(handledExpiry: number): void {
-    const { leases, machine, owners } = this;
+  private watchLease(leases: LeaseTable, handledExpiry: number): void {
+    const { machine, owners } = this;
     this.isWatching = [...owners].some(({ processes }) => [...processes].some((one) => one.isTreeRunning));
     if (!this.isWatching) return;
     const now = machine.clock.now();
@@ -81,7 +86,7 @@ export class SimProcessHelper {
     if (expiry > handledExpiry) for (const owner of owners) this.leaseExpired(owner);
     const leftMs = leases.cells.load(Cell.DEADLINE) - now;
     machine.after(leftMs > 0 ? Math.min(Math.ceil(leftMs), LEASE_POLL_MS) : LEASE_POLL_MS, () =>
-      this.watchLease(expiry),
+      this.watchLease(leases, expiry),
     );
   }
 
