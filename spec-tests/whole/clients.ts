@@ -6,6 +6,7 @@ import { DurableWorkload } from '../procedures/simulated/workloads/durable.js';
 import { MemoryWorkload } from '../procedures/simulated/workloads/memory.js';
 import type { WorkloadCluster, WorkloadNode } from '../procedures/simulated/workloads/workload.js';
 import { CheckpointWriters } from './checkpoint-writers.js';
+import { Effects } from './effects.js';
 import { OrderedClients } from './ordered-clients.js';
 
 const CHECK_MS = 250;
@@ -14,6 +15,7 @@ const CHECK_MS = 250;
 export class Clients implements WorkloadCluster {
   readonly outages: Outages;
   readonly writers: CheckpointWriters;
+  readonly effects: Effects;
   commandCount = 0;
   private readonly durable: DurableWorkload;
   private readonly memory: MemoryWorkload;
@@ -28,9 +30,11 @@ export class Clients implements WorkloadCluster {
     this.memory.hasBallast = world.setting.seed % 4 < 2;
     this.ordered = new OrderedClients(this, outages);
     this.writers = new CheckpointWriters(this, outages);
+    this.effects = new Effects(world);
     const timer = world.clock.timer(() => {
       timer.start(CHECK_MS);
       this.durable.check();
+      this.effects.noteFaults();
     });
     timer.start(CHECK_MS);
   }
@@ -71,7 +75,7 @@ export class Clients implements WorkloadCluster {
     if (client === undefined || !daemon.isRunning) return;
     this.clients.set(daemon, client);
     this.durable.begin(daemon, client);
-    this.ordered.begin(daemon, client);
+    this.ordered.begin(daemon, client, this.effects);
     this.memory.begin(daemon, program);
     this.writers.begin(daemon, cluster.program(host.id));
   }
@@ -85,6 +89,7 @@ export class Clients implements WorkloadCluster {
         !memory.hasServed(daemon, since) && `the checkpoint and the queue on n${daemon.id}`,
         (ordered.servedAt.get(daemon) ?? -1) < since && `the deployed service on n${daemon.id}`,
       ]),
+      !this.effects.hasCompletedAllBefore(since) && 'the results of effects',
       durable.holder === undefined && 'the leader',
       writers.writtenAt < since && "the checkpoint's lock",
     ].flatMap((text) => text || []);
@@ -92,6 +97,7 @@ export class Clients implements WorkloadCluster {
 
   async verify(): Promise<void> {
     await Promise.all([...this.clients].map(([daemon, client]) => this.durable.verify(daemon, client!)));
+    await Promise.all([...this.clients.values()].map((client) => this.effects.verify(client!, true)));
   }
 }
 

@@ -9,7 +9,7 @@ import { Operations, SERVICE } from '../../plugins/amf/operations.js';
 import { CmanClient } from '../../plugins/cman/client.js';
 import { RESOURCE } from '../fence/search/configuration.js';
 import { edited } from './files.js';
-import { registers } from './ordered-clients.js';
+import { registers } from './registers.js';
 
 /** The application that comes and goes beside the checker's. */
 export const SECOND = 'b';
@@ -121,7 +121,10 @@ export class CmanOperator implements Operator {
 
   /** A cluster.conf allows no deployment, so this is `chorale plugin restart`. */
   async deploy(node: number): Promise<void> {
-    this.cluster.node(node).host.restart('registers');
+    const daemon = this.cluster.daemon(node);
+    const { host } = daemon.node;
+    await Promise.race([host.prepareUnload('registers'), daemon.ended]);
+    if (daemon.isRunning) host.restart('registers');
   }
 
   add(node: number): Promise<void> {

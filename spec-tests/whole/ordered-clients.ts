@@ -1,24 +1,14 @@
 import type { Cluster } from 'chorale';
-import { defineService } from 'chorale/sdk';
 import { Workload, type WorkloadNode } from '../procedures/simulated/workloads/workload.js';
+import type { Effects } from './effects.js';
 import { Property } from './properties.js';
+import { REGISTERS } from './registers.js';
 
 const INTERVAL_MS = 5000;
 /** Only calls in a row leave the other nodes no time to learn of a commit. */
 const CALLS_IN_A_ROW = 3;
 /** A local read waits this long for a change that a message has overtaken. */
 const READ_WAIT_MS = 3000;
-
-/** Each call gives other code for a deployment. */
-export function registers() {
-  return defineService({
-    name: 'registers',
-    changes: { set: ({ state }, key: string, value: number) => void state.set(key, value) },
-    reads: { get: ({ state }, key: string) => Number(state.get(key) ?? 0) },
-  });
-}
-
-const REGISTERS = registers();
 
 /** Each host writes a number to the deployed service and the map, and then publishes it. The receivers look for it there. */
 export class OrderedClients extends Workload {
@@ -27,7 +17,7 @@ export class OrderedClients extends Workload {
   private readonly acknowledged = new Map<string, number>();
   private lastNumber = 0;
 
-  begin(daemon: WorkloadNode, client: Cluster): void {
+  begin(daemon: WorkloadNode, client: Cluster, effects: Effects): void {
     // The last call of an earlier daemon's client may still take effect, so each has its own key.
     const key = `order/${++this.lastNumber}`;
     void this.repeat(daemon, INTERVAL_MS, async () => {
@@ -38,12 +28,13 @@ export class OrderedClients extends Workload {
       const number = ++this.lastNumber;
       await client.service(REGISTERS).set(key, number);
       this.acknowledged.set(key, number);
+      effects.started(number);
       for (let call = 0; call < CALLS_IN_A_ROW; call++) {
         const value = ++this.lastNumber;
         await client.map.set(key, value);
         await client.topic('order').publish([key, value]);
       }
-      await this.verify(daemon, client);
+      await Promise.all([this.verify(daemon, client), effects.verify(client)]);
       this.servedAt.set(daemon, this.cluster.now);
     });
   }

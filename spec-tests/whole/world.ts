@@ -1,6 +1,7 @@
 import type { SimulatedProcess } from 'chorale/testing';
 import { messageOf } from '../../core/base/errors.js';
 import { type MachineCluster, configure } from '../../core/sim/configured/cluster.js';
+import type { SimDaemon } from '../../core/sim/configured/daemon.js';
 import { RESOURCE } from '../fence/search/configuration.js';
 import type { ProductAction, Setting } from '../fence/search/history.js';
 import { Host } from '../fence/search/host.js';
@@ -11,8 +12,8 @@ import { unequalDistances } from '../sim/cluster-run.js';
 import { Clients } from './clients.js';
 import { fileOf } from './configuration.js';
 import { CmanOperator, ManagedOperator, type Operator, SECOND } from './operator.js';
-import { registers } from './ordered-clients.js';
 import { Property } from './properties.js';
+import { registers } from './registers.js';
 
 const POLL_MS = 250;
 const SERVICE_MS = 120_000;
@@ -29,11 +30,13 @@ export async function wholeWorld(setting: Setting, log?: Log): Promise<WholeWorl
   const cluster = await configure(ExactCluster, fileOf(setting), {
     seed,
     directory: '/etc/cluster',
+    effects: { registers: { insert: (context, number) => world.clients.effects.run(context, number) } },
     ...(seed % 3 !== 0 && unequalDistances(seed)),
     ...(manager === 'rgmanager' && { plugins: () => [registers()] }),
     ...(log && { log }),
   });
-  return new WholeWorld(setting, cluster, log);
+  const world: WholeWorld = new WholeWorld(setting, cluster, log);
+  return world;
 }
 
 /** The fence search's world with whole daemons, their clients, and an operator. */
@@ -61,6 +64,7 @@ export class WholeWorld extends World<WholeHost> {
   /** From the first fault or stop on, only safety is promised to the clients, until all hosts are repaired. */
   override changed(): void {
     super.changed();
+    this.clients.effects.noteFaults();
     if (this.hosts.some((host) => !host.isRunning || host.isImpaired || host.daemon!.isStopping)) this.beginOutage();
   }
 
@@ -127,6 +131,7 @@ export class WholeWorld extends World<WholeHost> {
 class WholeHost extends Host {
   private hasSecond = false;
   private isStarting = false;
+  private process: SimDaemon | undefined;
 
   constructor(
     protected override readonly world: WholeWorld,
@@ -136,6 +141,12 @@ class WholeHost extends Host {
     this.machine.install('/usr/sbin/fence_switch', (agent) => world.fenceDevice.serve(this, agent));
     this.machine.install(RESOURCE, (agent) => this.resource.serve(agent));
     this.machine.install(SECOND, (agent) => this.serveSecond(agent));
+  }
+
+  /** A graceful stop ends with this call too, after the process has left by itself. */
+  override kill(): void {
+    if (this.process?.isRunning) this.world.clients.effects.hostFailed(this);
+    super.kill();
   }
 
   override powerOff(): void {
@@ -154,7 +165,8 @@ class WholeHost extends Host {
     await cluster.start(this.id);
     this.isStarting = false;
     this.daemonStarted();
-    const [daemon, { ended }] = [this.daemon!, cluster.daemon(this.id)];
+    this.process = cluster.daemon(this.id);
+    const [daemon, { ended }] = [this.daemon!, this.process];
     void clients.begin(this, ended);
     await ended;
     if (this.daemon !== daemon || daemon.isStopping) return;

@@ -1,4 +1,6 @@
+import { setFlagsFromString } from 'node:v8';
 import { Command, InvalidArgumentError } from 'commander';
+import { COMPILER_OPTIONS } from '../../support/program-file.js';
 import { exploreWhole, wholeSettingOf } from '../../whole/generator.js';
 import { MIXED_RELEASES, settingOf } from './generator.js';
 import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory, type History } from './history.js';
@@ -15,6 +17,8 @@ interface Options {
   readonly shrink?: boolean;
   readonly log?: boolean;
 }
+
+for (const option of COMPILER_OPTIONS) setFlagsFromString(option);
 
 await new Command('search')
   .description('Checks the promises of fencing in random histories, or in the given ones.')

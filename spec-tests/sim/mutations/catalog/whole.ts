@@ -29,4 +29,12 @@ export const wholeMutations: readonly Mutation[] = [
     '0',
     ['fencing: no working machine ends up off'],
   ),
+  core(
+    'effect-ends-with-a-stop',
+    'planned work repeats no run of an effect',
+    'coordination/defined/effects/handover.ts',
+    'if (this.openRuns > 0) return this.timer.start(POLL_MS);',
+    '',
+    ['whole: an effect runs again'],
+  ),
 ];
