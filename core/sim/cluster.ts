@@ -99,6 +99,8 @@ export class SimulatedCluster {
   private loss: NetworkFault | undefined;
   private readonly programs: Random;
   private programCount = 0;
+  /** @internal A test without real I/O may replace it with `settlePromises`. */
+  afterStep = turn;
   private ran = false;
   /** @internal */
   protected readonly realWork: Promise<unknown>[] = [];
@@ -269,7 +271,7 @@ export class SimulatedCluster {
       this.ran = false;
       scheduler.step();
       // Lets pending promises settle before time advances.
-      if (this.ran || this.hasCapabilities) await turn();
+      if (this.ran || this.hasCapabilities) await this.afterStep();
       if (this.realWork.length > 0) await this.awaitRealWork();
       this.check();
       if (scheduler.now >= second + 1000) {

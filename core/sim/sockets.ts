@@ -55,6 +55,11 @@ export class SimulatedSockets {
     },
   });
 
+  /** @internal */
+  isListening(path: string): boolean {
+    return this.listening.has(path);
+  }
+
   /** Connects as the user `uid`. Throws if no engine listens at the path. */
   connect(path: string, uid = 0): SimulatedConnection {
     const emit = this.listening.get(path);

@@ -2,3 +2,8 @@
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
+
+/** The same at less than half the cost, when called from such a continuation. But no real I/O or timer runs meanwhile. */
+export function settlePromises(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve));
+}

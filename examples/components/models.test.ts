@@ -21,7 +21,7 @@ async function start(file: string): Promise<AmfCluster> {
   await AisCluster.of(NODES, [amfPlugin], {
     capabilities(node, ais) {
       made.ais = ais;
-      return new AmfMachine(node, () => ais.cluster, configuration).capabilities;
+      return new AmfMachine(node, () => ais.cluster, configuration).boot();
     },
   });
   made.amf = await made.client({}, 3);

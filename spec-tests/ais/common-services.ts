@@ -239,8 +239,7 @@ const amf: CommonService = {
       numberOfItems: 0,
       notification: [],
     }),
-  capabilities: (nodeId, ais) =>
-    new AmfMachine(nodeId, () => ais.cluster, JSON.stringify({ applications })).capabilities,
+  capabilities: (nodeId, ais) => new AmfMachine(nodeId, () => ais.cluster, JSON.stringify({ applications })).boot(),
 };
 
 export const SERVICES: readonly CommonService[] = [clm, lck, evt, ckpt, msg, tmr, amf];

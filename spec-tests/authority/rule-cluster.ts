@@ -8,6 +8,7 @@ import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import type { RingParameters } from '../../core/totem/srp/parameters.js';
+import { settlePromises } from '../../core/sim/turn.js';
 import amfPlugin, { HaState } from '../../plugins/amf/index.js';
 import cmanPlugin from '../../plugins/cman/index.js';
 import { AmfMachine } from '../ais/amf/machine.js';
@@ -97,13 +98,14 @@ export class RuleCluster {
       parameters: { ...QUICK_RING, ...options.parameters },
       plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.(node) ?? [])],
       capabilities: (node) => ({
-        ...this.machines.get(node)!.capabilities,
+        ...this.machines.get(node)!.boot(),
         ...options.capabilities,
         ...options.capabilitiesOf?.(node),
         sockets: cman.get(node)!.sockets.capability,
         configuration: () => cman.get(node)!.configuration,
       }),
     });
+    this.simulated.afterStep = settlePromises;
     if (device === 'disk') this.device = new QuorumDisk(this.simulated, deviceVotes, 2 + (seed % 3));
     else if (device) this.device = new QuorumDevice(this.simulated, size, device, quorum['wait_for_all'] === 1);
   }

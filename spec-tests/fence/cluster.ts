@@ -1,20 +1,14 @@
-import {
-  definePlugin,
-  type Capabilities,
-  type ClusterElement,
-  type Files,
-  type Plugin,
-  type SocketEvent,
-  type Sockets,
-  type Processes,
-} from 'chorale/sdk';
-import { SimulatedCluster, SimulatedProcesses, type SimulatedProcess } from 'chorale/testing';
+import { definePlugin, type Capabilities, type ClusterElement, type Plugin } from 'chorale/sdk';
+import { SimulatedCluster, type SimulatedProcess } from 'chorale/testing';
+import type { SimMachine } from '../../core/sim/machine/machine.js';
+import type { SimulatedWatchdog } from '../../core/sim/machine/watchdog.js';
+import { settlePromises } from '../../core/sim/turn.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../../core/totem/srp/parameters.js';
 import amfPlugin from '../../plugins/amf/index.js';
 import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
-import { SimulatedWatchdog } from '../../core/sim/machine/watchdog.js';
 import fencePlugin, { openFence, type FenceClient } from '../../plugins/fence/index.js';
+import { bootMachine, machineOf } from '../sim/harness/machines.js';
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -47,8 +41,6 @@ export interface FenceClusterOptions {
   readonly fence?: (nodeId: number) => ClusterElement[];
   /** AMF runs one program, on one node at a time. */
   readonly amf?: boolean;
-  /** A daemon that crashes does not see its processes end. */
-  readonly hasAbruptCrashes?: boolean;
   readonly plugins?: (nodeId: number) => Plugin[];
   readonly capabilities?: (nodeId: number) => Capabilities;
   /** The engine of an earlier release, for the nodes that run one. */
@@ -65,6 +57,8 @@ export const methods = (...lists: ClusterElement[][]): ClusterElement => [
 ];
 
 export const PASSWORD = 'correct-horse';
+const DEVICES = ['power', 'backup', 'fabric'];
+const LOCKSPACE = '/sys/kernel/dlm/shared';
 const AGENT_MS = 50;
 const PREPARE_STOP_MS = 3000;
 const LATE_MS = 20_000;
@@ -80,12 +74,13 @@ export class FenceCluster {
   /** The nodes whose fabric port is off. */
   readonly cutOff = new Set<number>();
   /** The nodes with a DLM lockspace. */
-  readonly lockspaces = new Set<number>();
-  readonly processes = new Map<number, SimulatedProcesses>();
-  private readonly watchdogs = new Map<number, SimulatedWatchdog>();
-  /** By node and path, as in `1 @fenced_sock`. */
-  readonly sockets = new Map<string, { readonly emit: (event: SocketEvent) => void; readonly written: Uint8Array[] }>();
-  readonly endedConnections: number[] = [];
+  readonly lockspaces = {
+    add: (nodeId: number): void => this.machine(nodeId).writeFile(LOCKSPACE, ''),
+    delete: (nodeId: number): void => this.machine(nodeId).writeFile(LOCKSPACE, undefined),
+    clear: (): void => this.ids.forEach(this.lockspaces.delete),
+  };
+  /** By node: when its last daemon started. */
+  readonly startedAt = new Map<number, number>();
   /** Called when a watchdog has reset a node. */
   wasReset: (nodeId: number) => void = () => undefined;
   behaviour: (run: AgentRun) => AgentBehaviour = () => 'works';
@@ -93,8 +88,6 @@ export class FenceCluster {
   switched: (run: AgentRun) => void = () => undefined;
   answersMetadata = true;
   workStarted: (nodeId: number) => void = () => undefined;
-  private readonly boots = new Map<number, number>();
-  private readonly frozen = new Set<number>();
   private readonly reloads = new Map<number, () => void>();
 
   constructor(private options: FenceClusterOptions = {}) {
@@ -110,8 +103,14 @@ export class FenceCluster {
         this.plugin(nodeId),
         ...(options.amf ? [amfPlugin] : []),
       ],
-      capabilities: (nodeId) => ({ ...this.capabilities(nodeId), ...options.capabilities?.(nodeId) }),
+      capabilities: (nodeId) => ({
+        ...bootMachine(this.cluster, nodeId),
+        configuration: () => ({ get: () => undefined, keys: () => [], follow: () => undefined }),
+        ...options.capabilities?.(nodeId),
+      }),
     });
+    this.cluster.afterStep = settlePromises;
+    for (const nodeId of this.ids) this.install(nodeId);
   }
 
   /** Starts all nodes, and waits until they may work. */
@@ -130,7 +129,15 @@ export class FenceCluster {
   /** The nodes on which AMF's program runs, frozen or not. */
   get active(): number[] {
     const runsWork = ({ command }: SimulatedProcess): boolean => command.program === '/work';
-    return [...this.up].filter((nodeId) => this.processes.get(nodeId)!.running.some(runsWork));
+    return [...this.up].filter((nodeId) => this.machine(nodeId).processes.some(runsWork));
+  }
+
+  machine(nodeId: number): SimMachine {
+    return machineOf(this.cluster, nodeId);
+  }
+
+  watchdogOf(nodeId: number): SimulatedWatchdog {
+    return this.machine(nodeId).watchdog;
   }
 
   engine(nodeId: number): FenceEngine {
@@ -146,23 +153,24 @@ export class FenceCluster {
   }
 
   start(...nodeIds: number[]): void {
-    for (const nodeId of nodeIds) this.up.add(nodeId);
+    for (const nodeId of nodeIds.filter((id) => !this.up.has(id))) {
+      this.up.add(nodeId);
+      this.startedAt.set(nodeId, this.cluster.now);
+    }
     this.cluster.start(...nodeIds);
   }
 
   powerOff(nodeId: number): void {
-    this.boots.set(nodeId, (this.boots.get(nodeId) ?? 0) + 1);
-    this.watchdogs.get(nodeId)?.close();
-    this.killDaemon(nodeId);
+    if (this.up.delete(nodeId)) this.cluster.crash(nodeId);
+    this.machine(nodeId).losePower();
   }
 
   /** The host keeps running. */
   killDaemon(nodeId: number): void {
-    // The kernel feeds a watchdog when its process dies.
-    if (this.up.has(nodeId)) this.watchdogs.get(nodeId)?.keepAlive();
     if (!this.up.delete(nodeId)) return;
-    this.frozen.delete(nodeId);
     this.cluster.crash(nodeId);
+    this.machine(nodeId).daemonEnded();
+    this.machine(nodeId).thaw();
   }
 
   async shutDown(nodeId: number): Promise<void> {
@@ -179,16 +187,18 @@ export class FenceCluster {
 
   /** The whole host stops, with its programs. */
   freeze(nodeId: number): void {
-    this.frozen.add(nodeId);
+    this.machine(nodeId).isHung = true;
     this.cluster.pause(nodeId);
   }
 
   thaw(nodeId: number): void {
-    if (this.frozen.delete(nodeId)) this.cluster.resume(nodeId);
+    if (!this.isFrozen(nodeId)) return;
+    this.cluster.resume(nodeId);
+    this.machine(nodeId).thaw();
   }
 
   isFrozen(nodeId: number): boolean {
-    return this.frozen.has(nodeId);
+    return this.machine(nodeId).isHung;
   }
 
   reload(changes: FenceClusterOptions): void {
@@ -199,7 +209,7 @@ export class FenceCluster {
   private get document(): ClusterElement {
     const { daemon = {}, fence = (nodeId) => [methods([device('power', { port: `${nodeId}` })])] } = this.options;
     const nodes = this.ids.map((id): ClusterElement => ['clusternode', { name: `n${id}`, nodeid: `${id}` }, fence(id)]);
-    const devices = ['power', 'backup', 'fabric'].map((name): ClusterElement => [
+    const devices = DEVICES.map((name): ClusterElement => [
       'fencedevice',
       { name, agent: `fence_${name}`, passwd: PASSWORD },
       [],
@@ -224,9 +234,8 @@ export class FenceCluster {
     return definePlugin({ ...fencePlugin, create: (context) => new Engine(context, source) });
   }
 
-  private capabilities(nodeId: number): Capabilities {
-    const processes = new SimulatedProcesses();
-    this.processes.set(nodeId, processes);
+  private install(nodeId: number): void {
+    const machine = this.machine(nodeId);
     const nodes = this.ids.map((id) => `${id}`);
     const amf = {
       applications: {
@@ -238,68 +247,20 @@ export class FenceCluster {
         },
       },
     };
-    const files: Files = {
-      configuration: '/etc/corosync.conf',
-      read: (path) =>
-        ({ 'amf.json': JSON.stringify(amf), '/proc/sys/kernel/random/boot_id': `${this.boots.get(nodeId) ?? 0}` })[
-          path
-        ],
-      list: (path) => (path === '/sys/kernel/dlm' && this.lockspaces.has(nodeId) ? ['shared'] : []),
-      variable: () => undefined,
-    };
-    return {
-      files: () => files,
-      machine: () => ({ userId: () => 0, processName: () => 'program' }),
-      configuration: () => ({ get: () => undefined, keys: () => [], follow: () => undefined }),
-      sockets: (user): Sockets => ({
-        listen: ({ path }, listener) => {
-          const socket = {
-            emit: (event: SocketEvent) => user.run(path, () => listener(event)),
-            written: [] as Uint8Array[],
-          };
-          this.sockets.set(`${nodeId} ${path}`, socket);
-          return {
-            write: (_to, bytes) => void socket.written.push(bytes),
-            end: (connection) => void this.endedConnections.push(connection),
-            close: () => void this.sockets.delete(`${nodeId} ${path}`),
-          };
-        },
-      }),
-      power: (user) => this.watchdogOf(nodeId).capability(user),
-      processes: (user): Processes => {
-        const inner = processes.capability(user);
-        return {
-          ...inner,
-          start: (command, listener) => {
-            const running = inner.start(command, (event) => {
-              if (!this.options.hasAbruptCrashes || this.up.has(nodeId)) listener(event);
-            });
-            if (command.program === '/work') this.workStarted(nodeId);
-            if (command.input !== undefined) this.runAgent(nodeId, processes.started.at(-1)!);
-            // A real process reports its end after the call has returned.
-            return { signal: (name) => this.after(nodeId, 1, () => running.signal(name)) };
-          },
-        };
-      },
-    };
-  }
-
-  /** It outlives the node's daemon. */
-  watchdogOf(nodeId: number): SimulatedWatchdog {
-    const reset = (): void => {
+    machine.writeFile('amf.json', JSON.stringify(amf));
+    machine.install('/work', () => this.workStarted(nodeId));
+    for (const name of DEVICES) machine.install(`fence_${name}`, (agent) => this.runAgent(nodeId, agent));
+    machine.control.reset = () => {
       this.powerOff(nodeId);
       this.wasReset(nodeId);
     };
-    if (!this.watchdogs.has(nodeId))
-      this.watchdogs.set(nodeId, new SimulatedWatchdog(this.cluster.program(nodeId).clock, reset));
-    return this.watchdogs.get(nodeId)!;
   }
 
   private runAgent(executor: number, process: SimulatedProcess): void {
     const { input = '', program } = process.command;
     const values = Object.fromEntries(input.split('\n').map((line) => line.split('=') as [string, string]));
     const { action = 'reboot', port } = values;
-    if (action === 'metadata') return this.after(executor, 1, () => this.describe(process));
+    if (action === 'metadata') return this.describe(process);
     const run = {
       at: this.cluster.now,
       executor,
@@ -313,14 +274,14 @@ export class FenceCluster {
     this.runs.push(run);
     const behaviour = this.behaviour(run);
     if (behaviour === 'hangs') return;
-    this.after(executor, AGENT_MS, () => {
+    this.machine(executor).after(AGENT_MS, () => {
       if (!process.running) return;
       if (behaviour === 'fails') {
         process.print(`ERROR: login with ${PASSWORD} denied\nPlease use '-h' for usage\n`);
         return process.exit(1);
       }
       const exitCode = this.act(run);
-      this.after(executor, behaviour === 'late' ? LATE_MS : 1, () => process.exit(exitCode));
+      this.machine(executor).after(behaviour === 'late' ? LATE_MS : 1, () => process.exit(exitCode));
     });
   }
 
@@ -328,7 +289,7 @@ export class FenceCluster {
     const reboot = process.command.program === 'fence_fabric' ? [] : ['reboot'];
     const { actions = ['on', 'off', ...reboot, 'status', 'list', 'monitor'] } = this.options;
     const elements = actions.map((name) => `<action name="${name.replace('!', '" on_target="1')}"/>`);
-    if (!process.running || !this.answersMetadata) return;
+    if (!this.answersMetadata) return;
     if (actions.length > 0) process.print(`<resource-agent><actions>${elements.join('')}</actions></resource-agent>`);
     process.exit(actions.length > 0 ? 0 : 1);
   }
@@ -349,16 +310,5 @@ export class FenceCluster {
     else this.powerOff(target);
     this.switched(run);
     return 0;
-  }
-
-  /** Runs `act` on a host after a delay. It waits while the host is frozen, and is lost with the host's power. */
-  private after(nodeId: number, delayMs: number, act: () => void): void {
-    const boot = this.processes.get(nodeId);
-    const timer = this.cluster.program(nodeId).clock.timer(() => {
-      if (!this.up.has(nodeId) || this.processes.get(nodeId) !== boot) return;
-      if (this.frozen.has(nodeId)) timer.start(AGENT_MS);
-      else act();
-    });
-    timer.start(delayMs);
   }
 }

@@ -229,7 +229,6 @@ class FenceRun extends ClusterRun {
         other.process.running &&
         other.executor !== executor &&
         world.up.has(other.executor) &&
-        world.processes.get(other.executor)!.started.includes(other.process) &&
         other.process.signals.length === 0 &&
         other.at > cluster.now - 1000 &&
         cluster.node(other.executor).status.ringId === status.ringId;
@@ -248,9 +247,9 @@ class FenceRun extends ClusterRun {
     const others = world.active.filter((other) => other !== node && !world.cutOff.has(other));
     if (others.length > 0 && !world.cutOff.has(node)) this.violate(ONE_ACTIVE, `${text}, and runs on ${others.join()}`);
     if (this.absent.size > 0) this.violate(STARTUP, text);
-    const { started } = world.processes.get(node)!;
     const hasUnfenced = world.runs.some(
-      ({ action, process, hasActed }) => action === 'on' && hasActed && started.includes(process),
+      ({ action, executor, at, hasActed }) =>
+        action === 'on' && hasActed && executor === node && at > world.startedAt.get(node)!,
     );
     if (this.usesFabric && !hasUnfenced) this.violate(UNFENCED, text);
   }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { FenceCluster } from './cluster.js';
 
 const [JOIN, LEAVE, DUMP, EXTERNAL, NODE_INFO, DOMAIN_INFO, DOMAIN_NODES] = [1, 2, 3, 4, 5, 6, 7] as const;
-const FIFO = '2 /var/run/cluster/fenced_override';
+const FIFO = '/var/run/cluster/fenced_override';
 
 interface Call {
   readonly on?: number;
@@ -19,15 +19,14 @@ function call(
   { on = 1, uid = 0, option = 0, data = 0, name }: Call = {},
 ): Buffer {
   const isAction = command === JOIN || command === LEAVE || command === EXTERNAL;
-  const { emit, written } = world.sockets.get(`${on} @fenced${isAction ? '' : '_query'}_sock`)!;
+  const connection = world.machine(on).sockets.connect(`@fenced${isAction ? '' : '_query'}_sock`, uid);
   const request = Buffer.alloc(name === undefined ? 32 : 288);
   [0x0fe11ced, 0x10001, command, option, request.length, data].forEach((word, at) =>
     request.writeInt32LE(word, 4 * at),
   );
   if (name !== undefined) request.write(name, 32);
-  emit({ kind: 'connected', connection: 1, ...{ uid } });
-  for (const bytes of [request.subarray(0, 9), request.subarray(9)]) emit({ kind: 'received', connection: 1, bytes });
-  return Buffer.concat(written.splice(0));
+  for (const bytes of [request.subarray(0, 9), request.subarray(9)]) connection.write(bytes);
+  return Buffer.concat(connection.received);
 }
 
 /** The result, and the words of the body. */
@@ -41,24 +40,26 @@ function ask(world: FenceCluster, command: number, options?: Call): number[] {
 describe("fence: fenced's sockets and FIFO", () => {
   it("keeps only the 64 newest connections of other users, and all of root's", async () => {
     const world = await FenceCluster.started();
-    const { emit } = world.sockets.get('1 @fenced_query_sock')!;
-    for (let connection = 0; connection <= 66; connection++)
-      emit({ kind: 'connected', connection, ...{ uid: connection === 0 ? 0 : 1000 } });
-    expect(world.endedConnections).to.deep.equal([1, 2]);
+    const { sockets } = world.machine(1);
+    const connections = Array.from({ length: 67 }, (_, at) =>
+      sockets.connect('@fenced_query_sock', at === 0 ? 0 : 1000),
+    );
+    expect(connections.flatMap(({ open }, at) => (open ? [] : at))).to.deep.equal([1, 2]);
   });
 
   it('shows a stuck victim, and takes its name from the FIFO, which exists only then', async () => {
     const world = await FenceCluster.started();
     expect(ask(world, DOMAIN_INFO, { uid: 1000 })).to.deep.equal([0, 3, 3, 0, 1, 0, 0]);
     expect(ask(world, DOMAIN_NODES, { option: 2, data: 1 })).to.deep.equal([-7, 1, 1, 0, 0, 0, 0, 0, 0]);
-    expect(world.sockets.has(FIFO)).to.equal(false);
+    const { sockets } = world.machine(2);
+    expect(sockets.isListening(FIFO)).to.equal(false);
     world.behaviour = () => 'fails';
     world.freeze(3);
-    await world.until(() => world.sockets.has(FIFO), 'the FIFO');
+    await world.until(() => sockets.isListening(FIFO), 'the FIFO');
     expect(ask(world, DOMAIN_INFO)).to.deep.equal([0, 3, 2, 1, 1, 3, 3]);
     expect(ask(world, DOMAIN_NODES, { option: 3, data: 9 })).to.deep.equal([1, 3, 0, 1, 0, 0, 0, 0, 0]);
-    world.sockets.get(FIFO)!.emit({ kind: 'received', connection: 0, bytes: Buffer.from('n1\nnobody\nN3\n') });
-    await world.until(() => world.engine(1).stateOf(3) === 'fenced' && !world.sockets.has(FIFO), 'the override');
+    sockets.connect(FIFO).write(Buffer.from('n1\nnobody\nN3\n'));
+    await world.until(() => world.engine(1).stateOf(3) === 'fenced' && !sockets.isListening(FIFO), 'the override');
     const seconds = Math.floor(world.engine(1).status.nodes[2]!.lastFence!.timeMs / 1000);
     expect(ask(world, NODE_INFO, { data: 3 })).to.deep.equal([0, 3, 0, 0, 2, 3, 0, seconds, 0]);
     expect(world.engine(1).stateOf(1)).to.equal('member');

@@ -84,7 +84,7 @@ describe('fence: membership of the domain', () => {
     await begin({ nodes: 5, amf: true });
     const [owner] = world.active as [number];
     await loseUnfenced(owner === 5 ? 4 : 5);
-    const program = world.processes.get(owner)!.running.find(({ command }) => command.program === '/work')!;
+    const program = world.machine(owner).processes.find(({ command }) => command.program === '/work')!;
     program.exit(1);
     await world.until(() => world.active.length === 1, 'the restart', 5000);
     await world.shutDown(world.active[0]!);

@@ -14,7 +14,6 @@ const LEASES = { ...QUICK_RING, hostTimeoutMs: 500 };
 const PAIR = {
   nodes: 2,
   hasQuorum: false,
-  hasAbruptCrashes: true,
   parameters: QUICK_RING,
   plugins: (id: number) =>
     votequorumPlugins(id, { two_node: 1, wait_for_all: 0 }, new Map([1, 2].map((node) => [node, 1]))),

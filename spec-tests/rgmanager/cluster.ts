@@ -6,9 +6,9 @@ import {
   type ClusterElement,
   type ConfigurationView,
   type Plugin,
-  type Processes,
 } from 'chorale/sdk';
-import { SimulatedCluster, SimulatedProcesses } from 'chorale/testing';
+import { SimulatedCluster, type SimulatedProcess } from 'chorale/testing';
+import { settlePromises } from '../../core/sim/turn.js';
 import fencePlugin from '../../plugins/fence/index.js';
 import { readConfiguration } from '../../plugins/rgmanager/configuration/read.js';
 import { documentOf } from '../../plugins/rgmanager/configuration/source.js';
@@ -24,8 +24,8 @@ import {
   type ServiceStatus,
 } from '../../plugins/rgmanager/types.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
-import { ExitMarks } from '../sim/harness/exit-marks.js';
 import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
+import { bootMachine, machineOf } from '../sim/harness/machines.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { verifiedAgents } from './verified-agents.js';
 
@@ -124,7 +124,6 @@ export class ManagerCluster {
   readonly presumed = new Set<number>();
   /** The nodes that have asked to reboot. */
   readonly reboots: number[] = [];
-  private readonly exitMarks: ExitMarks = new ExitMarks((nodeId) => this.cluster.disk(nodeId));
   private readonly documents = new Map<number, string>();
   private readonly followers = new Map<number, (() => void)[]>();
   /** By node: the resources whose delegated start has not completed, with the time at which it does. */
@@ -147,7 +146,18 @@ export class ManagerCluster {
       ],
       capabilities: (nodeId) => this.capabilities(nodeId),
     });
-    for (const id of this.ids) this.cluster.disk(id).records = new FaultyRecords();
+    this.cluster.afterStep = settlePromises;
+    for (const id of this.ids) {
+      const machine = machineOf(this.cluster, id);
+      machine.disk.records = new FaultyRecords();
+      machine.keepsBootId = options.keepsBootId ?? false;
+      machine.control.reset = () => void this.reboots.push(id);
+      machine.install('fence_power', (agent) => machine.after(AGENT_MS, () => agent.running && this.fence(agent)));
+      machine.install('ip', (process) => {
+        process.print(this.links(id));
+        process.exit(0);
+      });
+    }
   }
 
   /** The starts, stops and migrations, as `start script:web on 1`. */
@@ -233,20 +243,20 @@ export class ManagerCluster {
   killDaemon(nodeId: number): void {
     if (!this.up.delete(nodeId)) return;
     this.cluster.crash(nodeId);
-    this.exitMarks.set(nodeId);
+    machineOf(this.cluster, nodeId).daemonEnded();
   }
 
   powerOff(nodeId: number): void {
     if (this.up.delete(nodeId)) this.cluster.crash(nodeId);
     this.resources.get(nodeId)!.clear();
     this.delegated.delete(nodeId);
-    if (this.options.keepsBootId !== true) recordsOf(this.cluster.disk(nodeId)).reboot();
+    machineOf(this.cluster, nodeId).losePower();
   }
 
   async shutDown(nodeId: number): Promise<void> {
     await this.cluster.settled(this.cluster.node(nodeId).host.prepareStop());
     await this.cluster.leave(nodeId);
-    this.exitMarks.set(nodeId);
+    machineOf(this.cluster, nodeId).daemonEnded();
     this.up.delete(nodeId);
   }
 
@@ -326,44 +336,26 @@ export class ManagerCluster {
   }
 
   private capabilities(nodeId: number): Capabilities {
-    const processes = new SimulatedProcesses();
     const followers: (() => void)[] = [];
     this.followers.set(nodeId, followers);
     return {
-      files: () => ({ configuration: '/etc/cluster.conf', read: () => undefined, variable: () => undefined }),
-      markExit: this.exitMarks.capabilityOf(nodeId),
-      machine: () => ({ userId: () => 0, processName: () => '' }),
-      sockets: () => ({ listen: () => ({ write() {}, end() {}, close() {} }) }),
-      power: () => ({ restartMachine: () => void this.reboots.push(nodeId) }),
+      ...bootMachine(this.cluster, nodeId),
       configuration: (user): ConfigurationView => ({
         get: (key) => ({ [CLUSTER_DOCUMENT_KEY]: this.documents.get(nodeId), [RELOADING]: 0 })[key],
         keys: () => [],
         follow: (key, changed) => void followers.push(() => user.run('reload', () => changed(key))),
       }),
-      processes: (user): Processes => {
-        const inner = processes.capability(user);
-        return {
-          ...inner,
-          start: (command, listener) => {
-            const running = inner.start(command, listener);
-            const process = processes.started.at(-1)!;
-            const { input = '' } = command;
-            const victim = input.includes('action=monitor') ? 0 : Number(/^port=(\d+)/m.exec(input)?.[1]);
-            const fence = (): void => {
-              if (!this.up.has(nodeId) || this.followers.get(nodeId) !== followers || !process.running) return;
-              if (this.canFence && victim > 0 && !this.presumed.has(victim)) {
-                this.powerOff(victim);
-                this.fencings.push({ at: this.cluster.now, node: victim });
-              }
-              if (command.program === 'ip') process.print(this.links(nodeId));
-              process.exit(this.canFence ? 0 : 1);
-            };
-            this.cluster.program(nodeId).clock.timer(fence).start(AGENT_MS);
-            return { signal: (name) => queueMicrotask(() => running.signal(name)) };
-          },
-        };
-      },
     };
+  }
+
+  private fence(agent: SimulatedProcess): void {
+    const { input = '' } = agent.command;
+    const victim = input.includes('action=monitor') ? 0 : Number(/^port=(\d+)/m.exec(input)?.[1]);
+    if (this.canFence && victim > 0 && !this.presumed.has(victim)) {
+      this.powerOff(victim);
+      this.fencings.push({ at: this.cluster.now, node: victim });
+    }
+    agent.exit(this.canFence ? 0 : 1);
   }
 }
 

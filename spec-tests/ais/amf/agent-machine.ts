@@ -1,16 +1,14 @@
-import type { Processes } from 'chorale/sdk';
-import type { SimulatedCluster, SimulatedProcess, SimulatedProcesses } from 'chorale/testing';
+import type { CapabilityUser, Processes } from 'chorale/sdk';
+import type { SimulatedProcess } from 'chorale/testing';
 import type { ProgramState } from '../../../core/base/processes.js';
-import { AmfMachine } from './machine.js';
-
-type User = Parameters<SimulatedProcesses['capability']>[0];
+import { AmfPrograms } from './programs.js';
 
 const METADATA = `<resource-agent><actions>
 <action name="start" timeout="60s"/><action name="stop" timeout="1m"/><action name="monitor" timeout="5"/>
 </actions></resource-agent>`;
 
-/** A machine with resources that, like addresses, stay active until their agent stops them. */
-export class AgentMachine {
+/** A machine's agents. Their resources, like addresses, stay active until an agent stops them. */
+export class AgentMachine extends AmfPrograms {
   /** By the parameter `name`. */
   readonly active = new Set<string>();
   /** `start a` */
@@ -32,60 +30,28 @@ export class AgentMachine {
   report: (state: ProgramState) => void = () => undefined;
   /** By resource: the instance that has started it last. */
   private readonly instances = new Map<string, string | undefined>();
-  readonly capabilities;
-  private readonly machine: AmfMachine;
-  private readonly due = new Map<() => void, number>();
-
-  constructor(
-    nodeId: number,
-    private readonly cluster: () => SimulatedCluster,
-    configuration: string,
-  ) {
-    this.machine = new AmfMachine(nodeId, cluster, configuration);
-    this.capabilities = { ...this.machine.capabilities, processes: (user: User) => this.processesOf(user) };
-  }
-
-  /** The file that the next daemon reads. */
-  set configuration(text: string) {
-    this.machine.configuration = text;
-  }
 
   get runningStart(): SimulatedProcess | undefined {
-    return this.machine.processes.running.find(({ command }) => command.arguments![0] === 'start');
+    return this.machine.processes.find(({ command }) => command.arguments![0] === 'start');
   }
 
-  /** The starts and stops that have got a signal. */
+  /** The starts and stops that have got a signal from a running daemon. */
   get killedActions(): string[] {
-    const killed = this.machine.processes.started.filter(({ signals }) => signals.length > 0);
+    const killed = this.started.filter(({ signals }) => signals.length > 0);
     return killed.flatMap(({ command }) => command.arguments!.filter((word, at) => at === 0 && /^st/.test(word)));
   }
 
+  /** Call it when the daemon has ended. */
   powerOff(): void {
-    this.daemonDied();
-    this.due.clear();
+    this.machine.losePower();
     this.active.clear();
   }
 
-  /** Completes the actions whose time has come. The machine outlives its daemon, and so cannot use that one's clock. */
-  advance(): void {
-    for (const [complete, at] of this.due) {
-      if (at > this.cluster().now) continue;
-      this.due.delete(complete);
-      complete();
-    }
-  }
-
-  /** The daemon has died: its programs are killed, and its guards stop their resources. */
-  daemonDied(): void {
-    for (const process of this.machine.processes.running) {
-      process.running = false;
-      if (process.command.holdsInput && this.hasGuards) this.act('stop', process, () => true);
-    }
-    for (const process of this.machine.processes.started.splice(0)) process.killTree();
-  }
-
-  private processesOf(user: User): Processes {
-    const processes = this.machine.processes.capability(user);
+  protected withFaults(processes: Processes, user: CapabilityUser): Processes {
+    user.onEnd(() => {
+      this.started.length = 0;
+      if (!this.hasGuards) for (const one of this.machine.processes) if (one.command.holdsInput) one.signal('SIGKILL');
+    });
     return {
       ...processes,
       follow: (_program, changed) => {
@@ -93,27 +59,24 @@ export class AgentMachine {
         this.report = (state) => void (isFollowed && user.run('a program', () => changed(state)));
         return { stop: () => void (isFollowed = false) };
       },
-      start: (command, listener) => {
-        const running = processes.start(command, listener);
-        const process = this.machine.processes.started.at(-1)!;
-        if (command.holdsInput) queueMicrotask(() => process.print('ready\n'));
-        else if (command.program === 'ip') queueMicrotask(() => (process.print(this.links()), process.exit(0)));
-        else if (command.arguments![0] === 'meta-data')
-          queueMicrotask(() => (process.print(METADATA), process.exit(0)));
-        else this.act(command.arguments![0]!, process, () => process.running);
-        return running;
-      },
     };
   }
 
-  private act(action: string, process: SimulatedProcess, isAlive: () => boolean): void {
+  protected run(process: SimulatedProcess): void {
+    const { program, arguments: [action] = [] } = process.command;
+    if (program !== 'ip' && action !== 'meta-data') return this.act(action!, process);
+    process.print(program === 'ip' ? this.links() : METADATA);
+    process.exit(0);
+  }
+
+  private act(action: string, process: SimulatedProcess): void {
     const name = process.command.environment!['OCF_RESKEY_name']!;
     const instance = process.command.environment!['OCF_RESOURCE_INSTANCE'];
     this.calls.push(`${action} ${name}`);
     this.began(action, name);
     if (action === 'start') this.instances.set(name, instance);
     const fault = this.fault(action, name);
-    const at = this.cluster().now + this.delayMs(action);
+    const delayMs = this.delayMs(action);
     // A start that fails, hangs or is killed may have had its effect.
     if (action === 'start' && fault !== 5) {
       const worker = process.detach();
@@ -122,16 +85,16 @@ export class AgentMachine {
         this.active.add(name);
         this.activated(name);
       };
-      if (this.detachesStart) this.due.set(activate, at);
+      if (this.detachesStart) this.machine.after(delayMs, activate);
       else activate();
     }
     if (fault === 'hang') return;
     const complete = (): void => {
-      if (!isAlive()) return;
+      if (!process.running) return;
       if (action === 'stop' && fault === undefined) this.active.delete(name);
       const isFound = this.active.has(name) && (!this.knowsInstances || this.instances.get(name) === instance);
       process.exit(fault ?? (action === 'monitor' && !isFound ? 7 : 0));
     };
-    this.due.set(complete, at);
+    this.machine.after(delayMs, complete);
   }
 }

@@ -12,7 +12,6 @@ import { quorumPlugins } from '../quorum-plugins.js';
 import { AgentMachine } from './agent-machine.js';
 
 const NODES = [1, 2, 3];
-const STEP_MS = 20;
 
 function fileOf(settings: object = {}, cluster: object = {}): string {
   const defaults = { agent: 'ocf:test:Address', monitorInterval: 500, commandTimeout: 3000, ...settings };
@@ -44,20 +43,14 @@ async function threeNodes({ file = fileOf(), older, prepare }: Setup = {}) {
   await AisCluster.of(NODES, plugins, {
     capabilities: (id, made) => {
       ais = made;
-      return machines.get(id)!.capabilities;
+      return machines.get(id)!.boot();
     },
   });
   const run = async (milliseconds: number): Promise<void> => {
-    for (let left = milliseconds; left > 0; left -= STEP_MS) {
-      await ais.quiet(STEP_MS);
-      for (const machine of machines.values()) machine.advance();
-    }
+    await ais.quiet(milliseconds);
     expect(overlaps, 'nodes that were active at once').to.deep.equal([]);
   };
-  const kill = (id: number): void => {
-    machines.get(id)!.daemonDied();
-    ais.cluster.crash(id);
-  };
+  const kill = (id: number): void => ais.cluster.crash(id);
   const load = async (text: string) => {
     const amf = await ais.settled(libraries.amf(ais.cluster.program(1), undefined).initialize({}, B_01_01));
     return ais.settled(amf.load(text, 'new.json'));
@@ -148,7 +141,8 @@ describe('AMF components with an agent', () => {
     first.delayMs = (action) => (actions.push(action), 1000);
     const quorum = ais.cluster.node(1).host.service('quorum')!.engine as QuorumEngine;
     quorum.decide({ quorate: false, members: NODES, ringId: { representative: 1, seq: 0 } });
-    await ais.cluster.run(0);
+    // The launch of a program takes this long.
+    await ais.cluster.run(1);
     expect(actions).to.deep.equal(['stop']);
   });
 

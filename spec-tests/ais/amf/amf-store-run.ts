@@ -51,21 +51,21 @@ class StoreRun extends ClusterRun {
       seed,
       parameters: QUICK_RING,
       plugins: (node) => [...quorumPlugins(node, votes), amfPlugin, storePlugin],
-      capabilities: (node) => this.machines.get(node)!.capabilities,
+      capabilities: (node) => this.machines.get(node)!.boot(),
     });
   }
 
   protected async go(): Promise<void> {
     const { cluster, random, nodeIds } = this;
     cluster.start();
-    await this.pass(4000);
+    await this.cluster.run(4000);
     for (let round = 0; round < 3; round++) {
       const absent = random.pick([[], [1], [3]]);
       const present = nodeIds.filter((node) => !absent.includes(node));
       if (absent.length > 0) this.part(absent);
-      await this.pass(5000);
+      await this.cluster.run(5000);
       const names = await this.cluster.settled(Promise.all(present.map((node) => this.add(node, `a${round}-${node}`))));
-      await this.pass(2000);
+      await this.cluster.run(2000);
       await this.lock(random.pick(present), random.pick(names));
       await this.restart(present);
       await this.expectApplications(KEPT, [...this.added]);
@@ -112,9 +112,9 @@ class StoreRun extends ClusterRun {
     }
     cluster.partition();
     cluster.start(nodes.at(-1)!);
-    await this.pass(nodes.length < this.nodeIds.length ? 8000 : 0);
+    await this.cluster.run(nodes.length < this.nodeIds.length ? 8000 : 0);
     cluster.start(...nodes.slice(0, -1));
-    await this.pass(8000);
+    await this.cluster.run(8000);
   }
 
   private async expectApplications(property: string, names: readonly string[]): Promise<void> {
@@ -131,12 +131,5 @@ class StoreRun extends ClusterRun {
       this.cluster.program(node),
     );
     return library.initialize({}, B_01_01);
-  }
-
-  private async pass(milliseconds: number): Promise<void> {
-    for (let left = milliseconds; left > 0; left -= 50) {
-      await this.cluster.run(50);
-      for (const machine of this.machines.values()) machine.advance();
-    }
   }
 }

@@ -54,7 +54,7 @@ class ApplicationRun extends ClusterRun {
       seed,
       parameters: QUICK_RING,
       plugins: (nodeId) => [...quorumPlugins(nodeId, votes), amfPlugin],
-      capabilities: (nodeId) => this.machines.get(nodeId)!.capabilities,
+      capabilities: (nodeId) => this.machines.get(nodeId)!.boot(),
     });
   }
 

@@ -99,7 +99,7 @@ export class AmfCluster {
       capabilities: (nodeId, ais) => {
         made.ais = ais;
         // An InitCluster may have a further node, which has no unit.
-        return (made.machines.get(nodeId) ?? new AmfMachine(nodeId, () => ais.cluster, configuration)).capabilities;
+        return (made.machines.get(nodeId) ?? new AmfMachine(nodeId, () => ais.cluster, configuration)).boot();
       },
     });
     made.amf = await made.client({}, start?.[0]);

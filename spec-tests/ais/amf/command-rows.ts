@@ -100,7 +100,7 @@ export function commandRows(table: ConformanceTable): void {
     });
     const commands = (nodeId: number): string[] => at.machines.get(nodeId)!.commands;
     expect(commands(1).slice(-2).sort()).to.deep.equal(['/begin C1', '/begin C2']);
-    const begun = at.machines.get(1)!.processes.started.find(({ command }) => command.program === '/begin')!;
+    const begun = at.machines.get(1)!.started.find(({ command }) => command.program === '/begin')!;
     expect(begun.command.environment).to.include({ PORT: '80' });
     expect(commands(2).filter((one) => one.startsWith('/begin'))).to.deep.equal([]);
     await at.administer(AdminOperation.LOCK, unit('U1'));

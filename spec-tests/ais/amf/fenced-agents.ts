@@ -1,8 +1,7 @@
 import type { Plugin } from 'chorale/sdk';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { FenceCluster, type FenceClusterOptions } from '../../fence/cluster.js';
-import { ExitMarks } from '../../sim/harness/exit-marks.js';
-import { FaultyRecords, recordsOf } from '../../sim/harness/faulty-records.js';
+import { FaultyRecords } from '../../sim/harness/faulty-records.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';
 import { AgentMachine } from './agent-machine.js';
 
@@ -29,7 +28,6 @@ export class FencedAgents {
   /** The plugin that the next daemon of a node loads. */
   pluginOf: (nodeId: number) => Plugin = () => amfPlugin;
   otherPlugins: Plugin[] = [];
-  private readonly exitMarks: ExitMarks = new ExitMarks((id) => this.world.cluster.disk(id));
 
   constructor(file = fileOf('a'), seed = 1, options: FenceClusterOptions = {}) {
     this.world = new FenceCluster({
@@ -37,11 +35,8 @@ export class FencedAgents {
       parameters: QUICK_RING,
       daemon: { post_fail_delay: '4', post_join_delay: '6' },
       ...options,
-      plugins: (id) => [...(options.plugins?.(id) ?? []), withOwnMachine(this.pluginOf(id)), ...this.otherPlugins],
-      capabilities: (id) => {
-        const { files, processes } = this.machine(id).capabilities;
-        return { 'amf files': files, 'amf processes': processes, markExit: this.exitMarks.capabilityOf(id) };
-      },
+      plugins: (id) => [...(options.plugins?.(id) ?? []), this.pluginOf(id), ...this.otherPlugins],
+      capabilities: (id) => this.machine(id).boot(),
     });
     this.world.switched = ({ target }) => this.powerOff(target);
     for (const id of this.world.ids) {
@@ -66,15 +61,12 @@ export class FencedAgents {
   }
 
   kill(id: number): void {
-    this.machine(id).daemonDied();
     this.world.killDaemon(id);
-    this.exitMarks.set(id);
   }
 
   powerOff(id: number): void {
     this.world.powerOff(id);
-    this.machine(id).powerOff();
-    recordsOf(this.world.cluster.disk(id)).reboot();
+    this.machine(id).active.clear();
   }
 
   /** As the daemon does, it gives up on an engine that does not finish. */
@@ -88,25 +80,10 @@ export class FencedAgents {
     await this.run(11_000, () => isPrepared);
     if (!up.has(id)) return;
     await cluster.leave(id);
-    up.delete(id);
-    this.exitMarks.set(id);
-    this.machine(id).daemonDied();
+    this.kill(id);
   }
 
   async run(milliseconds: number, isDone = (): boolean => false): Promise<void> {
-    for (let left = milliseconds; left > 0 && !isDone(); left -= STEP_MS) {
-      await this.world.cluster.run(STEP_MS);
-      for (const machine of this.machines.values()) machine.advance();
-    }
+    for (let left = milliseconds; left > 0 && !isDone(); left -= STEP_MS) await this.world.cluster.run(STEP_MS);
   }
-}
-
-/** The fence service keeps the files and processes of `FenceCluster`. */
-function withOwnMachine(plugin: Plugin): Plugin {
-  const renamed = (name: string): string => (['files', 'processes'].includes(name) ? `amf ${name}` : name);
-  return {
-    ...plugin,
-    requires: plugin.requires!.map(renamed),
-    create: (context) => plugin.create!({ ...context, capability: (name) => context.capability(renamed(name)) }),
-  };
 }

@@ -66,7 +66,7 @@ export class HandoverCluster {
         }),
         old.includes(id) ? olderPlugin(amfPlugin, 2, 27) : amfPlugin,
       ],
-      capabilities: (id) => this.newMachine(id, file).capabilities,
+      capabilities: (id) => this.newMachine(id, file).boot(),
     });
   }
 
@@ -114,18 +114,14 @@ export class HandoverCluster {
 
   private newMachine(id: number, file: string): AmfMachine {
     const machine = new AmfMachine(id, () => this.cluster, file);
-    machine.behaves = ({ program, name }) => {
+    machine.behaves = ({ program, name }, process) => {
       if (program === '/start') return 'well';
-      const process = machine.processes.started.at(-1)!;
       const event = `${shortOf(name!)} ${program.slice(1)} ${id}`;
       const complete = (): void => {
         if (process.running) this.events.push(event);
         process.exit(Number(this.fails(event)));
       };
-      this.cluster
-        .program(id)
-        .clock.timer(complete)
-        .start(this.delayMs(shortOf(name!)));
+      machine.machine.after(this.delayMs(shortOf(name!)), complete);
       return 'hang';
     };
     machine.began = (program) => {

@@ -23,7 +23,7 @@ async function threeNodes({ start = [1, 2, 3], older = 0 } = {}) {
   const ais = await AisCluster.of([1, 2, 3], (node) => [node === older ? olderPlugin(amfPlugin, 0, 25) : amfPlugin], {
     start,
     capabilities: (node, { cluster }) => ({
-      ...new AmfMachine(node, () => cluster, file('first')).capabilities,
+      ...new AmfMachine(node, () => cluster, file('first')).boot(),
       ...(node === 2 && { workers }),
     }),
   });

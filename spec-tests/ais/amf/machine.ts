@@ -1,12 +1,8 @@
-import { B_01_01, type Files, type ProcessCommand, type Processes } from 'chorale/sdk';
-import {
-  SimulatedProcesses,
-  type SimulatedCluster,
-  type SimulatedProcess,
-  type SimulatedProgram,
-} from 'chorale/testing';
+import { B_01_01, type ProcessCommand, type Processes } from 'chorale/sdk';
+import type { SimulatedProcess, SimulatedProgram } from 'chorale/testing';
 import { CsiFlags, HaState, type Amf, type AmfCallbacks, type CsiDescriptor } from '../../../plugins/amf/index.js';
 import { libraries } from '../libraries.js';
+import { AmfPrograms } from './programs.js';
 
 type Answer = 'OK' | 'ERR_FAILED_OPERATION' | undefined;
 
@@ -121,60 +117,19 @@ function shortOf(name: string | undefined): string {
   return /^safC\w+=([^,]+)/.exec(name ?? '')?.[1] ?? 'all';
 }
 
-/** A machine whose processes are components, and commands that do well. */
-export class AmfMachine {
-  readonly processes = new SimulatedProcesses();
+/** A machine's programs: components, and commands that succeed. */
+export class AmfMachine extends AmfPrograms {
   /** Those that were started as components, in order. */
   readonly programs: ComponentProgram[] = [];
   /** Commands that have run: `start c1`. */
   readonly commands: string[] = [];
   /** Whether a component does what it should when it starts; `exit`: it ends at once. */
-  behaves: (command: ProcessCommand) => 'well' | 'silent' | 'exit' | 'hang' = () => 'well';
+  behaves: (command: ProcessCommand, process: SimulatedProcess) => 'well' | 'silent' | 'exit' | 'hang' = () => 'well';
 
   /** How long a process takes to die. */
   dyingMs: () => number = () => 0;
   /** A component has started, and does nothing yet. */
   began: (program: ComponentProgram) => void = () => undefined;
-
-  constructor(
-    private readonly nodeId: number,
-    private readonly cluster: () => SimulatedCluster,
-    public configuration: string,
-  ) {}
-
-  readonly capabilities = {
-    processes: (user: Parameters<SimulatedProcesses['capability']>[0]): Processes => {
-      const processes = this.processes.capability(user);
-      const soon = (act: () => void): void => {
-        const delay = this.dyingMs();
-        if (delay === 0) act();
-        else this.cluster().program(this.nodeId).clock.timer(act).start(delay);
-      };
-      return {
-        ...processes,
-        end: (name, ended) => soon(() => processes.end(name, ended)),
-        start: (command, listener) => {
-          const running = processes.start(command, (event) => {
-            listener(event);
-            if (event.kind === 'ended') this.programOf(this.processes.started[at]!)?.program.kill();
-          });
-          const at = this.processes.started.length - 1;
-          this.started(this.processes.started[at]!);
-          return { signal: (name) => soon(() => running.signal(name)) };
-        },
-      };
-    },
-    files: (): Files => ({
-      configuration: '/etc/corosync.conf',
-      read: (path) => (path === 'amf.json' ? this.configuration : undefined),
-      variable: () => undefined,
-    }),
-    machine: () => ({
-      userId: () => 0,
-      processName: (pid: number) => (this.processes.running.some((one) => one.pid === pid) ? 'program' : ''),
-    }),
-    power: () => ({ open: () => undefined, restartMachine: () => undefined, powerOff: () => undefined }),
-  };
 
   /** The living process of a component. */
   running(name: string): ComponentProgram | undefined {
@@ -183,26 +138,34 @@ export class AmfMachine {
 
   /** A process that is no component. */
   bystander(): SimulatedProcess {
-    const user = { service: 'none', run: (_what: string, act: () => void) => act(), onEnd: () => undefined };
-    this.processes.capability(user as never).start({ program: '/bystander' }, () => undefined);
-    return this.processes.started.at(-1)!;
+    const ignore = (): void => undefined;
+    return this.machine.spawn({ program: '/bystander' }, ignore, ignore);
   }
 
-  private programOf(process: SimulatedProcess): ComponentProgram | undefined {
-    return this.programs.find((one) => one.process === process);
+  protected withFaults(processes: Processes): Processes {
+    const soon = (act: () => void): void => {
+      const delay = this.dyingMs();
+      if (delay === 0) act();
+      else this.machine.after(delay, act);
+    };
+    return {
+      ...processes,
+      end: (...call) => soon(() => processes.end(...call)),
+      start: (command, listener) => {
+        const running = processes.start(command, listener);
+        return { signal: (name) => soon(() => running.signal(name)) };
+      },
+    };
   }
 
-  private started(process: SimulatedProcess): void {
+  protected run(process: SimulatedProcess): void {
     const { command } = process;
     const name = command.environment!['SA_AMF_COMPONENT_NAME']!;
     this.commands.push(`${command.program} ${shortOf(name)}`);
-    const how = this.behaves(command);
+    const how = this.behaves(command, process);
     if (how === 'hang') return;
     // `start` is a component that stays in the foreground, the others are commands.
-    if (command.program !== '/start' || how === 'exit') {
-      queueMicrotask(() => process.exit(how === 'exit' ? 1 : 0));
-      return;
-    }
+    if (command.program !== '/start' || how === 'exit') return process.exit(how === 'exit' ? 1 : 0);
     const program = new ComponentProgram(
       name,
       this.nodeId,
@@ -210,6 +173,7 @@ export class AmfMachine {
       this.cluster().program(this.nodeId),
       () => this.cluster().now,
     );
+    process.watchers.add(() => program.program.kill());
     this.programs.push(program);
     this.began(program);
     if (how === 'well') void program.begin().catch(() => undefined);

@@ -28,7 +28,7 @@ describe('AMF without a nodelist', () => {
       const cluster: SimulatedCluster = new SimulatedCluster({
         nodes,
         plugins: () => [amfPlugin, storePlugin].map(withoutNodelist),
-        capabilities: (node) => new AmfMachine(node, () => cluster, JSON.stringify(modelM())).capabilities,
+        capabilities: (node) => new AmfMachine(node, () => cluster, JSON.stringify(modelM())).boot(),
       });
       cluster.partition(...groups);
       cluster.start();

@@ -69,7 +69,7 @@ describe('AMF: a proxy in another application', () => {
       await register();
       await at.quiet(3000);
       expect(told()).to.deep.equal(['csiSet']);
-      expect(at.machines.get(1)!.processes.running.map(({ command }) => command.program)).to.deep.equal(['/start']);
+      expect(at.machines.get(1)!.machine.processes.map(({ command }) => command.program)).to.deep.equal(['/start']);
     });
   }
 });

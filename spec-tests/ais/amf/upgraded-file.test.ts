@@ -53,15 +53,12 @@ describe("AMF: corosync.conf's section at an upgrade", function () {
       seed: 1,
       parameters: QUICK_RING,
       plugins: () => [...quorumPlugins(1, new Map([[1, 1]])), active.length === 0 ? released : amfPlugin, storePlugin],
-      capabilities: () => ({ ...machine.capabilities, files: () => files }),
+      capabilities: () => ({ ...machine.boot(), files: () => files }),
     });
     for (const content of contents) {
       writeFileSync(path, content);
       cluster.start(1);
-      for (let step = 0; step < 30; step++) {
-        await cluster.run(50);
-        machine.advance();
-      }
+      await cluster.run(1500);
       active.push([...machine.active].join());
       cluster.crash(1);
       machine.powerOff();

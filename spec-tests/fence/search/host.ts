@@ -132,7 +132,6 @@ export abstract class Host {
     this.daemon = undefined;
     this.isDrained = false;
     this.runs++;
-    this.resource.daemonDied();
     this.thaw();
   }
 
@@ -142,7 +141,6 @@ export abstract class Host {
     this.machine.hasPower = this.isBooting = false;
     this.world.changed();
     this.kill();
-    this.machine.losePower();
     this.resource.powerOff();
   }
 

@@ -1,11 +1,11 @@
 import type { Capabilities, Plugin } from 'chorale/sdk';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import { quorumPlugin } from '../../../core/services/quorum/index.js';
-import { SimMachine } from '../../../core/sim/machine/machine.js';
 import cmanPlugin from '../../../plugins/cman/index.js';
 import { CmanMachine } from '../../cman/cluster.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
-import { amfFileOf, documentOf, quorumKeysOf, ringParametersOf, votesOf } from './configuration.js';
+import { machineOf } from '../../sim/harness/machines.js';
+import { documentOf, quorumKeysOf, ringParametersOf, votesOf } from './configuration.js';
 import { type Setting, nodesOf } from './history.js';
 import { Host } from './host.js';
 import { IdlePolls } from './idle-polls.js';
@@ -48,8 +48,7 @@ class NarrowHost extends Host {
     private software: Software,
     private readonly current: Software,
   ) {
-    super(world, id, new SimMachine(world.clock, world.cluster.disk(id), '/etc/corosync.conf'));
-    this.machine.writeFile('amf.json', amfFileOf(world.setting));
+    super(world, id, machineOf(world.cluster, id));
     this.cman = new CmanMachine(id, {
       'cluster.document': JSON.stringify(documentOf(world.setting)),
       ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }),
@@ -83,11 +82,12 @@ class NarrowHost extends Host {
 
   capabilities(): Capabilities {
     const { fenceDevice } = this.world;
+    const capabilities = this.resource.boot();
     return {
-      ...this.machine.capabilities(),
+      ...capabilities,
       configuration: () => this.cman.configuration,
       processes: (user) =>
-        user.service === 'fence' ? fenceDevice.processes(this, user) : this.resource.capabilities.processes(user),
+        user.service === 'fence' ? fenceDevice.processes(this, user) : capabilities['processes']!(user),
     };
   }
 

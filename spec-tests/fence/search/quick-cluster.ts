@@ -1,4 +1,5 @@
 import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import { settlePromises } from '../../../core/sim/turn.js';
 
 /** More events than this within a virtual millisecond indicate an endless loop. */
 const MAX_BATCH = 100_000;
@@ -29,8 +30,4 @@ export class QuickCluster extends SimulatedCluster {
   beginLeave(nodeId: number): Promise<void> {
     return this.nodes.get(nodeId)!.leave();
   }
-}
-
-function settlePromises(): Promise<void> {
-  return new Promise((resolve) => process.nextTick(resolve));
 }

@@ -1,5 +1,6 @@
 import type { Clock } from 'chorale/sdk';
 import type { SimulatedProcess } from 'chorale/testing';
+import type { SimMachine } from '../../../core/sim/machine/machine.js';
 import type { ResourceAgents } from '../../../plugins/rgmanager/node/types.js';
 import { AgentMachine } from '../../ais/amf/agent-machine.js';
 import { RESOURCE, amfFileOf } from './configuration.js';
@@ -37,8 +38,11 @@ export class Resource extends AgentMachine {
         this.changes++;
         this.isStopping = action === 'stop';
       }
-      host.machine.after(this.delayMs(action), () => this.advance());
     };
+  }
+
+  override get machine(): SimMachine {
+    return this.host.machine;
   }
 
   get isActive(): boolean {

@@ -5,6 +5,7 @@ import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { QuorumDevice } from '../../authority/quorum-device.js';
 import { QuorumDisk } from '../../authority/quorum-disk.js';
+import { machineOf } from '../../sim/harness/machines.js';
 import { range } from '../../support/effort.js';
 import { Daemon } from './daemon.js';
 import { Host } from './host.js';
@@ -27,7 +28,7 @@ export interface Setting {
 /** The workloads' additions to a daemon. */
 export interface Equipment {
   readonly plugins: readonly Plugin[];
-  readonly capabilities: Capabilities;
+  readonly capabilities: () => Capabilities;
 }
 
 const POLL_MS = 50;
@@ -54,7 +55,7 @@ export class ProcedureCluster extends SimulatedCluster {
     super({ nodes: range(1, hostCount), seed: setting.seed, capabilities: () => ({}) });
     const { rule, size, seed } = setting;
     this.random = new Random(seed, 'procedure');
-    this.hosts = range(1, hostCount).map((id) => new Host(id, release));
+    this.hosts = range(1, hostCount).map((id) => new Host(id, machineOf(this, id), release));
     for (const host of this.hosts.slice(0, size)) host.file = configurationOf(setting);
     if (rule.device === 'disk') this.device = new QuorumDisk(this, size - 1, 2);
     else if (rule.device) this.device = new QuorumDevice(this, size, rule.device, false);
@@ -101,12 +102,12 @@ export class ProcedureCluster extends SimulatedCluster {
       options: { ...nodeOptionsOf(daemon.config), tuning: TUNING },
       random: this.random.split(`boot ${++host.boots} of host ${host.id}`),
       plugins: () => [...daemon.plugins(), ...plugins].map((plugin) => ({ plugin })),
-      capabilities: () => ({ ...daemon.capabilities(), ...capabilities }),
+      capabilities: () => ({ ...daemon.capabilities(), ...capabilities() }),
       log: (id, severity, subsystem, text) => this.note(`${id} ${subsystem} ${severity} ${text}`),
     });
     previous.dispose();
     this.nodes.set(host.id, Object.assign(node, { disk: previous.disk }));
-    host.isCutOff = false;
+    host.machine.hasPower = true;
     this.updateLinks();
     this.start(host.id);
     daemon.node = this.node(host.id);
@@ -127,9 +128,10 @@ export class ProcedureCluster extends SimulatedCluster {
   }
 
   cutPower(host: Host): void {
-    host.isCutOff = true;
+    host.machine.hasPower = false;
     this.updateLinks();
     this.kill(host);
+    host.machine.losePower();
   }
 
   updateLinks(): void {
@@ -137,7 +139,7 @@ export class ProcedureCluster extends SimulatedCluster {
       receiver.listed.includes(id) && receiver.keys.accepted.includes(keys.sending);
     this.cutLinks((from, to) => {
       const [{ daemon: sender }, { daemon: receiver }] = [this.host(from), this.host(to)];
-      if (this.host(from).isCutOff || this.host(to).isCutOff) return true;
+      if (!this.host(from).machine.hasPower || !this.host(to).machine.hasPower) return true;
       return (
         sender !== undefined && receiver !== undefined && !(sender.listed.includes(to) && accepts(receiver, sender))
       );
@@ -145,12 +147,13 @@ export class ProcedureCluster extends SimulatedCluster {
     if (!(this.device instanceof QuorumDevice)) return;
     const [latest] = this.daemons.sort((a, b) => Number(b.config.totem.configVersion - a.config.totem.configVersion));
     if (latest !== undefined) this.device.nodeCount = latest.listed.length;
-    for (const { id, isCutOff } of this.hosts) this.device.unreachable[isCutOff ? 'add' : 'delete'](id);
+    for (const { id, machine } of this.hosts) this.device.unreachable[machine.hasPower ? 'delete' : 'add'](id);
   }
 
   private end(daemon: Daemon): void {
     this.crash(daemon.id);
     this.device?.stop(daemon.id);
+    daemon.host.machine.daemonEnded();
     daemon.exited();
   }
 

@@ -15,7 +15,6 @@ import type { CfgEngine, KeyIds, ReloadProgress } from '../../../core/services/c
 import type { Icmap } from '../../../core/services/cmap/index.js';
 import type { QuorumEngine } from '../../../core/services/quorum/index.js';
 import { simulatedAddress, stoppedClock } from '../../../core/sim/core-services.js';
-import { SimulatedSockets } from '../../../core/sim/sockets.js';
 import type { ProcedureCluster } from './cluster.js';
 import type { Host } from './host.js';
 import { ManagedFile } from './managed-file.js';
@@ -151,7 +150,6 @@ export class Daemon {
   capabilities(): Capabilities {
     return {
       configuration: internalCapabilities(this.map)['configuration']!,
-      sockets: new SimulatedSockets().capability,
       peerStates: (user) => this.peerStates(user),
       [MANAGED_CONFIG]: (user) => (this.file = new ManagedFile(this, user)),
     };
@@ -207,8 +205,8 @@ export class Daemon {
   }
 
   private peerStates(user: CapabilityUser): PeerStates {
-    const stateOf = ({ daemon, isCutOff }: Host): PeerState => {
-      if (daemon === undefined || isCutOff || this.host.isCutOff) return 'down';
+    const stateOf = ({ daemon, machine }: Host): PeerState => {
+      if (daemon === undefined || !machine.hasPower || !this.host.machine.hasPower) return 'down';
       if (!daemon.listed.includes(this.id)) return 'unknown';
       return daemon.states.get(user.service)?.() === false ? 'empty' : 'state';
     };

@@ -1,26 +1,35 @@
 import type { ClusterConfig } from '../../../core/config/model.js';
 import { simulatedAddress } from '../../../core/sim/core-services.js';
+import type { SimMachine } from '../../../core/sim/machine/machine.js';
 import { FILE, fakeHost } from '../../config/host.js';
 import type { Daemon } from './daemon.js';
 import type { Release } from './release.js';
 
-/** The state that outlasts a daemon, apart from its state directory. */
+/** A machine with its release and its key. */
 export class Host {
   daemon: Daemon | undefined;
-  /** The text of corosync.conf. */
-  file = '';
   /** A key is its own id. */
   key = '1111111111111111';
   boots = 0;
-  /** It has lost power or its network, so that nothing tells the others. */
-  isCutOff = false;
   /** It has failed in this run, and so may be fenced. */
   hasFailed = false;
 
   constructor(
     readonly id: number,
+    readonly machine: SimMachine,
     public release: Release,
-  ) {}
+  ) {
+    machine.hasPower = true;
+  }
+
+  /** The text of corosync.conf. */
+  get file(): string {
+    return this.machine.configuration;
+  }
+
+  set file(text: string) {
+    this.machine.configuration = text;
+  }
 
   async load(text = this.file): Promise<ClusterConfig> {
     const file = new this.release.ConfigText(Buffer.from(text), FILE);

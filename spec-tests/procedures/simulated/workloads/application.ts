@@ -1,4 +1,3 @@
-import type { Files } from 'chorale/sdk';
 import type { Capabilities } from '../../../../core/host/capabilities.js';
 import { HaState } from '../../../../plugins/amf/index.js';
 import { AmfMachine, type ComponentProgram } from '../../../ais/amf/machine.js';
@@ -8,7 +7,6 @@ import { Property } from '../properties.js';
 import { MAX_DELAY_MS, Workload } from './workload.js';
 
 const CALLBACK_MS = 100;
-const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 /** An AMF application with one active and one standby component, which may run on any host. */
 export class ApplicationWorkload extends Workload<ProcedureCluster> {
@@ -31,9 +29,7 @@ export class ApplicationWorkload extends Workload<ProcedureCluster> {
     const configuration = JSON.stringify({ startupTimeout: 2000, applications: { A: application } });
     const machine = new AmfMachine(daemon.id, () => this.cluster, configuration);
     machine.began = (component) => this.watch(component, daemon);
-    const files = machine.capabilities.files();
-    const read: Files['read'] = (path) => (path === BOOT_ID ? `${daemon.host.boots}` : files.read(path));
-    return { ...machine.capabilities, files: (): Files => ({ ...files, read, list: () => [] }) };
+    return machine.boot();
   }
 
   check(): void {

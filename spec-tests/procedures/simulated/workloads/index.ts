@@ -6,7 +6,7 @@ import { BALLAST_BYTES } from '../slow-transfers.js';
 import { ApplicationWorkload } from './application.js';
 import { DurableWorkload } from './durable.js';
 import { MemoryWorkload } from './memory.js';
-import { fenceAgents } from './power-switch.js';
+import { installFenceAgent } from './power-switch.js';
 import { TimerWorkload, alarmService } from './timers.js';
 
 /** An interrupted catch-up keeps only whole entries of the log. */
@@ -24,6 +24,7 @@ export class Workloads {
     private readonly cluster: ProcedureCluster,
     outages: Outages,
   ) {
+    installFenceAgent(cluster);
     this.durable = new DurableWorkload(cluster, outages);
     this.memory = new MemoryWorkload(cluster, outages);
     this.memory.hasBallast = cluster.setting.slow === 'checkpoint';
@@ -36,16 +37,10 @@ export class Workloads {
     return [...this.clients].find(([daemon]) => !daemon.isStopping && this.durable.hasServed(daemon))?.[1];
   }
 
-  readonly equip = (daemon: Daemon): Equipment => {
-    const machine = this.application.capabilities(daemon);
-    return {
-      plugins: [alarmService(daemon.release)],
-      capabilities: {
-        ...machine,
-        processes: (user) => (user.service === 'fence' ? fenceAgents(this.cluster, user) : machine['processes']!(user)),
-      },
-    };
-  };
+  readonly equip = (daemon: Daemon): Equipment => ({
+    plugins: [alarmService(daemon.release)],
+    capabilities: () => this.application.capabilities(daemon),
+  });
 
   async begin(daemon: Daemon): Promise<void> {
     const { cluster, durable } = this;
