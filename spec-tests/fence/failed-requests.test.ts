@@ -44,6 +44,7 @@ describe('fence: a request for an absent node outside the domain', () => {
     const failure = failOnce();
     world.engine(3).demand(4);
     await failure;
+    await world.until(() => world.engine(3).stateOf(4) === 'outside', 'the failure on node 3');
     world.engine(3).demand(4);
     await reaches('fenced');
     expect(world.switches.at(-1)!.executor).to.equal(2);
