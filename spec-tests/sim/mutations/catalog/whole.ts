@@ -33,7 +33,7 @@ export const wholeMutations: readonly Mutation[] = [
     'effect-ends-with-a-stop',
     'planned work repeats no run of an effect',
     'coordination/defined/effects/handover.ts',
-    'if (this.openRuns > 0) return this.timer.start(POLL_MS);',
+    'if (this.openRuns > 0 || this.awaitsOthers) return this.timer.start(POLL_MS);',
     '',
     ['whole: an effect runs again'],
   ),
