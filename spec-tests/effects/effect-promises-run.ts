@@ -42,16 +42,16 @@ async function results(world: EffectWorld): Promise<void> {
     late: { timeoutMs: 1000, run: ({ wait }) => wait(1001 + world.random.below(900)) },
     aware: {
       timeoutMs: 1000,
-      run: ({ wait, signal, key }) => wait(1100).then(() => (key === 'aware' ? signal.aborted : undefined)),
+      run: ({ wait, signal }) => wait(1100).then(() => signal.aborted),
     },
   });
   await world.start('work', ...Object.keys(values));
   await world.start('late', 'late');
-  await world.start('aware', 'aware', 'cut short');
+  await world.start('aware', 'aware');
   const { dated, ...others } = await world.outcomes();
   world.expect('a Date is stored', dated, values['dated']);
   const found = [others, world.attempts.length, world.engine(1).current.timers.failedCount];
-  world.expect('a run that has returned is final', found, [{ aware: true, late: 'done' }, 6, 3]);
+  world.expect('a run that has returned is final', found, [{ aware: true, late: 'done' }, 5, 2]);
 }
 
 async function plannedWork(world: EffectWorld): Promise<void> {
@@ -124,7 +124,7 @@ async function restore(world: EffectWorld): Promise<void> {
       timers: {
         pause({ timers, now }) {
           timers.start('ship', 0, 'ship', 'ship');
-          timers.start('batch', 0, 'ship', `orders until ${now}`);
+          timers.start('dated', 0, 'ship', `paid at ${now}`);
         },
       },
     },
@@ -155,7 +155,7 @@ async function restore(world: EffectWorld): Promise<void> {
   await world.outcomes();
   const ids = world.attemptsOf('ship').map(({ id }) => id);
   world.expect('later steps keep their ids', ids, [ids[0], ids[0]]);
-  world.expect('other work has another id', distinct(world.attemptsOf('batch').map(({ id }) => id)).length, 2);
+  world.expect('later steps keep their ids', distinct(world.attemptsOf('dated').map(({ id }) => id)).length, 1);
 }
 
 async function renaming(world: EffectWorld): Promise<void> {
@@ -206,7 +206,7 @@ async function crashes(world: EffectWorld): Promise<void> {
   await world.deploy({
     work: {
       attempts: 3,
-      run: ({ key, wait, thread }) => (key === 'fatal' ? wait(100).then(thread.crash) : wait(1000)),
+      run: ({ key, wait, thread }) => (key.startsWith('fatal') ? wait(100).then(thread.crash) : wait(1000)),
     },
     other: { run: ({ wait }) => wait(1000) },
   });
@@ -217,11 +217,16 @@ async function crashes(world: EffectWorld): Promise<void> {
   await world.cluster.run(50);
   const promise = 'the end of a thread delays no other';
   const runs = (): number[] => ['other', 'later'].map((key) => world.attemptsOf(key).length);
-  world.expect(promise, runs(), [1, 1]);
+  world.expect('they share a thread', world.attemptsOf('other')[0]!.thread === world.attempts[0]!.thread, true);
+  world.expect(promise, runs(), [2, 1]);
   const { fatal, ...others } = await world.outcomes();
   const retried = distinct(world.attempts.flatMap(({ key, attempt }) => (attempt > 1 ? key : [])));
   const found = [fatal, distinct(Object.values(others)), runs(), retried];
-  world.expect(promise, found, ['an effect of service shop has crashed', ['done'], [1, 1], ['fatal']]);
+  world.expect(promise, found, ['an effect of service shop has crashed', ['done'], [2, 1], ['fatal']]);
+  await world.start('other', 'untouched');
+  await world.start('work', 'fatal again');
+  await world.outcomes();
+  world.expect(promise, world.attemptsOf('untouched').length, 1);
 }
 
 async function loops(world: EffectWorld): Promise<void> {
@@ -232,8 +237,8 @@ async function loops(world: EffectWorld): Promise<void> {
   };
   await world.deploy({ work: { run }, other: { run } });
   await world.start('work', 'loop');
-  await world.start('other', 'other');
   await cluster.run(100);
+  await world.start('other', 'other');
   await world.start('work', 'later');
   await cluster.run(1500);
   const found = [await cluster.settled(client.call('shop', 'outcomes')), world.attempts.length];

@@ -112,12 +112,12 @@ describe('an effect', () => {
     expect(await call('outcome')).to.deep.equal(['string', '1970-01-01T00:00:00.000Z']);
   });
 
-  it('is set aside if it returns nothing after its signal', async () => {
+  it('has timed out if it returns nothing after its signal', async () => {
     const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(null)));
-    await form(shop({ run, done: keep, failed: keep, timeoutMs: 100, backoffMs: 10 }));
+    await form(shop({ run, done: keep, timeoutMs: 100, backoffMs: 10, attempts: 2 }));
     await call('start');
     expect((await failed())[0]!.error).to.include('TimeoutError');
-    expect([runs.length, await call('outcome')]).to.deep.equal([1, undefined]);
+    expect([runs.length, await call('outcome')]).to.deep.equal([2, undefined]);
   });
 
   it('stores the causes of an error that has no message', async () => {

@@ -222,8 +222,7 @@ export class Transaction {
       throw bad(`handler is ${describe(handler)}; give the name of one of the service's "timers" or "effects"`);
     const timer = { ...invocationOf(handler, args), delayMs: Math.max(0, Math.ceil(delayMs)) };
     const { kind, invocation } = this.input;
-    const request = own(effects, handler) ? timer.args : [];
-    const seed = kind === 'timers' && invocation.seed ? derivedId(invocation.seed, key, handler, request) : undefined;
+    const seed = kind === 'timers' && invocation.seed ? derivedId(invocation.seed, key, handler) : undefined;
     const stored = own(effects, handler) ? this.asEffect(key, timer, seed) : { ...timer, ...(seed && { seed }) };
     this.write(TIMER_PREFIX + key, Invocation.encode(stored));
   }

@@ -51,11 +51,10 @@ export function newEffectId(random: () => number): string {
 
 /**
  * The id of a workflow's next step. A restore repeats the transaction that starts it, and the other system must recognize it then.
- * With other arguments it is other work, which that system must not discard as a repetition.
+ * The arguments do not count, because a time or a fresh result among them would differ in that repetition.
  */
-export function derivedId(seed: string, key: string, handler: string, args: readonly Uint8Array[]): string {
-  const hash = createHash('sha256').update(JSON.stringify([seed, key, handler, args.map(({ length }) => length)]));
-  for (const arg of args) hash.update(arg);
+export function derivedId(seed: string, key: string, handler: string): string {
+  const hash = createHash('sha256').update(JSON.stringify([seed, key, handler]));
   return uuidOf(hash.digest('hex').slice(0, 30));
 }
 

@@ -91,8 +91,7 @@ export class EffectHost {
     const result: unknown = await this.wrap(name, effect.run.bind(effect))(run.context, ...args);
     // A run that was interrupted may have caught that, and returned without its work.
     if (run.exit ?? run.missingSetting) return failureOf(run.exit, run);
-    const { aborted, reason } = run.controller.signal;
-    if (aborted && run.hasTakenSignal && (result ?? null) === null) return undecided(path, reason);
+    if (run.hasTakenSignal && (result ?? null) === null) run.controller.signal.throwIfAborted();
     return { hasReturned: true, ...(effect.done && stored(result, path)) };
   }
 }
@@ -101,12 +100,6 @@ function failureOf(thrown: unknown, { missingSetting }: Run): EffectEnd {
   if (missingSetting !== undefined) return { missingSetting };
   const end = attempt(() => ({ error: textOf(thrown), isFinal: isPermanent(thrown) }));
   return end ?? { error: 'a value that cannot be read' };
-}
-
-/** Without a result, a run that has given up at its signal looks like one that has finished, so an operator has to decide. */
-function undecided(path: string, reason: unknown): EffectEnd {
-  const error = `${path} has returned nothing after its signal (${textOf(reason)}): retry it if its work is not done, and otherwise drop it`;
-  return { hasReturned: true, error, isFinal: true };
 }
 
 function stored(result: unknown, path: string): EffectEnd {

@@ -7,12 +7,20 @@ import { EffectThread, type ThreadOwner, type Work } from './thread.js';
 const MAX_SINGLE_THREADS = 4;
 
 /** The runs that may use a thread. */
-type Group = Readonly<Pick<Work, 'name' | 'runsAlone'>>;
+interface Group {
+  /** The name of an effect, or undefined for all that have not been separated. */
+  readonly name: string | undefined;
+  readonly runsAlone: Work['runsAlone'];
+}
 
-/** Gives each of this node's runs a thread. Only the runs of one effect share one, because any run can block or end it. */
+/**
+ * Gives each of this node's runs a thread. The effects share one, because a service may share variables between them, such as a token
+ * or a pool of connections. An effect that has hung or ended a thread gets its own from then on, so that it harms the others only once.
+ */
 export class ThreadPool implements ThreadOwner {
   private readonly threads = new Map<EffectThread, Group>();
   private readonly waiting = new Set<Work>();
+  private readonly separated = new Set<string>();
   private readonly timer: Timer;
 
   constructor(private readonly host: DefinedEngine) {
@@ -31,6 +39,10 @@ export class ThreadPool implements ThreadOwner {
 
   cancel(work: Work): void {
     if (!this.waiting.delete(work)) for (const thread of this.threads.keys()) thread.cancel(work);
+  }
+
+  separate({ name }: Work): void {
+    this.separated.add(name);
   }
 
   wake(): void {
@@ -54,7 +66,8 @@ export class ThreadPool implements ThreadOwner {
     for (const thread of this.threads.keys()) thread.flush();
   }
 
-  private threadFor({ name, code, runsAlone }: Work): EffectThread | undefined {
+  private threadFor({ name: effect, code, runsAlone }: Work): EffectThread | undefined {
+    const name = runsAlone || this.separated.has(effect) ? effect : undefined;
     const usable = [...this.threads].flatMap(([thread, group]) =>
       group.name === name && group.runsAlone === runsAlone && thread.code === code && !thread.isRetired ? thread : [],
     );

@@ -34,6 +34,8 @@ export interface Work {
 export interface ThreadOwner {
   /** The work needs another thread. */
   start(work: Work): void;
+  /** The work has hung, or has ended its thread. */
+  separate(work: Work): void;
   /** The thread has something to flush, or fewer runs. */
   wake(): void;
 }
@@ -149,6 +151,7 @@ export class EffectThread {
     } else if (run.phase === 'settling') {
       run.phase = 'cleaning up';
       run.deadline.start(Math.min(CLEAN_UP_MS, this.timeoutOf(run)));
+      this.owner.separate(run.work);
       this.retire();
       run.work.overdue();
     } else {
@@ -176,6 +179,7 @@ export class EffectThread {
     this.remove(run);
     if (end === undefined) return;
     const [errors, micros] = [Number(end.error !== undefined), 1000 * (context.clock.now() - run.began)];
+    if (end.runsAlone) this.owner.separate(run.work);
     usage.add(this.code, { kind: 'effects', name: run.work.name, calls: 1, errors, micros });
     run.work.ended(end);
   }

@@ -163,7 +163,7 @@ export const effectMutations: readonly Mutation[] = [
     'the end of a thread delays no other',
     'share-a-thread-with-a-suspect',
     'defined/effects/pool.ts',
-    'group.runsAlone === runsAlone && ',
+    'group.name === name && group.runsAlone === runsAlone && ',
     '',
   ),
   inScenario(
@@ -201,12 +201,11 @@ export const effectMutations: readonly Mutation[] = [
     ' && (result ?? null) === null',
     '',
   ),
-  inScenario('other work has another id', 'share-an-id', 'defined/transaction.ts', '? timer.args : []', '? [] : []'),
   inScenario(
     'the end of a thread delays no other',
     'share-one-thread',
     'defined/effects/pool.ts',
-    'group.name === name && ',
+    ' || this.separated.has(effect)',
     '',
   ),
   inScenario(
