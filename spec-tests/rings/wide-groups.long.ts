@@ -7,7 +7,7 @@ import { SimulatedRings } from '../sim/harness/rings.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { runRingVote } from './wide/ring-vote-run.js';
 import { RingsRun } from './wide/rings-run.js';
-import { runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './wide/rings-scenarios.js';
+import { runBriefHalves, runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './wide/rings-scenarios.js';
 import { runWideList } from './wide/wide-list-run.js';
 import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';
@@ -20,11 +20,12 @@ describe('several rings in the simulator', function () {
   this.timeout(1_800_000);
 
   for (const [title, run, count, first = 1] of [
-    ['W1 to W7', runRings, SEEDS, 1001],
+    ['W1 to W7 and M1', runRings, SEEDS, 1001],
     ['them when several gateways fail under load', runBusyRings, 2 * SEEDS],
     ['them when two rings lose a gateway each', runGatewayPairs, SEEDS / 5],
     ['them when a gateway becomes active behind its ring', runLateGateway, SEEDS / 5],
     ['them when the backbone splits briefly', runBriefSplit, SEEDS / 5],
+    ['them when it splits briefly into two rings and two', runBriefHalves, SEEDS / 10],
     ['W8 under every quorum rule', runRingVote, SEEDS / 5],
     ['W9 while the list of wide groups changes', runWideList, SEEDS / 10],
   ] as const) {

@@ -1,7 +1,8 @@
 import type { Entropy } from '../../base/entropy.js';
 import { sameRing, type RingId } from '../../base/ring.js';
+import { replacedInMerge } from './merge.js';
 import { Admission, Claim, GatewayState, Update, type LastBatch, type NodeRecord } from './messages.proto.js';
-import { WideState, claimedBy, mergeRecords, sameRecord } from './state.js';
+import { WideState, claimedBy } from './state.js';
 import { WideLog } from './wide-log.js';
 import { Kind, decodeBatch, mix, outsidePosition, type WidePosition } from './wire.js';
 
@@ -87,7 +88,9 @@ export class Sequencer {
       nodes,
       lastRepresentative,
       lastSeq,
-      delivered,
+      // The others look only for batches beyond `nodes`, and each of them decodes the states of all.
+      delivered: delivered.filter((last) => !this.hasLogged(last)),
+      comparesLogs: true,
     });
   }
 
@@ -139,28 +142,9 @@ export class Sequencer {
     });
   }
 
-  /** Whether the log has more or fewer batches of a present node than this record. */
-  private differsFrom({ nodeId, run, taken }: NodeRecord): boolean {
+  private hasLogged({ nodeId, run, taken }: LastBatch): boolean {
     const record = this.state.nodes.get(nodeId);
-    return record?.isPresent === true && record.run === run && record.taken !== taken;
-  }
-
-  /** The states of other rings that differ from this log where the merge overrules it. Call it before `changed` is applied. */
-  private divergentOf(states: readonly GatewayState[], changed: readonly NodeRecord[]): GatewayState[] {
-    const overruled = new Set(changed.filter((one) => this.differsFrom(one)).map(({ nodeId }) => nodeId));
-    // The merge prefers a present record, even to that of a side which has logged the node's last batches and its leave.
-    const counts = ({ nodeId, isPresent, taken }: NodeRecord): boolean =>
-      overruled.has(nodeId) || (!isPresent && taken > this.state.nodes.get(nodeId)!.taken);
-    return states.filter(
-      ({ claim, nodes }) => claim?.ring !== this.ring && nodes.some((one) => this.differsFrom(one) && counts(one)),
-    );
-  }
-
-  /** Whether another side sees a node of the own ring stay through the merge. */
-  private staysFor({ nodes }: GatewayState): boolean {
-    return nodes.some(
-      (one) => one.ring === this.ring && one.isPresent && sameRecord(one, this.state.nodes.get(one.nodeId)),
-    );
+    return record?.run === run && record.taken >= taken;
   }
 
   private sharesLastRing({ lastRepresentative, lastSeq }: GatewayState): boolean {
@@ -207,16 +191,11 @@ export class Sequencer {
     const states = members.map((member) => forming.states.get(member)!);
     this.claims.clear();
     members.forEach((member, at) => this.claims.set(member, states[at]!.claim ?? Claim.decode(new Uint8Array(0))));
-    const isClaimed = claimedBy([...this.claims.values()]);
-    const changed = [...mergeRecords(states).values()]
-      .map((record) => ({ ...record, isPresent: record.isPresent && isClaimed(record) }))
-      .filter((record) => !sameRecord(record, this.state.nodes.get(record.nodeId)));
-    const divergent = this.divergentOf(states, changed);
-    this.change(changed, { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) });
-    // The backbone can split and merge before either side has logged the other's leave. An admission then marks the difference.
-    const hasHiddenGap = divergent.some((other) => this.staysFor(other));
+    const first = { ringId, frame: 0, digest: states.map(({ nonce }) => nonce).reduce(mix) };
+    this.change(replacedInMerge(this.state.nodes, states), first);
+    // A ring whose own gateways have parted must not forward a batch again that the other one has had ordered.
     const isInDoubt = this.unconfirmed.some((gateway) => !this.sharesLastRing(forming.states.get(gateway)!));
-    if (hasHiddenGap || isInDoubt || states.some((other) => this.isBehind(other)))
+    if (isInDoubt || states.some((other) => this.isBehind(other)))
       this.log = new WideLog(this.log.head);
     this.stayed = isTransitional ? this.continuing : members;
     this.hasGap = this.hasWholeRing = false;

@@ -1,5 +1,5 @@
 import { sameBytes } from '../../base/bytes.js';
-import type { Claim, GatewayName, GatewayState, NodeRecord, Update } from './messages.proto.js';
+import type { Claim, GatewayName, NodeRecord, Update } from './messages.proto.js';
 import { EntryKind, forEachEntry, type Batch, type Entry } from './wire.js';
 
 /** The state that the wide order determines. Each gateway has it at the end of its log, and each node at its own position. */
@@ -48,33 +48,9 @@ export function sameRecord(a: NodeRecord, b: NodeRecord | undefined): boolean {
   return a.run === b?.run && a.taken === b.taken && a.isPresent === b.isPresent;
 }
 
-/**
- * Merges the states of the gateways of a new backbone ring. The gateways that come from the same ring are a side, which serves the present
- * nodes that they claim. A node's record comes from a side that serves it, and among those from the one that serves the most nodes.
- *
- * That overrules a gateway that was cut off, and has ordered batches which its ring has not delivered. It also overrules one that was
- * paused, and still has all nodes as present in a state that is out of date.
- */
-export function mergeRecords(states: readonly GatewayState[]): Map<number, NodeRecord> {
-  const sides = states.map((state) => {
-    const fellows = states.filter(
-      (other) => other.lastRepresentative === state.lastRepresentative && other.lastSeq === state.lastSeq,
-    );
-    const isClaimed = claimedBy(fellows.flatMap(({ claim }) => claim ?? []));
-    return { ...state, served: state.nodes.filter((record) => record.isPresent && isClaimed(record)) };
-  });
-  sides.sort((a, b) => b.served.length - a.served.length || b.lastSeq - a.lastSeq);
-  const merged = new Map<number, NodeRecord>();
-  for (const record of [...sides.flatMap(({ served }) => served), ...sides.flatMap(({ nodes }) => nodes)]) {
-    const best = merged.get(record.nodeId);
-    const isLater = record.run === best?.run && record.taken > best.taken;
-    if (best === undefined || (!best.isPresent && (record.isPresent || isLater))) merged.set(record.nodeId, record);
-  }
-  return merged;
-}
-
 /** Returns a test of whether one of these claims names a node in its run. */
 export function claimedBy(claims: readonly Claim[]): (record: NodeRecord) => boolean {
-  const runs = new Set(claims.flatMap(({ nodes }) => nodes.map(({ nodeId, run }) => `${nodeId} ${run}`)));
-  return ({ nodeId, run }) => runs.has(`${nodeId} ${run}`);
+  const runs = new Map<number, number[]>();
+  for (const { nodes } of claims) for (const { nodeId, run } of nodes) runs.set(nodeId, [...(runs.get(nodeId) ?? []), run]);
+  return ({ nodeId, run }) => runs.get(nodeId)?.includes(run) === true;
 }

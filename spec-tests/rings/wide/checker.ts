@@ -9,6 +9,7 @@ export const W6 = 'W6 no member leaves while a gateway serves it';
 export const W7 = 'W7 all nodes choose the same gateways';
 export const W8 = "W8 a ring's vote counts on one side";
 export const W9 = 'W9 a ring has one list of wide groups';
+export const M1 = 'M1 rings whose gateways stayed together never see each other leave';
 
 type Violate = (property: string, text: string) => void;
 

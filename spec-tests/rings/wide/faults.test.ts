@@ -1,7 +1,7 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './rings-scenarios.js';
+import { runBriefHalves, runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './rings-scenarios.js';
 import { runWideList } from './wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 
@@ -11,7 +11,7 @@ describe('wide groups under random faults', function () {
   // With seed 27 a gateway resumes while its partner fails. With seed 1049 one becomes active before it has delivered its own admission.
   // With seed 1132 a replacement gateway stops when only some of the others have installed its backbone ring.
   for (const seed of [27, 1049, 1132, ...seeds(16).map((seed) => seed + 1)]) {
-    it(`keep W1 to W7 with seed ${seed}`, async () => {
+    it(`keep W1 to W7 and M1 with seed ${seed}`, async () => {
       expect((await runRings(seed)).violations).to.deep.equal([]);
     });
   }
@@ -34,6 +34,10 @@ describe('wide groups under random faults', function () {
       expect((await runBriefSplit(seed)).violations).to.deep.equal([]);
     });
   }
+
+  it('keep them when it splits briefly into two rings and two', async () => {
+    expect((await runBriefHalves(1)).violations).to.deep.equal([]);
+  });
 
   for (const seed of [3, 7, 9]) {
     it(`keep them when a gateway becomes active behind its ring, with seed ${seed}`, async () => {

@@ -3,9 +3,10 @@ import { Random } from '../../../core/sim/random.js';
 import { SimulatedRings, type SimulatedRingsOptions } from '../../sim/harness/rings.js';
 import type { SimSegment } from '../../sim/harness/sim-segment.js';
 import { FrameType } from '../../../core/totem/wire/header.js';
-import { W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';
+import { M1, W2, W5, W6, W7, checkWideGroups } from '../../rings/wide/checker.js';
 import { Member } from '../../rings/wide/member.js';
 import { QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
+import { Partings } from './partings.js';
 
 const LOCAL = 'local';
 /** A local message takes no longer on a ring without faults. */
@@ -66,6 +67,7 @@ export class RingsRun implements ServiceRunResult {
       await this.settle();
       this.sendSoon();
       await rings.run(500);
+      const partings = new Partings(rings, this.gateways);
       await faults(this);
       this.heal();
       await rings.run(REFORM_MS);
@@ -74,7 +76,7 @@ export class RingsRun implements ServiceRunResult {
       await rings.run(500);
       this.isSending = false;
       await rings.run(1000);
-      this.check();
+      this.check(partings);
     } catch (error) {
       const [text] = (error as Error).message.split('\n');
       this.violate(text!.includes('gateways') ? W7 : W2, (error as Error).message);
@@ -239,11 +241,12 @@ export class RingsRun implements ServiceRunResult {
     await rings.run(REFORM_MS);
   }
 
-  async splitBriefly(isWholeRing: boolean): Promise<void> {
+  /** Cuts off whole rings, or any gateways. */
+  async splitBriefly(isWholeRing: boolean, ringCount = 1): Promise<void> {
     const { rings, random, gateways } = this;
     const { backbone } = rings;
     const side = isWholeRing
-      ? this.gatewaysOf(random.pick([...rings.rings.values()]))
+      ? random.shuffled([...rings.rings.values()]).slice(0, ringCount).flatMap((ring) => this.gatewaysOf(ring))
       : random.shuffled(gateways).slice(0, random.between(1, 3));
     // The merge changes no record of a silent node, so nobody sees it leave for that reason.
     this.silent = this.up.filter(() => random.chance(0.5));
@@ -459,11 +462,12 @@ export class RingsRun implements ServiceRunResult {
     });
   }
 
-  private check(): void {
+  private check(partings: Partings): void {
     const { members, rings } = this;
     const wide = members.filter(({ group }) => group !== LOCAL);
     checkWideGroups(wide, (property, text) => this.violate(property, text));
     for (const member of wide) this.checkLeaves(member);
+    for (const member of wide) this.checkBystanders(member, partings);
     for (const { name, seen, nodeId } of members.filter(({ group }) => group === LOCAL)) {
       const ring = rings.ringOf(nodeId);
       for (const event of seen) {
@@ -473,6 +477,17 @@ export class RingsRun implements ServiceRunResult {
         if (event.kind === 'message' && !this.disturbed.has(ring) && event.at - event.message.at > LOCAL_MS) {
           this.violate(W5, `${name} waited ${(event.at - event.message.at).toFixed(0)} ms for a local message`);
         }
+      }
+    }
+  }
+
+  /** A ring that has had a fault of its own is left to W6. */
+  private checkBystanders({ name, changes, nodeId: own }: Member, partings: Partings): void {
+    for (const { at, left } of changes) {
+      for (const { nodeId, reason } of left) {
+        const pair = [own, nodeId];
+        if (reason !== 'node down' || pair.some((one) => this.disturbed.has(this.rings.ringOf(one)))) continue;
+        if (partings.stayedTogether(pair, at)) this.violate(M1, `${name} saw node ${nodeId} leave at ${at.toFixed(0)} ms`);
       }
     }
   }

@@ -68,6 +68,14 @@ export function runBriefSplit(seed: number): Promise<ServiceRunResult> {
   return run.play(() => run.splitBriefly(seed % 2 === 1));
 }
 
+/** The same with two whole rings on each side, so that the smaller side has rings that must stay together too. */
+export function runBriefHalves(seed: number): Promise<ServiceRunResult> {
+  const run = new RingsRun(seed, [2, 2, 2, 3], { backboneLatencyMs: 3 });
+  run.groups = ['wide-a'];
+  run.intervalMs = 300;
+  return run.play(() => run.splitBriefly(true, 2));
+}
+
 /** A gateway becomes active while its ring is ahead of its log. The ring must go on, and nobody may leave. */
 export function runLateGateway(seed: number): Promise<ServiceRunResult> {
   const run = new RingsRun(seed, [3, 3], { backboneLatencyMs: 3, candidates: [1, 2, 101, 102] });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Admission, Claim, type LastBatch } from '../../../core/rings/wide/messages.proto.js';
+import { Admission, Claim, GatewayState, Update, type LastBatch } from '../../../core/rings/wide/messages.proto.js';
 import { Sequencer } from '../../../core/rings/wide/sequencer.js';
 import { Kind } from '../../../core/rings/wide/wire.js';
 import { Random } from '../../../core/sim/random.js';
@@ -10,6 +10,8 @@ const ringOf = (nodeId: number): string => (nodeId < 10 ? 'a' : 'b');
 describe('the merge of the states of gateways', () => {
   let gateways: Map<number, Sequencer>;
   let seq: number;
+  /** The gateway whose state is that of release 0.6. */
+  let released: number;
 
   /** Installs a backbone ring. `claims` has the members that each of its gateways claims. */
   function install(claims: Readonly<Record<number, readonly number[]>>, delivered: LastBatch[] = []): void {
@@ -18,7 +20,8 @@ describe('the merge of the states of gateways', () => {
     const states = members.map((member) => {
       const nodes = claims[member]!.map((nodeId) => ({ nodeId, run: 1 }));
       const claim = { ...Claim.decode(new Uint8Array(0)), ring: ringOf(member), nodes };
-      return gateways.get(member)!.begin(backbone, claim, delivered, false);
+      const state = gateways.get(member)!.begin(backbone, claim, delivered, false);
+      return member === released ? GatewayState.encode({ ...GatewayState.decode(state), comparesLogs: false }) : state;
     });
     for (const member of members)
       states.forEach((state, at) => gateways.get(member)!.receive(Kind.STATE, state, members[at]!, false));
@@ -29,7 +32,7 @@ describe('the merge of the states of gateways', () => {
   }
 
   beforeEach(() => {
-    seq = 0;
+    seq = released = 0;
     const listener = { merged: () => undefined, admitted: () => undefined };
     gateways = new Map(
       [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(nodeId, ringOf(nodeId), new Random(nodeId), listener)]),
@@ -62,31 +65,49 @@ describe('the merge of the states of gateways', () => {
     expect([2, 11].map((gateway) => gateways.get(gateway)!.log.find(head) !== undefined)).to.deep.equal([false, true]);
   });
 
+  /** Merges all gateways. Returns for each the nodes whose records its log replaces, or that the log has ended. */
+  function merge(ofRingA = [1, 2, 3]): string[] {
+    const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
+    install({ 1: ofRingA, 2: ofRingA, 11: [11] });
+    return before.map(([{ log }, head]) => {
+      const next = log.find(head);
+      if (next === undefined) return 'ended';
+      return Update.decode(log.chunks.at(next).bytes).nodes.map(({ nodeId }) => nodeId).join(' ');
+    });
+  }
+
   for (const wasLeaveLogged of [false, true])
-    it(`${wasLeaveLogged ? 'keeps' : 'ends'} the log of a ring that has missed batches, if the others saw it ${wasLeaveLogged ? 'leave' : 'stay'}`, () => {
+    it(`parts a ring that has missed batches from the others, which saw it ${wasLeaveLogged ? 'leave' : 'stay'}`, () => {
       if (wasLeaveLogged) install({ 1: [1, 2, 3], 2: [1, 2, 3] });
       for (const gateway of [1, 2]) record(gateway, 3).taken = 7;
-      const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
-      install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
-      expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, wasLeaveLogged]);
+      expect(merge()).to.deep.equal(['11', '11', '1 2 3']);
     });
 
-  it('ends the log of a ring that has missed the last batch of a node that has left', () => {
+  it('parts a ring that has missed the last batch of a node that has left', () => {
     for (const gateway of [1, 2]) Object.assign(record(gateway, 3), { taken: 1, isPresent: false });
-    const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
-    install({ 1: [1, 2], 2: [1, 2], 11: [11] });
-    expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([true, true, false]);
+    expect(merge([1, 2])).to.deep.equal(['11 3', '11 3', '1 2 3']);
   });
 
-  for (const sender of [11, 3])
-    it(`ends the log of a ring that the merge sets back by a batch of node ${sender}`, () => {
-      record(11, sender).taken = 1;
-      const before = [...gateways.values()].map((gateway) => [gateway, gateway.log.head] as const);
-      install({ 1: [1, 2, 3], 2: [1, 2, 3], 11: [11] });
-      // The other ring is admitted only if it would forward that batch again.
-      const isKept = sender === 11;
-      expect(before.map(([{ log }, head]) => log.find(head) !== undefined)).to.deep.equal([isKept, isKept, false]);
-    });
+  it('parts nobody if one side has only logged a leave sooner', () => {
+    for (const gateway of [1, 2]) record(gateway, 3).isPresent = false;
+    expect(merge([1, 2])).to.deep.equal(['', '', '3']);
+  });
+
+  it('keeps the batches of the smaller side', () => {
+    record(11, 11).taken = 1;
+    expect([...merge(), record(1, 11).taken]).to.deep.equal(['11', '11', '1 2 3', 1]);
+  });
+
+  it('arrives at the records of a released gateway, for which the lowest gateway wins', () => {
+    released = 2;
+    record(11, 11).taken = 1;
+    expect([...merge(), record(11, 11).taken]).to.deep.equal(['11', '11', '1 2 3 11', 0]);
+  });
+
+  it('ends the log of a ring that would forward a batch again', () => {
+    record(11, 3).taken = 1;
+    expect(merge()).to.deep.equal(['ended', 'ended', '1 2 3']);
+  });
 
   for (const haveOthersMerged of [false, true])
     it(`${haveOthersMerged ? 'ends' : 'keeps'} a log after a partly installed ring, if the lost gateways have ${haveOthersMerged ? 'gone on' : 'waited'}`, () => {

@@ -62,6 +62,7 @@ export class SimulatedRings {
   readonly backbone: SimSegment;
   /** The latest lines of all logs. */
   readonly lines: string[] = [];
+  onBackboneEvent: ((gateway: number, event: BackboneEvent) => void) | undefined;
   private readonly recorder = new Recorder(this.scheduler, false);
   private readonly ringNames = new Map<number, string>();
   private readonly links = new Map<number, Links>();
@@ -261,7 +262,11 @@ export class SimulatedRings {
     const links = this.links.get(nodeId)!;
     let own: BackboneEngine | undefined;
     return backbonePlugin(
-      (event) => void (links.engine === own && links.user.run('a backbone event', () => links.backbone!(event))),
+      (event) => {
+        if (links.engine !== own) return;
+        this.onBackboneEvent?.(nodeId, event);
+        links.user.run('a backbone event', () => links.backbone!(event));
+      },
       (engine) => (links.engine = own = engine),
     );
   }

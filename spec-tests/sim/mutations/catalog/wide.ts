@@ -104,11 +104,20 @@ export const wideMutations: readonly Mutation[] = [
   },
   {
     id: 'ring-misses-batches-unnoticed',
-    breaks: 'a ring that has missed batches in a brief split is admitted again',
-    file: 'core/rings/wide/sequencer.ts',
-    find: 'hasHiddenGap || ',
+    breaks: 'sides that have logged different batches in a brief split see each other leave',
+    file: 'core/rings/wide/merge.ts',
+    find: 'wasApart || ',
     replace: '',
     properties: ['W3'],
+    runs: 'brief-split',
+  },
+  {
+    id: 'lowest-gateway-overrules-the-others',
+    breaks: 'gateways that come from one backbone ring with different logs are different sides',
+    file: 'core/rings/wide/merge.ts',
+    find: 'sourcesOf(states, endOfLog)',
+    replace: 'sourcesOf(states, lastRing)',
+    properties: ['M1'],
     runs: 'brief-split',
   },
   {
