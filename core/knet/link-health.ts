@@ -2,6 +2,8 @@
 export interface LinkTiming {
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
+  /** An answered PING postpones the next one, and the timeout, by this time. Default: 0. */
+  readonly restMs?: number;
   /** The number of PONGs before the one that brings the link up. */
   readonly pongCount: number;
   /** The number of samples in the average latency. */
@@ -96,6 +98,7 @@ export class LinkHealth {
     if (!(took >= 0 && took <= timing.pingTimeoutMs)) return false;
     this.lastPongAt = now;
     this.askedAt = Infinity;
+    if (this.isUp && timing.restMs) this.nextPingAt = this.pingedAt + timing.pingIntervalMs + timing.restMs;
     latency.samples = Math.min(latency.samples + 1, timing.precision);
     latency.average += (took - latency.average) / latency.samples;
     latency.least = Math.min(latency.least, took);
@@ -158,6 +161,6 @@ export class LinkHealth {
   }
 
   private updateTimeout(): void {
-    this.limitMs = this.timing.pingTimeoutMs * this.backoff + 2 * this.latency.average;
+    this.limitMs = this.timing.pingTimeoutMs * this.backoff + (this.timing.restMs ?? 0) + 2 * this.latency.average;
   }
 }

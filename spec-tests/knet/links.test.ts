@@ -45,6 +45,23 @@ describe('knet: the state of a link', () => {
     expect(changes(link, 70_000, true)).to.equal(2 * TICK_MS);
   });
 
+  it('rests after an answer, and then has as many attempts as without a rest', () => {
+    const pingsUntilDown = (restMs: number): number[] => {
+      const link = new LinkHealth({ ...TIMING, pingIntervalMs: 400, pingTimeoutMs: 1500, restMs });
+      changes(link, 0, true);
+      changes(link, 2000, true);
+      link.pingIsDue(70_000);
+      link.pong(70_000 + LATENCY_MS, 70_000);
+      const pings: number[] = [];
+      for (let ms = TICK_MS; !link.tick(70_000 + ms); ms += TICK_MS) if (link.pingIsDue(70_000 + ms)) pings.push(ms);
+      return pings;
+    };
+    expect([0, 2000].map(pingsUntilDown)).to.deep.equal([
+      [400, 800, 1200],
+      [2400, 2800, 3200],
+    ]);
+  });
+
   it('stays up after a pause of this node, unless the next PING has no answer', () => {
     const link = new LinkHealth(TIMING);
     changes(link, 0, true);

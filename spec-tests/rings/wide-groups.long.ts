@@ -7,7 +7,14 @@ import { SimulatedRings } from '../sim/harness/rings.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { runRingVote } from './wide/ring-vote-run.js';
 import { RingsRun } from './wide/rings-run.js';
-import { runBriefHalves, runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './wide/rings-scenarios.js';
+import {
+  runBriefHalves,
+  runBriefSplit,
+  runBusyRings,
+  runGatewayPairs,
+  runLateGateway,
+  runRings,
+} from './wide/rings-scenarios.js';
 import { runWideList } from './wide/wide-list-run.js';
 import { checkWideGroups } from '../rings/wide/checker.js';
 import { Member } from '../rings/wide/member.js';

@@ -14,6 +14,7 @@ import type { RingParameters } from '../../totem/srp/parameters.js';
 import type { Limit, Paths } from './announcement.proto.js';
 import { PacedTransport } from './congestion/paced-transport.js';
 import type { GatewayPeer } from './findings.js';
+import type { TokenVisit } from './gateway-watch.js';
 import { frameBytesOf, linkOptionsOf, type BackboneEnd } from './timeouts.js';
 
 const LOWER: Partial<Record<Severity, Severity>> = { warning: 'info', notice: 'debug', info: 'debug' };
@@ -95,6 +96,12 @@ export class BackboneNode {
     );
     const relayed = link?.transport.links.relayed.map(({ nodeId }) => nodeId) ?? [];
     return { reached, relayed, stalledMs, ...(limit && { limit }) };
+  }
+
+  /** As of the last `samplePaths`, whose result is the argument. */
+  tokenVisit({ reached, relayed }: Paths): TokenVisit {
+    const members = this.running?.node.members ?? [];
+    return { nodeIds: members.filter((one) => reached.includes(one) && !relayed.includes(one)), at: this.orderingAt };
   }
 
   send(parts: readonly Uint8Array[], isSafe: boolean): void {

@@ -13,7 +13,7 @@ export interface BrokenLine {
 
 /** The gateways notice a failed or a new one at different times, and a node that is no gateway hears them only every 5 s. */
 const CONFIRM_MS = 7000;
-/** Gateways hear each other every second, so they can act sooner. */
+/** Gateways tell each other of a change within a second, so they can act sooner. */
 const SUSPECT_MS = 2500;
 
 /** Finds the pairs of gateways that do not reach each other, although a third one reaches both. */
@@ -24,6 +24,14 @@ export class BrokenLines {
 
   /** @param ringOf the ring of any node */
   update(gateways: readonly Reach[], ringOf: (nodeId: number) => string, now: number): BrokenLine[] {
+    // The search is cubic, and nearly always each gateway reaches all others.
+    const known = new Set(gateways.map(({ nodeId }) => nodeId));
+    const reachesAll = ({ nodeId, reached }: Reach): boolean =>
+      reached.length === known.size - 1 && reached.every((other) => other !== nodeId && known.has(other));
+    return this.search(gateways.every(reachesAll) ? [] : gateways, ringOf, now);
+  }
+
+  private search(gateways: readonly Reach[], ringOf: (nodeId: number) => string, now: number): BrokenLine[] {
     const reachedBy = new Map(gateways.map(({ nodeId, reached }) => [nodeId, new Set(reached)]));
     const all = [...new Set(gateways.flatMap(({ reached }) => reached))];
     const pairs = [...reachedBy].flatMap(([one, reached]) =>

@@ -75,7 +75,7 @@ export class Connector implements RingLinks {
 
   private settingsWith(gateways: readonly GatewayPeer[]) {
     const { minTokenMs, hasRelay } = this.settings;
-    const parameters = backboneParameters(Math.max(this.rotation.ms, this.findings.rotationMs), minTokenMs);
+    const parameters = backboneParameters(Math.max(this.rotation.announcedMs, this.findings.rotationMs), minTokenMs);
     return { gateways, parameters, hasRelay };
   }
 
@@ -88,10 +88,12 @@ export class Connector implements RingLinks {
   }
 
   private found(findings: Findings): void {
-    const now = this.bindings.clock.now();
-    this.logRefusals(findings, now);
-    this.findings = findings;
-    this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
+    if (findings !== this.findings) {
+      const now = this.bindings.clock.now();
+      this.logRefusals(findings, now);
+      this.findings = findings;
+      this.rotation.sample(this.backbone?.view.rotationMs ?? 0, findings, now);
+    }
     this.announceRole();
     this.backbone?.configure(this.settingsWith(this.peers));
     this.report(findings);
@@ -100,11 +102,13 @@ export class Connector implements RingLinks {
   private announceRole(): void {
     const isGateway = this.backbone !== undefined;
     const isConnected = this.bindings.isConnected();
+    const paths = this.backbone?.samplePaths();
     this.discovery.setRole({
       isGateway,
       isConnected,
-      rotationMs: isGateway ? this.rotation.ms : 0,
-      paths: this.backbone?.samplePaths(),
+      rotationMs: isGateway ? this.rotation.announcedMs : 0,
+      paths,
+      token: paths && this.backbone?.tokenVisit(paths),
     });
   }
 

@@ -1,28 +1,28 @@
 import type { Cipher } from '../../base/cipher.js';
 import type { Clock, Timer } from '../../base/clock.js';
 import type { Entropy } from '../../base/entropy.js';
-import { refusalsOf } from './admission.js';
 import { Announcement, Kind, RingIdentity, type Paths } from './announcement.proto.js';
 import { BrokenLines } from './broken-lines.js';
 import { readDatagram, writeDatagram, type Heard } from './datagram.js';
 import { NO_FINDINGS, findingsOf, type Findings } from './findings.js';
-import { ALIVE_MS, Neighbour, ringKeyOf } from './neighbour.js';
+import { GatewayWatch, type TokenVisit } from './gateway-watch.js';
+import { MemberWatch } from './member-watch.js';
+import { ALIVE_MS, DOUBT_MS, REMEMBER_MS, ringKeyOf, type Neighbour } from './neighbour.js';
+import { Neighbours } from './neighbours.js';
 import { UnauthenticatedSenders } from './refused-peers.js';
+import { summaryOf, withObservations } from './summary.js';
 
 const TICK_MS = 1000;
-/** Gateways, and nodes that have just started, announce themselves and probe at each tick; the others at this interval. */
+/** A node that looks for other rings announces itself and probes at each tick, and otherwise at this interval. */
 const SLOW_MS = 5000;
+/** A member that its gateways serve announces itself only for a ring on a network that they lack, or a node with its id. */
+const SERVED_HELLO_MS = 30_000;
+/** A member stops counting a silent ring this much sooner than the gateways, or it would replace them for hearing more rings. */
+const MEMBER_LEAD_MS = 2000;
 /** Changes are evaluated together, and a node is probed out of turn at most this often. */
 const SOON_MS = 20;
-const FORGET_GATEWAY_MS = 600_000;
-const FORGET_MS = 30_000;
-/** The nodes of a ring that are probed while none of its gateways replies. */
-const SAMPLE = 3;
 /** A gateway announces that it reaches those that have replied within this time. */
 const REACHED_MS = 4000;
-const MAX_NEIGHBOURS = 4096;
-/** A reply names this many gateways, others each time, so that it fits in one packet. */
-const MAX_NAMED = 16;
 
 export interface DiscoverySettings {
   readonly nodeId: number;
@@ -40,6 +40,8 @@ export interface DiscoveryBindings {
   readonly entropy: Entropy;
   readonly cipher: Cipher;
   multicast(bytes: Uint8Array): void;
+  /** Joins or leaves the multicast group. The node is a member at first. */
+  hearMulticast(isWanted: boolean): void;
   unicast(bytes: Uint8Array, address: string): void;
   /** Called about once a second, and soon after a change. */
   found(findings: Findings): void;
@@ -53,6 +55,7 @@ export interface OwnRole {
   readonly rotationMs: number;
   /** `reached` has the gateways that answer on the backbone's link. A full line may drop all of discovery's few probes. */
   readonly paths?: Paths | undefined;
+  readonly token?: TokenVisit | undefined;
 }
 
 /**
@@ -63,8 +66,17 @@ export class Discovery {
   findings = NO_FINDINGS;
   private readonly incarnation: number;
   private readonly startedAt: number;
-  /** By incarnation. */
-  private readonly neighbours = new Map<number, Neighbour>();
+  private readonly neighbours = new Neighbours();
+  private asMember = new MemberWatch();
+  private asGateway = new GatewayWatch();
+  /** The node that has last replied from each seed's address. */
+  private readonly atSeeds = new Map<string, Neighbour>();
+  /** From the last review: the accepted gateways that are not in doubt, and what must be probed without waiting for a turn. */
+  private gateways: readonly Neighbour[] = [];
+  private watched: readonly Neighbour[] = [];
+  private openSeeds: readonly string[] | undefined;
+  /** Until then a member's findings change only by an announcement, or when its gateways or its confirmation are in doubt. */
+  private settledUntil = -Infinity;
   private readonly unauthenticated = new UnauthenticatedSenders();
   /** When each address that belongs to no neighbour was last probed. */
   private readonly tried = new Map<string, number>();
@@ -74,7 +86,6 @@ export class Discovery {
   private connectedAt = -Infinity;
   private helloAt = -Infinity;
   private uptimeMs = 0;
-  private named = 0;
   private reached: number[] = [];
   readonly brokenLines = new BrokenLines();
 
@@ -92,18 +103,24 @@ export class Discovery {
 
   configure(settings: DiscoverySettings): void {
     this.settings = settings;
+    this.openSeeds = undefined;
+    this.settledUntil = -Infinity;
     this.ticking.start(0);
   }
 
   setRole(role: OwnRole): void {
     if (role.isConnected) this.connectedAt = this.bindings.clock.now();
     if (role.isGateway !== this.role.isGateway) {
-      this.helloAt = -Infinity;
+      this.helloAt = this.settledUntil = -Infinity;
+      this.asMember = new MemberWatch();
+      this.asGateway = new GatewayWatch();
+      this.openSeeds = undefined;
       this.tried.clear();
-      for (const neighbour of this.neighbours.values()) neighbour.probedAt = -Infinity;
+      for (const neighbour of this.neighbours.all) neighbour.probedAt = -Infinity;
       this.ticking.start(0);
     }
     this.role = role;
+    if (role.token !== undefined) this.asGateway.visited(role.token, this.gateways, this.findings.gateways);
   }
 
   stop(): void {
@@ -126,6 +143,7 @@ export class Discovery {
     const { clusterName, name } = ring;
     // Unrelated clusters share the multicast group.
     if (announcement.kind === Kind.HELLO && announcement.ring.clusterName !== clusterName) return;
+    this.settledUntil = -Infinity;
     if (!this.unauthenticated.heard(announcement, from, announcement.kind === Kind.PROBE, this.bindings.clock.now()))
       return;
     const answer = writeDatagram(this.bindings.cipher, keys[0]!, {
@@ -142,9 +160,9 @@ export class Discovery {
     const now = this.bindings.clock.now();
     const { kind, incarnation, uptimeMs } = announcement;
     const known = this.neighbours.get(incarnation);
-    if (known === undefined && this.neighbours.size >= MAX_NEIGHBOURS) return;
-    const neighbour = known ?? new Neighbour(announcement, from, now);
-    this.neighbours.set(incarnation, neighbour);
+    const neighbour = known ?? this.neighbours.add(announcement, from, this.settings.ring.name, now);
+    if (neighbour === undefined) return;
+    if (!this.isRoutine(neighbour, announcement, now)) this.settledUntil = -Infinity;
     const isNew = known === undefined || uptimeMs > known.last.uptimeMs;
     if ((isNew && neighbour.heard(announcement, now)) || known === undefined) this.reviewSoon();
     const isForThisRun = announcement.toIncarnation === this.incarnation;
@@ -154,28 +172,39 @@ export class Discovery {
     // Two nodes that share several networks must use the same one, so the lower id chooses.
     const follows = isForThisRun && neighbour.nodeId < this.settings.nodeId && from !== neighbour.address;
     if (follows || (neighbour.isInDoubt(now) && from !== neighbour.address)) neighbour.proposed = from;
-    const isDue = follows || (kind === Kind.PROBE && !neighbour.isVerified);
+    // A gateway answers the HELLO of a new node, which would otherwise have to wait for the gateway's own.
+    const isUnknown = !neighbour.isVerified && (kind === Kind.PROBE || this.role.isGateway);
+    // A refusal is judged anew only while its node replies, and its cause may have been corrected.
+    const mayBeCorrected = kind === Kind.PROBE && !neighbour.isAccepted && neighbour.isInDoubt(now);
+    const isDue = follows || isUnknown || mayBeCorrected;
     if (isDue && now - neighbour.probedAt >= SOON_MS) this.probe(neighbour, now);
   }
 
+  /** Whether an announcement leaves the findings as they are, apart from what `Neighbour` reports as a change. */
+  private isRoutine(neighbour: Neighbour, { paths }: Heard, now: number): boolean {
+    if (this.asMember.confirmed.has(neighbour)) return true;
+    const isPlain = (one?: Paths): boolean =>
+      one?.limit === undefined && one?.relayed.length === 0 && one.stalledMs < TICK_MS;
+    return neighbour.isOfOwnRing && !neighbour.isInDoubt(now) && isPlain(paths) && isPlain(neighbour.last.paths);
+  }
+
   private reply(neighbour: Neighbour, probe: Heard, from: string, isNew: boolean): void {
-    const isTrusted = isNew && neighbour.isAccepted && from === neighbour.address;
+    const now = this.bindings.clock.now();
+    const { confirmed, isConnected } = this.asGateway;
+    const isTrusted = isNew && neighbour.isAccepted;
+    const request = isTrusted && isConnected ? probe.summaryRequest : undefined;
+    if (request !== undefined) neighbour.askedAt = now;
+    const isWanted = (one: Neighbour): boolean =>
+      request === undefined || !confirmed.has(one) || request.unknown.includes(one.fingerprint);
+    const names = request !== undefined || (isTrusted && !probe.isBrief && from === neighbour.address);
     this.send(from, Kind.REPLY, {
       toIncarnation: probe.incarnation,
       echoMs: probe.uptimeMs,
       refusal: neighbour.refusal?.text ?? '',
-      gateways: isTrusted ? this.someGateways() : [],
+      isBrief: probe.isBrief,
+      gateways: names ? this.neighbours.someGateways(now, isWanted) : [],
+      ...(request && { summary: summaryOf(request, confirmed, this.findings, now) }),
     });
-  }
-
-  /** This node may know those of its own ring by addresses that other rings cannot reach, so it does not name them. */
-  private someGateways(): string[] {
-    const now = this.bindings.clock.now();
-    const all = [...this.neighbours.values()]
-      .filter((one) => one.last.isGateway && one.isAccepted && one.isAlive(now))
-      .flatMap(({ ring, address }) => (ring.name === this.settings.ring.name ? [] : [address]));
-    const first = all.length > MAX_NAMED ? this.named++ % all.length : 0;
-    return [...all.slice(first), ...all.slice(0, first)].slice(0, MAX_NAMED);
   }
 
   private replied(neighbour: Neighbour, reply: Heard, from: string, now: number): void {
@@ -187,37 +216,63 @@ export class Discovery {
     this.unauthenticated.forget(from);
     if (!wasVerified) {
       // Only one daemon can have the port of an address, so an earlier one has ended.
-      for (const [incarnation, other] of this.neighbours) {
-        if (other !== neighbour && other.address === from) this.neighbours.delete(incarnation);
-      }
+      this.neighbours.forget((other) => other !== neighbour && other.address === from);
       // The neighbour names gateways only when it has verified this node too.
       neighbour.probedAt = -Infinity;
     }
-    if (neighbour.isAccepted) this.tryAddresses(reply.gateways, SLOW_MS, now);
+    if (this.settings.seeds.includes(from)) this.atSeeds.set(from, neighbour);
+    if (!neighbour.isAccepted) return;
+    if (!this.role.isGateway && this.asMember.replied(neighbour, reply.summary, now - roundTripMs, now))
+      this.reviewSoon();
+    this.tryAddresses(reply.gateways, SLOW_MS, now);
   }
 
   private tick(): void {
     const now = this.bindings.clock.now();
-    const { seeds, members } = this.settings;
-    const { isGateway } = this.role;
-    const intervalMs = isGateway || now - this.startedAt < SLOW_MS ? TICK_MS : SLOW_MS;
-    if (now - this.helloAt >= intervalMs - TICK_MS / 2) {
+    const { seeds } = this.settings;
+    if (now - this.helloAt >= this.helloIntervalMs(now) - TICK_MS / 2) {
       this.helloAt = now;
       this.bindings.multicast(this.datagram(Kind.HELLO, {}));
     }
     for (const [address, at] of this.tried) if (now - at > SLOW_MS) this.tried.delete(address);
-    this.tryAddresses(seeds, this.findings.rings.length === 0 ? TICK_MS : SLOW_MS, now);
-    if (isGateway) this.tryAddresses(members, SLOW_MS, now);
+    this.tryAddresses(this.openSeeds ?? seeds, this.findings.rings.length === 0 ? TICK_MS : SLOW_MS, now);
+    if (this.role.isGateway) this.tryAddresses(this.silentMembers(now), SLOW_MS, now);
     // The probes of gateways that were elected together would otherwise keep meeting in the queue of a slow line.
     this.ticking.start(TICK_MS - this.bindings.entropy.below(TICK_MS / 10), TICK_MS / 4);
-    this.review();
+    if (this.isSettled(now)) {
+      this.probeWatched(now);
+      this.bindings.found(this.findings);
+    } else this.review();
+    const due = this.role.isGateway ? [this.asGateway.confirmed.next()] : this.asMember.due(now);
+    for (const one of due) if (one !== undefined && one.probedAt < now) this.probe(one, now);
+  }
+
+  /** A member that asks for summaries knows this gateway. If its `ring` sections differ, it is probed for the warning. */
+  private silentMembers(now: number): string[] {
+    const { members, ring } = this.settings;
+    const asking = this.neighbours.all.filter(
+      (one) => one.isOfOwnRing && now - one.askedAt < DOUBT_MS && one.ring.votes === ring.votes,
+    );
+    return members.filter((address) => !asking.some((one) => one.address === address));
+  }
+
+  private helloIntervalMs(now: number): number {
+    if (this.role.isGateway) return this.asGateway.isConnected ? SLOW_MS : TICK_MS;
+    if (this.asMember.isServed(now)) return SERVED_HELLO_MS;
+    return now - this.startedAt < SLOW_MS ? TICK_MS : SLOW_MS;
+  }
+
+  private isSettled(now: number): boolean {
+    if (now >= this.settledUntil || now - this.asMember.confirmed.at >= DOUBT_MS) return false;
+    return this.watched.every((one) => !one.isInDoubt(now) || now - one.seenAt >= ALIVE_MS + TICK_MS);
   }
 
   private tryAddresses(addresses: readonly string[], intervalMs: number, now: number): void {
-    if (addresses.length === 0) return;
-    const known = new Set([...this.neighbours.values()].flatMap((one) => (one.isInDoubt(now) ? [] : [one.address])));
-    for (const address of addresses) {
-      if (known.has(address) || now - (this.tried.get(address) ?? -Infinity) < intervalMs - TICK_MS / 2) continue;
+    const due = addresses.filter((one) => now - (this.tried.get(one) ?? -Infinity) >= intervalMs - TICK_MS / 2);
+    if (due.length === 0) return;
+    const known = new Set(this.neighbours.all.filter((one) => !one.isInDoubt(now)).map(({ address }) => address));
+    for (const address of new Set(due)) {
+      if (known.has(address)) continue;
       this.tried.set(address, now);
       this.send(address, Kind.PROBE, {});
     }
@@ -229,74 +284,93 @@ export class Discovery {
 
   private review(): void {
     const now = this.bindings.clock.now();
+    const { neighbours, asMember, asGateway, startedAt, isEstablished, role } = this;
     const { nodeId, ring } = this.settings;
-    for (const [incarnation, one] of this.neighbours) {
-      const keptMs = one.last.isGateway && one.isVerified ? FORGET_GATEWAY_MS : FORGET_MS;
-      // Announcements are not relayed.
-      const isRelayed = this.role.paths?.reached.includes(one.nodeId) === true && one.last.isGateway;
-      if (now - one.heardAt > keptMs && !isRelayed) this.neighbours.delete(incarnation);
-    }
-    const all = [...this.neighbours.values()];
-    const replying = all.filter((one) => one.isAlive(now));
-    const alive = replying.filter((one) => !replying.some((other) => other.succeeds(one)));
-    const own = {
-      nodeId,
-      ring,
-      ringKey: ringKeyOf(ring),
-      startedAt: this.startedAt,
-      isEstablished: this.isEstablished,
-    };
-    const refusals = refusalsOf(own, alive);
-    for (const one of alive) one.refusal = refusals.get(one);
-    for (const one of this.watched(all, own.ringKey, now)) {
-      const isQuick = one.isInDoubt(now) ? now - one.heardAt < ALIVE_MS : this.role.isGateway && one.last.isGateway;
-      if (now - one.probedAt >= (isQuick ? TICK_MS : SLOW_MS) - TICK_MS / 2) this.probe(one, now);
-    }
-    this.findings = {
-      ...findingsOf(ring, all, this.unauthenticated.list(now), refusals.has(own), now),
+    // Announcements are not relayed.
+    const isRelayed = (one: Neighbour): boolean =>
+      role.paths?.reached.includes(one.nodeId) === true && one.last.isGateway;
+    neighbours.forget((one) => now > one.expiresAt && !isRelayed(one));
+    const own = { nodeId, ring, ringKey: ringKeyOf(ring), startedAt, isEstablished };
+    const isRefused = neighbours.judge(own, now);
+    const { all } = neighbours;
+    this.gateways = all.filter((one) => one.last.isGateway && one.isAccepted && !one.isInDoubt(now));
+    asMember.review(this.gateways, now);
+    const findings = {
+      ...findingsOf(ring, all, this.unauthenticated.list(now), isRefused, role.isGateway ? now : now + MEMBER_LEAD_MS),
       ...this.reviewPaths(all, now),
     };
+    const isServed = asMember.isServed(now);
+    this.findings = isServed && asMember.observations ? withObservations(findings, asMember.observations) : findings;
+    this.bindings.hearMulticast(!isServed);
+    this.reviewSeeds(now);
+
+    if (role.isGateway)
+      asGateway.announces([ring, isEstablished, role.rotationMs, { ...this.paths, stalledMs: 0 }], now);
+    const isConfirmed = now - asMember.confirmed.at < DOUBT_MS;
+    const mayWait = (one: Neighbour): boolean =>
+      (isConfirmed && asMember.confirmed.has(one)) || asGateway.mayWait(one, now);
+    this.watched = neighbours.watched(own, now).filter((one) => !mayWait(one));
+    this.probeWatched(now);
+    const isSteady = (one: Neighbour): boolean =>
+      mayWait(one) || (one.isOfOwnRing && this.gateways.includes(one)) || now - one.seenAt >= ALIVE_MS;
+    const isSettled = isServed && isConfirmed && findings.refused.length === 0 && all.every(isSteady);
+    // The findings have the round trips, of which a member measures one at each turn.
+    this.settledUntil = isSettled ? now + Math.max(1, asMember.confirmed.members.length) * SLOW_MS : -Infinity;
     this.bindings.found(this.findings);
+  }
+
+  /** A seed has done its job while a gateway of its ring is confirmed. Gateways hear from it, and so notice when it is gone. */
+  private reviewSeeds(now: number): void {
+    const { isGateway } = this.role;
+    const { confirmed } = isGateway ? this.asGateway : this.asMember;
+    const rings = new Set(now - confirmed.at < DOUBT_MS ? confirmed.members.map(({ ring }) => ring.name) : []);
+    this.openSeeds = this.settings.seeds.filter((address) => {
+      const seed = this.atSeeds.get(address);
+      if (seed === undefined || rings.size === 0 || (isGateway && now > seed.expiresAt)) return true;
+      return !seed.isAccepted || !(seed.isOfOwnRing || rings.has(seed.ring.name));
+    });
+  }
+
+  private probeWatched(now: number): void {
+    for (const one of this.watched) {
+      const isQuick = one.isInDoubt(now) ? now - one.seenAt < ALIVE_MS : this.role.isGateway && one.last.isGateway;
+      if (now - one.probedAt >= (isQuick ? TICK_MS : SLOW_MS) - TICK_MS / 2) this.probe(one, now);
+    }
   }
 
   private reviewPaths(all: readonly Neighbour[], now: number): Pick<Findings, 'paths' | 'brokenLines'> {
     const { settings } = this;
-    const gateways = all.filter((one) => one.last.isGateway && one.isAccepted && !one.isInDoubt(now));
+    // A member hears a confirmed gateway too rarely to know its paths.
+    const gateways = this.gateways.filter((one) => !this.asMember.confirmed.has(one));
     this.reached = gateways.filter(({ repliedAt }) => now - repliedAt < REACHED_MS).map(({ nodeId }) => nodeId);
     const paths = [{ ...settings, paths: this.paths }, ...gateways.map(({ last }) => last)].flatMap((one) =>
       one.paths === undefined ? [] : [{ ...one.paths, nodeId: one.nodeId, ring: one.ring.name }],
     );
+    const brief = gateways.filter(({ last }) => last.isBrief).map(({ nodeId }) => nodeId);
+    const complete = paths.filter(({ nodeId }) => !brief.includes(nodeId));
     const ringOf = (nodeId: number): string =>
       [settings, ...all].find(({ ring }) => ring.nodeIds.includes(nodeId))?.ring.name ?? `of node ${nodeId}`;
-    return { paths, brokenLines: this.brokenLines.update(paths, ringOf, now) };
+    return { paths, brokenLines: this.brokenLines.update(complete, ringOf, now) };
   }
 
   private get paths(): Paths | undefined {
     const { paths } = this.role;
-    return paths && { ...paths, reached: [...new Set([...this.reached, ...paths.reached])] };
-  }
-
-  /** The gateways, a few nodes of each ring that has none, and any node with this one's id. */
-  private watched(all: readonly Neighbour[], ownKey: string, now: number): Neighbour[] {
-    const wanted = new Map([[ownKey, 0]]);
-    for (const one of all) if (one.last.isGateway && !one.isInDoubt(now)) wanted.set(one.ringKey, 0);
-    return all.filter((one) => {
-      if (one.last.isGateway || one.nodeId === this.settings.nodeId) return true;
-      if (now - one.heardAt >= ALIVE_MS) return false;
-      const left = wanted.get(one.ringKey) ?? SAMPLE;
-      wanted.set(one.ringKey, left - 1);
-      return left > 0;
-    });
+    return paths && { ...paths, reached: [...new Set([...this.reached, ...paths.reached])].sort((a, b) => a - b) };
   }
 
   private get isEstablished(): boolean {
-    return this.role.isConnected || this.bindings.clock.now() - this.connectedAt < FORGET_GATEWAY_MS;
+    return this.role.isConnected || this.bindings.clock.now() - this.connectedAt < REMEMBER_MS;
   }
 
   private probe(neighbour: Neighbour, now: number): void {
     neighbour.probedAt = now;
     const { address, proposed, last } = neighbour;
-    this.send(address, Kind.PROBE, { toIncarnation: last.incarnation });
+    const asksSummary = neighbour.isOfOwnRing && last.isGateway && !this.role.isGateway;
+    this.send(address, Kind.PROBE, {
+      toIncarnation: last.incarnation,
+      isBrief: this.asMember.isServed(now),
+      ...(asksSummary && { summaryRequest: this.asMember.request }),
+    });
     if (proposed !== undefined) this.send(proposed, Kind.PROBE, {});
   }
 
@@ -307,7 +381,7 @@ export class Discovery {
   private datagram(kind: Kind, fields: Partial<Announcement>): Uint8Array {
     const { nodeId, ring, keys } = this.settings;
     const { isGateway, rotationMs } = this.role;
-    const { paths } = this;
+    const paths = fields.isBrief === true ? this.role.paths && { ...this.role.paths, reached: [] } : this.paths;
     this.uptimeMs = Math.max(this.uptimeMs + 0.001, this.bindings.clock.now() - this.startedAt);
     return writeDatagram(this.bindings.cipher, keys[0]!, {
       kind,
@@ -323,6 +397,8 @@ export class Discovery {
       echoMs: 0,
       gateways: [],
       refusal: '',
+      probesInTurns: true,
+      isBrief: false,
       ...fields,
     });
   }

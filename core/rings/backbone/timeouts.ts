@@ -14,18 +14,23 @@ const MAX_ROTATION_MS = 4000;
 /** Shorter rotations all get the same timeouts. */
 const MIN_ROTATION_MS = 10;
 const STEP = 1.25;
+const MARGIN = 1.1;
 const SAMPLES_MS = 8000;
 /** A rotation exceeds the lines' delay by this factor if the gateways' ids are badly ordered, and by this time for their work. */
 const MAX_DETOUR = 4;
 const MAX_WORK_MS = 200;
 /** On a LAN the retransmission of a held token waits this share of the timeout, so that an idle backbone is quiet. */
 const RETRANSMITS_PER_TIMEOUT = 12;
+/** The other gateways of two rings. */
+const FEW_PEERS = 3;
 
 /**
  * The rotation that a gateway announces. A stalled gateway must not lengthen the timeouts that are meant to detect it, so this is the
  * shortest of the recent samples, and no longer than the lines can explain.
  */
 export class RotationEstimate {
+  /** `ms`, rounded up to a step of the timeouts. A change costs a probe of each gateway, so it falls only by a clear margin. */
+  announcedMs = 0;
   private samples: { readonly at: number; readonly ms: number }[] = [];
 
   get ms(): number {
@@ -39,7 +44,18 @@ export class RotationEstimate {
     const linesMs = ((rings.length + 1) * Math.max(...rings.map(({ roundTripMs }) => roundTripMs))) / 2;
     const ms = Math.max(linesMs, Math.min(measuredMs, MAX_DETOUR * linesMs + MAX_WORK_MS));
     this.samples = [...this.samples.filter(({ at }) => now - at < SAMPLES_MS), { at: now, ms }];
+    this.announcedMs = Math.max(belowStep(this.ms), Math.min(this.announcedMs, belowStep(MARGIN * this.ms)));
   }
+}
+
+/** Rounds up to just below a step, so that the result stays in that step when any release rounds it again. */
+function belowStep(rotationMs: number): number {
+  return 0.999 * stepOf(rotationMs);
+}
+
+function stepOf(rotationMs: number): number {
+  const bounded = Math.min(Math.max(rotationMs, MIN_ROTATION_MS), MAX_ROTATION_MS);
+  return MIN_ROTATION_MS * STEP ** Math.ceil(Math.log(bounded / MIN_ROTATION_MS) / Math.log(STEP));
 }
 
 /**
@@ -47,8 +63,7 @@ export class RotationEstimate {
  * all use nearly the same values.
  */
 export function backboneParameters(rotationMs: number, minTokenMs: number): RingParameters {
-  const bounded = Math.min(Math.max(rotationMs, MIN_ROTATION_MS), MAX_ROTATION_MS);
-  const rotation = MIN_ROTATION_MS * STEP ** Math.ceil(Math.log(bounded / MIN_ROTATION_MS) / Math.log(STEP));
+  const rotation = stepOf(rotationMs);
   const tokenMs = Math.ceil(Math.max(minTokenMs, TOKEN_ROTATIONS * rotation));
   const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, tokenMs / RETRANSMITS_PER_TIMEOUT));
   return {
@@ -101,7 +116,10 @@ export function linkOptionsOf(
   { tokenMs }: RingParameters,
   hasRelay = false,
 ): KnetOptions {
-  const timing = { pingIntervalMs: tokenMs / 10, pingTimeoutMs: tokenMs, pongCount: 1, precision: 64 };
+  const pingIntervalMs = tokenMs / 10;
+  // Without the relay there is no other path to turn to, so a large backbone need not ping more often in all than a small one.
+  const restMs = hasRelay ? 0 : Math.min(tokenMs, pingIntervalMs * Math.max(0, gateways.length - FEW_PEERS));
+  const timing = { pingIntervalMs, restMs, pingTimeoutMs: tokenMs, pongCount: 1, precision: 64 };
   return {
     nodeId: end.nodeId,
     linkMode: 'passive',

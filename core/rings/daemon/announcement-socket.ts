@@ -19,6 +19,8 @@ export class AnnouncementSocket {
   private own: Socket | undefined;
   /** Receives the group's datagrams, which a socket that is bound to one address does not. */
   private group: Socket | undefined;
+  private hearsGroup = true;
+  private isBinding = false;
 
   constructor(
     private readonly address: string,
@@ -57,11 +59,11 @@ export class AnnouncementSocket {
 
   /** Also joins the group on interfaces that have appeared. */
   multicast(bytes: Uint8Array): void {
-    const { own, group } = this;
-    if (own === undefined || group === undefined) return;
-    // An interface may vanish at any time, lack multicast, or be a member already.
-    for (const name of attempt(() => this.interfaces()) ?? []) {
-      attempt(() => group.addMembership(GROUPS[this.type], name));
+    const { own } = this;
+    if (own === undefined || !this.usesMulticast) return;
+    const names = attempt(() => this.interfaces()) ?? [];
+    if (this.hearsGroup) this.join(names);
+    for (const name of names) {
       attempt(() => {
         own.setMulticastInterface(name);
         own.send(bytes, this.port, GROUPS[this.type]);
@@ -69,9 +71,39 @@ export class AnnouncementSocket {
     }
   }
 
+  hearMulticast(isWanted: boolean): void {
+    const { own, group } = this;
+    if (isWanted === this.hearsGroup || own === undefined || !this.usesMulticast) return;
+    this.hearsGroup = isWanted;
+    const names = attempt(() => this.interfaces()) ?? [];
+    if (isWanted) this.join(names);
+    else if (group === own) for (const name of names) attempt(() => own.dropMembership(GROUPS[this.type], name));
+    else {
+      // Linux delivers a group's datagrams to all sockets on the port while any daemon of the host is a member.
+      group?.close();
+      this.group = undefined;
+    }
+  }
+
   close(): void {
     for (const socket of new Set([this.own, this.group])) socket?.close();
     this.own = this.group = undefined;
+  }
+
+  /** An interface may vanish at any time, lack multicast, or be a member already. The next multicast repeats what has failed. */
+  private join(names: readonly string[]): void {
+    const { group } = this;
+    if (group !== undefined) for (const name of names) attempt(() => group.addMembership(GROUPS[this.type], name));
+    else if (!this.isBinding) void this.reopenGroup(names);
+  }
+
+  private async reopenGroup(names: readonly string[]): Promise<void> {
+    this.isBinding = true;
+    const group = await this.bind(GROUPS[this.type], true).catch(() => undefined);
+    this.isBinding = false;
+    if (group === undefined || this.own === undefined || !this.hearsGroup) return void group?.close();
+    this.group = group;
+    this.join(names);
   }
 
   private mayTalkTo(address: string): boolean {

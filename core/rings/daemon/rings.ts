@@ -17,7 +17,6 @@ import { responseMessage } from '../../protocol/client-message.js';
 import { RingsView } from '../../protocol/control.proto.js';
 import { RINGS } from '../protocol/conditions.js';
 import { RINGS_SERVICE, RingsRequest } from '../protocol/rings.js';
-import type { WideStatus } from '../protocol/wide.js';
 import { widePlugin, type WideEngine } from '../wide/index.js';
 import { RING_LINKS, type RingLinks } from '../wide/links.js';
 import { WIDE_LIST, type ListHost } from '../wide/list.js';
@@ -107,6 +106,7 @@ class Rings {
   private seeds: Seeds | undefined;
   /** The list of wide groups that is in force; undefined before the first ring. */
   private list: ListInForce | undefined;
+  private connected: readonly string[] = [];
   private readonly connectedAt = new Map<string, number>();
 
   constructor(private readonly daemon: Composition) {
@@ -123,12 +123,12 @@ class Rings {
     return ringsViewOf({
       nodeId: config.localNode.nodeId,
       config: config.rings!,
-      wide: this.readWide(),
+      wide: this.wide?.status,
       findings,
       problems,
       hasAddress: (this.address ?? config.rings!.address) !== undefined,
       backbone: backbone?.view,
-      remembered: [...this.connectedAt.keys()],
+      remembered: this.remembered,
     });
   }
 
@@ -194,8 +194,9 @@ class Rings {
       log,
       store: this.daemon.get(machinePart).bindings!.store!,
       multicast: (bytes) => socket.multicast(bytes),
+      hearMulticast: (isWanted) => socket.hearMulticast(isWanted),
       unicast: (bytes, to) => socket.unicast(bytes, to),
-      isConnected: () => (this.readWide()?.rings.length ?? 0) > 1,
+      isConnected: () => this.readConnected().length > 1,
       openLink: (options, linkLog, done) =>
         void openBackboneLink(options, keys.ring.cryptor, config.totem.ipDscp, linkLog).then(done, (error) =>
           done(messageOf(error)),
@@ -250,13 +251,21 @@ class Rings {
     };
   }
 
-  /** Also notes which rings are connected. */
-  private readWide(): WideStatus | undefined {
-    const status = (this.daemon.node.host.service('wide')?.engine as WideEngine | undefined)?.status;
-    const now = nodeClock.now();
-    for (const { name } of status?.rings ?? []) this.connectedAt.set(name, now);
-    for (const [name, at] of this.connectedAt) if (now - at > REMEMBER_MS) this.connectedAt.delete(name);
-    return status;
+  private get wide(): WideEngine | undefined {
+    return this.daemon.node.host.service('wide')?.engine as WideEngine | undefined;
+  }
+
+  private get remembered(): string[] {
+    this.readConnected();
+    for (const [name, at] of this.connectedAt) if (nodeClock.now() - at > REMEMBER_MS) this.connectedAt.delete(name);
+    return [...this.connectedAt.keys()];
+  }
+
+  /** The rings in the wide order. At a change it notes the time for those that were in it until now. */
+  private readConnected(): readonly string[] {
+    const connected = this.wide?.ringNames ?? [];
+    if (connected !== this.connected) for (const name of this.connected) this.connectedAt.set(name, nodeClock.now());
+    return (this.connected = connected);
   }
 }
 

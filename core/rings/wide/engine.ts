@@ -150,6 +150,10 @@ export class WideEngine implements ServiceEngine, SyncParticipant {
     return this.programs;
   }
 
+  get ringNames(): readonly string[] {
+    return this.replica.state.ringNames;
+  }
+
   get status(): WideStatus {
     const { nodeId } = this.context;
     const { roles, hellos, excluded } = this.members;

@@ -195,8 +195,7 @@ export class Sequencer {
     this.change(replacedInMerge(this.state.nodes, states), first);
     // A ring whose own gateways have parted must not forward a batch again that the other one has had ordered.
     const isInDoubt = this.unconfirmed.some((gateway) => !this.sharesLastRing(forming.states.get(gateway)!));
-    if (isInDoubt || states.some((other) => this.isBehind(other)))
-      this.log = new WideLog(this.log.head);
+    if (isInDoubt || states.some((other) => this.isBehind(other))) this.log = new WideLog(this.log.head);
     this.stayed = isTransitional ? this.continuing : members;
     this.hasGap = this.hasWholeRing = false;
     this.unconfirmed = [];

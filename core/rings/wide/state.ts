@@ -6,6 +6,14 @@ import { EntryKind, forEachEntry, type Batch, type Entry } from './wire.js';
 export class WideState {
   readonly nodes = new Map<number, NodeRecord>();
   gateways: readonly GatewayName[] = [];
+  private names: readonly string[] | undefined;
+
+  /** The rings that have a present node. It is the same array until the next update. */
+  get ringNames(): readonly string[] {
+    return (this.names ??= [
+      ...new Set([...this.nodes.values()].flatMap(({ isPresent, ring }) => (isPresent ? ring : []))),
+    ]);
+  }
 
   get whole(): Update {
     return { nodes: [...this.nodes.values()], gateways: [...this.gateways] };
@@ -30,6 +38,7 @@ export class WideState {
   update({ nodes, gateways }: Update): void {
     for (const record of nodes) this.nodes.set(record.nodeId, record);
     this.gateways = gateways;
+    this.names = undefined;
   }
 }
 
@@ -51,6 +60,7 @@ export function sameRecord(a: NodeRecord, b: NodeRecord | undefined): boolean {
 /** Returns a test of whether one of these claims names a node in its run. */
 export function claimedBy(claims: readonly Claim[]): (record: NodeRecord) => boolean {
   const runs = new Map<number, number[]>();
-  for (const { nodes } of claims) for (const { nodeId, run } of nodes) runs.set(nodeId, [...(runs.get(nodeId) ?? []), run]);
+  for (const { nodes } of claims)
+    for (const { nodeId, run } of nodes) runs.set(nodeId, [...(runs.get(nodeId) ?? []), run]);
   return ({ nodeId, run }) => runs.get(nodeId)?.includes(run) === true;
 }

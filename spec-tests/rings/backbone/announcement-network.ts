@@ -29,20 +29,31 @@ export class AnnouncementNetwork {
   /** Undefined loses the datagram. */
   delayMs: (from: string, to: string) => number | undefined = () => 1;
   onSend: (bytes: Uint8Array, from: string, to: string) => void = () => undefined;
+  /** Called for each datagram that a host sends or receives. */
+  onPacket: (address: string, bytes: Uint8Array) => void = () => undefined;
   readonly receivers = new Map<string, Discovery>();
+  /** The addresses that have left the multicast group. */
+  private readonly deaf = new Set<string>();
   private readonly random = new Random(1, 'announcements');
 
   constructor(readonly scheduler = new Scheduler()) {}
 
   bindingsOf(address: string, clock: Clock): Omit<DiscoveryBindings, 'found'> {
+    this.deaf.delete(address);
     return {
       clock,
       entropy: this.random,
       cipher: sodiumCipher,
       multicast: (bytes) => {
-        if (this.hasMulticast) for (const to of this.receivers.keys()) this.send(bytes, address, to);
+        if (!this.hasMulticast) return;
+        this.onPacket(address, bytes);
+        for (const to of this.receivers.keys()) if (!this.deaf.has(to)) this.send(bytes, address, to);
       },
-      unicast: (bytes, to) => this.send(bytes, address, to),
+      hearMulticast: (isWanted) => void (isWanted ? this.deaf.delete(address) : this.deaf.add(address)),
+      unicast: (bytes, to) => {
+        this.onPacket(address, bytes);
+        this.send(bytes, address, to);
+      },
     };
   }
 
@@ -74,8 +85,9 @@ export class AnnouncementNetwork {
   send(bytes: Uint8Array, from: string, to: string): void {
     this.onSend(bytes, from, to);
     const delayMs = this.delayMs(from, to);
-    if (delayMs !== undefined)
-      this.scheduler.call(this.scheduler.now + delayMs, () => this.receivers.get(to)?.receive(bytes, from));
+    if (delayMs === undefined) return;
+    this.onPacket(to, bytes);
+    this.scheduler.call(this.scheduler.now + delayMs, () => this.receivers.get(to)?.receive(bytes, from));
   }
 
   run(seconds: number): void {

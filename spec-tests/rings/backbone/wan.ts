@@ -12,7 +12,7 @@ import { RING_LINKS } from '../../../core/rings/wide/links.js';
 import { WIDE_LIST } from '../../../core/rings/wide/list.js';
 import { Bottleneck } from '../../sim/harness/bottleneck.js';
 import { FaultyConditions, type NetworkFault } from '../../sim/harness/faulty-conditions.js';
-import { FaultyNetwork } from '../../sim/harness/faulty-network.js';
+import { FaultyNetwork, type NetworkObserver } from '../../sim/harness/faulty-network.js';
 import { Random } from '../../../core/sim/random.js';
 import { Scheduler } from '../../../core/sim/scheduler.js';
 import { SimFrameMemory } from '../../../core/sim/sim-frame-memory.js';
@@ -28,7 +28,6 @@ const SLOT_BYTES = 1536;
 const LOCAL_MS = 0.5;
 const PING_MS = 97;
 const TICK_MS = 5;
-const UNOBSERVED = { sent: () => undefined, arrived: () => undefined, lost: () => undefined };
 const direct = (callback: () => void): void => callback();
 
 export interface WanOptions {
@@ -39,6 +38,13 @@ export interface WanOptions {
   /** The latency of the sites' own rings. */
   readonly localMs?: number;
   readonly hasRelay?: boolean;
+  /** The sites find each other by multicast. Otherwise they use the seeds, by default node 1. */
+  readonly hasMulticast?: boolean;
+  readonly seeds?: readonly number[];
+  /** The frames that a node can hold on each ring. */
+  readonly slots?: number;
+  /** No ring sends the messages that measure `local`. */
+  readonly isIdle?: boolean;
   readonly log?: (text: string) => void;
 }
 
@@ -80,10 +86,12 @@ export class Wan {
   everywhere = new Latencies();
   /** Membership changes of the backbone, of a ring, or of the wide order, and messages out of order. */
   readonly events: string[] = [];
+  /** Called for each frame that a node receives on its own ring. */
+  onFrame: (nodeId: number) => void = () => undefined;
   private readonly random: Random;
   private readonly lines: FaultyConditions;
   private readonly backbone: FaultyNetwork;
-  private readonly announcements = new AnnouncementNetwork(this.scheduler);
+  readonly announcements = new AnnouncementNetwork(this.scheduler);
   private readonly nodeIds: number[];
   private readonly frames: SimFrameMemory[] = [];
 
@@ -93,7 +101,7 @@ export class Wan {
     this.nodeIds = Array.from({ length: sites * nodesEach }, (_, position) => position + 1);
     this.lines = new FaultyConditions(this.nodeIds.length, this.random.split('lines'));
     this.backbone = this.networkOf('backbone', this.lines);
-    this.announcements.hasMulticast = false;
+    this.announcements.hasMulticast = options.hasMulticast === true;
     this.announcements.delayMs = (from, to) => {
       const { lost, delayMs } = this.lines.fateOf(positionOf(from), positionOf(to), -1, 100);
       const queueingMs = lost === '' ? this.backbone.queueingMs(positionOf(from), positionOf(to), 200) : Infinity;
@@ -205,7 +213,12 @@ export class Wan {
     return Array.from({ length: this.options.nodesEach }, (_, at) => site * this.options.nodesEach + at);
   }
 
-  private networkOf(name: string, conditions: FaultyConditions, latencyMs = LOCAL_MS): FaultyNetwork {
+  private networkOf(
+    name: string,
+    conditions: FaultyConditions,
+    latencyMs = LOCAL_MS,
+    observer: NetworkObserver = {},
+  ): FaultyNetwork {
     const traits = {
       style: 'udpu',
       latencyMs,
@@ -213,17 +226,24 @@ export class Wan {
       selfLatencyMs: LOCAL_MS / 4,
     } as const;
     const limits = { wakeMs: 0, batchMost: 64, queueFrames: 4096 };
-    return new FaultyNetwork(this.scheduler, { ...traits, ...limits }, conditions, this.random.split(name), UNOBSERVED);
+    return new FaultyNetwork(this.scheduler, { ...traits, ...limits }, conditions, this.random.split(name), observer);
   }
 
   private takeFrames(slots: number): SimFrameMemory {
-    this.frames.push(SimFrameMemory.take(SLOT_BYTES, slots, 8));
+    this.frames.push(SimFrameMemory.take(SLOT_BYTES, this.options.slots ?? slots, 8));
     return this.frames.at(-1)!;
   }
 
   private startSite(site: number): void {
     const ids = this.positionsOf(site).map((position) => position + 1);
-    const network = this.networkOf(`site ${site}`, new FaultyConditions(ids.length, this.random), this.options.localMs);
+    const network = this.networkOf(
+      `site ${site}`,
+      new FaultyConditions(ids.length, this.random),
+      this.options.localMs,
+      {
+        arrived: (_packet, to) => this.onFrame(ids[to]!),
+      },
+    );
     const positions = new Map(ids.map((nodeId, position) => [nodeId, position]));
     for (const [nodeId, position] of positions) {
       const [clock, entropy] = [new VirtualClock(this.scheduler, 1), this.random.split(`node ${nodeId}`)];
@@ -232,7 +252,7 @@ export class Wan {
         cpgPlugin(),
         quorumPlugin(false),
         widePlugin({ ring: `site${site}` }),
-        this.pingPlugin(position === 0),
+        this.pingPlugin(position === 0 && this.options.isIdle !== true),
       ];
       const node = new ChoraleNode({
         clock,
@@ -258,7 +278,7 @@ export class Wan {
   private connectorOf(nodeId: number, ids: readonly number[], ring: string, clock: VirtualClock): Connector {
     const address = addressOf(nodeId);
     const settings = {
-      ...settingsOf(ring, ids, nodeId, addressOf, { seeds: [addressOf(1)] }),
+      ...settingsOf(ring, ids, nodeId, addressOf, { seeds: (this.options.seeds ?? [1]).map(addressOf) }),
       minTokenMs: 3000,
       hasRelay: this.options.hasRelay === true,
     };
@@ -349,7 +369,7 @@ export class Wan {
 }
 
 /** As the simulator's links name the nodes. */
-const addressOf = (nodeId: number): string => `10.0.0.${nodeId - 1}`;
+export const addressOf = (nodeId: number): string => `10.0.0.${nodeId - 1}`;
 const positionOf = (address: string): number => Number(address.split('.')[3]);
 
 function memoryStore() {

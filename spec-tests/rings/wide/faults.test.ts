@@ -1,7 +1,14 @@
 // @simulation
 // @minutes 3
 import { expect } from 'chai';
-import { runBriefHalves, runBriefSplit, runBusyRings, runGatewayPairs, runLateGateway, runRings } from './rings-scenarios.js';
+import {
+  runBriefHalves,
+  runBriefSplit,
+  runBusyRings,
+  runGatewayPairs,
+  runLateGateway,
+  runRings,
+} from './rings-scenarios.js';
 import { runWideList } from './wide-list-run.js';
 import { seeds } from '../../support/effort.js';
 

@@ -246,7 +246,10 @@ export class RingsRun implements ServiceRunResult {
     const { rings, random, gateways } = this;
     const { backbone } = rings;
     const side = isWholeRing
-      ? random.shuffled([...rings.rings.values()]).slice(0, ringCount).flatMap((ring) => this.gatewaysOf(ring))
+      ? random
+          .shuffled([...rings.rings.values()])
+          .slice(0, ringCount)
+          .flatMap((ring) => this.gatewaysOf(ring))
       : random.shuffled(gateways).slice(0, random.between(1, 3));
     // The merge changes no record of a silent node, so nobody sees it leave for that reason.
     this.silent = this.up.filter(() => random.chance(0.5));
@@ -487,7 +490,8 @@ export class RingsRun implements ServiceRunResult {
       for (const { nodeId, reason } of left) {
         const pair = [own, nodeId];
         if (reason !== 'node down' || pair.some((one) => this.disturbed.has(this.rings.ringOf(one)))) continue;
-        if (partings.stayedTogether(pair, at)) this.violate(M1, `${name} saw node ${nodeId} leave at ${at.toFixed(0)} ms`);
+        if (partings.stayedTogether(pair, at))
+          this.violate(M1, `${name} saw node ${nodeId} leave at ${at.toFixed(0)} ms`);
       }
     }
   }

@@ -72,7 +72,9 @@ describe('the merge of the states of gateways', () => {
     return before.map(([{ log }, head]) => {
       const next = log.find(head);
       if (next === undefined) return 'ended';
-      return Update.decode(log.chunks.at(next).bytes).nodes.map(({ nodeId }) => nodeId).join(' ');
+      return Update.decode(log.chunks.at(next).bytes)
+        .nodes.map(({ nodeId }) => nodeId)
+        .join(' ');
     });
   }
 

@@ -115,6 +115,7 @@ export interface Mutation {
     | 'gateway-pairs'
     | 'brief-split'
     | 'late-gateway'
+    | 'idle-rings'
     | 'ring-vote'
     | 'wide-list'
     | 'whole'

@@ -111,6 +111,7 @@ const SCENARIOS: Record<
   events: async (seed) => (await import('../../ais/evt/event-run.js')).runEvents(seed),
   'ring-vote': async (seed) => (await import('../../rings/wide/ring-vote-run.js')).runRingVote(seed),
   'wide-list': async (seed) => (await import('../../rings/wide/wide-list-run.js')).runWideList(seed),
+  'idle-rings': async (seed) => (await import('../../rings/backbone/idle-run.js')).runIdleRings(seed),
   'late-gateway': async (seed) => (await import('../../rings/wide/rings-scenarios.js')).runLateGateway(seed),
   'gateway-pairs': async (seed) => (await import('../../rings/wide/rings-scenarios.js')).runGatewayPairs(seed),
   'brief-split': async (seed) => (await import('../../rings/wide/rings-scenarios.js')).runBriefSplit(seed),

@@ -2,9 +2,10 @@ import { crashAfterLoss, sharedRecovery } from '../changes.js';
 import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('backbone', 'core', 'lines');
+const discovery = mutationsOf('discovery', 'core/rings/backbone', 'idle-rings');
 const DISTRIBUTOR = 'rings/backbone/congestion/distributor.ts';
 
-/** Bugs in the backbone's congestion control, and in its status (core/rings/README.md). */
+/** Bugs in the backbone's congestion control, its status and its discovery (core/rings/README.md). */
 export const backboneMutations: readonly Mutation[] = [
   mutation(
     'copy-for-each-gateway',
@@ -69,6 +70,38 @@ export const backboneMutations: readonly Mutation[] = [
     '!apart.includes(nodeId)',
     'true',
     ['C5'],
+  ),
+  discovery(
+    'member-hears-all-gateways',
+    'a member that is served leaves the multicast group',
+    'discovery.ts',
+    'hearMulticast(!isServed)',
+    'hearMulticast(true)',
+    ['D1'],
+  ),
+  discovery(
+    'member-probes-all-gateways',
+    'a member probes the confirmed gateways in turns',
+    'member-watch.ts',
+    '[...due, this.inTurn]',
+    '[...due, ...this.confirmed.members]',
+    ['D1'],
+  ),
+  discovery(
+    'member-reviews-at-each-tick',
+    'a member computes no findings while nothing changes',
+    'discovery.ts',
+    'if (this.isSettled(now))',
+    'if (false)',
+    ['D1'],
+  ),
+  discovery(
+    'member-trusts-its-gateway-alone',
+    'a member needs answers to its own probes',
+    'member-watch.ts',
+    'Math.min(this.listedAt, this.answeredAt)',
+    'this.listedAt',
+    ['D2'],
   ),
   {
     id: 'backbone-recovery-left-to-a-failed-node',
