@@ -25,7 +25,6 @@ export function idleRings(sites: number, options: Partial<WanOptions> = {}): Wan
     oneWayMs: 1,
     localMs: 2,
     isIdle: true,
-    slots: 1024,
     ...options,
   });
   wan.connect();

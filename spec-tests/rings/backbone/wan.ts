@@ -41,8 +41,6 @@ export interface WanOptions {
   /** The sites find each other by multicast. Otherwise they use the seeds, by default node 1. */
   readonly hasMulticast?: boolean;
   readonly seeds?: readonly number[];
-  /** The frames that a node can hold on each ring. */
-  readonly slots?: number;
   /** No ring sends the messages that measure `local`. */
   readonly isIdle?: boolean;
   readonly log?: (text: string) => void;
@@ -230,7 +228,7 @@ export class Wan {
   }
 
   private takeFrames(slots: number): SimFrameMemory {
-    this.frames.push(SimFrameMemory.take(SLOT_BYTES, this.options.slots ?? slots, 8));
+    this.frames.push(SimFrameMemory.take(SLOT_BYTES, slots, 8));
     return this.frames.at(-1)!;
   }
 

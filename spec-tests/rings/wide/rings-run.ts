@@ -485,8 +485,8 @@ export class RingsRun implements ServiceRunResult {
   }
 
   /** A ring that has had a fault of its own is left to W6. */
-  private checkBystanders({ name, changes, nodeId: own }: Member, partings: Partings): void {
-    for (const { at, left } of changes) {
+  private checkBystanders({ name, seen, nodeId: own }: Member, partings: Partings): void {
+    for (const { at, left } of seen.filter((event) => event.kind === 'membership')) {
       for (const { nodeId, reason } of left) {
         const pair = [own, nodeId];
         if (reason !== 'node down' || pair.some((one) => this.disturbed.has(this.rings.ringOf(one)))) continue;
