@@ -103,7 +103,7 @@ describe('the merge of the states of gateways', () => {
   it('arrives at the records of a released gateway, for which the lowest gateway wins', () => {
     released = 2;
     record(11, 11).taken = 1;
-    expect([...merge(), record(11, 11).taken]).to.deep.equal(['11', '11', '1 2 3 11', 0]);
+    expect([...merge(), record(11, 11).taken]).to.deep.equal(['11', '11', 'ended', 0]);
   });
 
   it('ends the log of a ring that would forward a batch again', () => {
