@@ -82,7 +82,7 @@ describe('daemons in several rings', () => {
       .to.match(/^green +connected +1 +no +[\d.]+ ms +\d+ +4 +4$/m)
       .and.match(/^blue +unreachable/m);
     expect(stdout).to.match(/^majority +no: \d of 3 votes, 2 needed$/m);
-    // The daemon does not wait for the thread of its HTTP server.
+    // The daemon waits only briefly for the thread of its HTTP server.
     const request = () => fetch(`http://127.0.0.1:${layout.ringsPort}/metrics`).catch(() => undefined);
     const metrics = await (await eventually('the HTTP server', request, 60_000)).text();
     expect(metrics).to.contain('chorale_rings_connected{ring="green"} 1').and.contain('chorale_rings_majority 0');
