@@ -174,7 +174,7 @@ export class Discovery {
     if (follows || (neighbour.isInDoubt(now) && from !== neighbour.address)) neighbour.proposed = from;
     // A gateway answers the HELLO of a new node, which would otherwise have to wait for the gateway's own.
     const isUnknown = !neighbour.isVerified && (kind === Kind.PROBE || this.role.isGateway);
-    // A refusal is judged anew only while its node replies, and its cause may have been corrected.
+    // A refusal is judged again only while its node replies, and its cause may have been corrected.
     const mayBeCorrected = kind === Kind.PROBE && !neighbour.isAccepted && neighbour.isInDoubt(now);
     const isDue = follows || isUnknown || mayBeCorrected;
     if (isDue && now - neighbour.probedAt >= SOON_MS) this.probe(neighbour, now);

@@ -33,13 +33,13 @@ export class AnnouncementNetwork {
   onPacket: (address: string, bytes: Uint8Array) => void = () => undefined;
   readonly receivers = new Map<string, Discovery>();
   /** The addresses that have left the multicast group. */
-  private readonly deaf = new Set<string>();
+  private readonly left = new Set<string>();
   private readonly random = new Random(1, 'announcements');
 
   constructor(readonly scheduler = new Scheduler()) {}
 
   bindingsOf(address: string, clock: Clock): Omit<DiscoveryBindings, 'found'> {
-    this.deaf.delete(address);
+    this.left.delete(address);
     return {
       clock,
       entropy: this.random,
@@ -47,9 +47,9 @@ export class AnnouncementNetwork {
       multicast: (bytes) => {
         if (!this.hasMulticast) return;
         this.onPacket(address, bytes);
-        for (const to of this.receivers.keys()) if (!this.deaf.has(to)) this.send(bytes, address, to);
+        for (const to of this.receivers.keys()) if (!this.left.has(to)) this.send(bytes, address, to);
       },
-      hearMulticast: (isWanted) => void (isWanted ? this.deaf.delete(address) : this.deaf.add(address)),
+      hearMulticast: (isWanted) => void (isWanted ? this.left.delete(address) : this.left.add(address)),
       unicast: (bytes, to) => {
         this.onPacket(address, bytes);
         this.send(bytes, address, to);

@@ -36,10 +36,10 @@ describe('a node that is no gateway', function () {
     wan = idleRings(3, { hasMulticast: true });
     const members = membersOf(wan).map(({ nodeId }) => nodeId);
     const warnings = (): string[] => members.map((nodeId) => wan.views[nodeId - 1]!.warnings.join('\n'));
-    const stranger = settingsOf('x', [50], 50, addressOf, { keys: [keyOf(9)] });
+    const otherKey = settingsOf('x', [50], 50, addressOf, { keys: [keyOf(9)] });
     const { delayMs } = wan.announcements;
     wan.announcements.delayMs = (from, to) => ([from, to].includes('x') ? 1 : delayMs(from, to));
-    wan.announcements.start('x', stranger);
+    wan.announcements.start('x', otherKey);
     const repair = wan.cut([1, 2, 3], [4, 5, 6]);
     wan.run(25);
     for (const text of warnings())
