@@ -1,7 +1,7 @@
 import type { GatewayState, NodeRecord } from './messages.proto.js';
 import { claimedBy, sameRecord } from './state.js';
 
-type Records = ReadonlyMap<number, NodeRecord>;
+export type Records = ReadonlyMap<number, NodeRecord>;
 
 /** A node's record after a merge, and the state that it comes from. */
 interface Source {
@@ -17,15 +17,10 @@ interface Source {
  * of them if that side has logged other batches, because a split can end before either side has logged the other's leave.
  */
 export function replacedInMerge(own: Records, states: readonly GatewayState[]): NodeRecord[] {
-  const owners = sourcesOf(states, endOfLog);
-  // All gateways must arrive at the same records, and those up to release 0.6 take all that come from one ring for a side.
-  const sources = states.every(({ comparesLogs }) => comparesLogs) ? owners : sourcesOf(states, lastRing);
   const diverged = new Set(states.filter((state) => hasOtherBatches(state, own)));
-  const isClaimed = claimedBy(states.flatMap(({ claim }) => claim ?? []));
-  return [...sources].flatMap(([nodeId, source]) => {
-    const record = { ...source.record, isPresent: source.record.isPresent && isClaimed(source.record) };
-    const wasApart = record.isPresent && [source, owners.get(nodeId)!].some(({ state }) => diverged.has(state));
-    return wasApart || !sameRecord(record, own.get(nodeId)) ? [record] : [];
+  return mergedRecords(states, endOfLog).flatMap(({ record, state }) => {
+    const wasApart = record.isPresent && diverged.has(state);
+    return wasApart || !sameRecord(record, own.get(record.nodeId)) ? [record] : [];
   });
 }
 
@@ -33,7 +28,7 @@ export function replacedInMerge(own: Records, states: readonly GatewayState[]): 
  * A side serves the present nodes that its gateways claim, and its size is their number. That overrules a gateway that was cut off, and
  * has ordered batches which its ring has not delivered. It also overrules one that was paused, and still has all nodes as present.
  */
-function sourcesOf(states: readonly GatewayState[], sideOf: (state: GatewayState) => string): Map<number, Source> {
+export function mergedRecords(states: readonly GatewayState[], sideOf: (state: GatewayState) => string): Source[] {
   const keys = states.map(sideOf);
   const claimsOf = (key: string) => states.flatMap(({ claim }, at) => (keys[at] === key && claim) || []);
   const claimed = new Map([...new Set(keys)].map((key) => [key, claimedBy(claimsOf(key))]));
@@ -52,17 +47,17 @@ function sourcesOf(states: readonly GatewayState[], sideOf: (state: GatewayState
   };
   for (const { state, served } of ranked) for (const record of served) offer(record, state);
   for (const { state } of ranked) for (const record of state.nodes) offer(record, state);
-  return sources;
+  const isClaimed = claimedBy(states.flatMap(({ claim }) => claim ?? []));
+  return [...sources.values()].map(({ record, state }) => ({
+    record: { ...record, isPresent: record.isPresent && isClaimed(record) },
+    state,
+  }));
 }
 
 /** Not the log's position, which also differs after an exchange of states that only some gateways have completed. */
 function endOfLog({ nodes }: GatewayState): string {
   const sorted = nodes.toSorted((a, b) => a.nodeId - b.nodeId);
   return sorted.map(({ nodeId, run, taken, isPresent }) => `${nodeId} ${run} ${taken} ${isPresent}`).join();
-}
-
-function lastRing({ lastRepresentative, lastSeq }: GatewayState): string {
-  return `${lastRepresentative} ${lastSeq}`;
 }
 
 function hasOtherBatches({ nodes }: GatewayState, own: Records): boolean {

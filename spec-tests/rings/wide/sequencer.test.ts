@@ -103,8 +103,15 @@ describe('the merge of the states of gateways', () => {
   it('arrives at the records of a released gateway, for which the lowest gateway wins', () => {
     released = 2;
     record(11, 11).taken = 1;
-    expect([...merge(), record(11, 11).taken]).to.deep.equal(['11', '11', 'ended', 0]);
+    expect([...merge(), record(11, 11).taken]).to.deep.equal(['', '', 'ended', 0]);
   });
+
+  for (const isPresent of [true, false])
+    it(`ends a log beside a released gateway if it lacks batches of a node that ${isPresent ? 'stays' : 'has left'}`, () => {
+      released = 2;
+      for (const gateway of [1, 2]) Object.assign(record(gateway, 3), { taken: 1, isPresent });
+      expect(merge(isPresent ? [1, 2, 3] : [1, 2]).map((log) => log === 'ended')).to.deep.equal([false, false, true]);
+    });
 
   it('ends the log of a ring that would forward a batch again', () => {
     record(11, 3).taken = 1;
