@@ -46,6 +46,7 @@ export const EPISODES = [
   'handlerBeforeNewRing',
   'lossBehindMessage',
   'proposerAhead',
+  'lagAfterBurst',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -370,6 +371,11 @@ class Episode extends ClusterRun {
     await this.expectSeen(await this.outrunWatch(6000), '0,3,told 1,told 2,told 3');
   }
 
+  /** The limit of a watch's lag also holds when no further change comes. */
+  async lagAfterBurst(): Promise<void> {
+    await this.expectSeen(await this.outrunWatch(6000, 3), '0,3,told 1,told 2,told 3');
+  }
+
   /** The leader's entries never reach the receiver. One is so large that the ring carries it, and all follow a change of the map. */
   async handlerBeforeCrash(): Promise<void> {
     const arrived = this.expectHandlers(await this.changeUnseen());
@@ -415,7 +421,7 @@ class Episode extends ClusterRun {
     return this.message();
   }
 
-  private async outrunWatch(pauseMs: number): Promise<unknown[]> {
+  private async outrunWatch(pauseMs: number, pauseAfter = 2): Promise<unknown[]> {
     const { sender, receiver, world } = this;
     const { get } = receiver.client.service(register);
     const seen = await this.follow(get.watch());
@@ -424,7 +430,7 @@ class Episode extends ClusterRun {
     for (const price of [1, 2, 3]) {
       await sender.client.service(register).set(String(price));
       await sender.client.topic('prices').publish(price);
-      if (price === 2) await world.sleep(pauseMs);
+      if (price === pauseAfter) await world.sleep(pauseMs);
     }
     ends.isPaused = false;
     for (let round = 0; round < 5; round++)

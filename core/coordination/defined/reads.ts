@@ -140,6 +140,7 @@ export class Reads {
     if (this.prefersExecutor && !host[SESSIONS].ends.isPaused) this.passToExecutor();
     if (this.runner.isBusy) return;
     const runner = (this.runner = this.runner.current());
+    this.undo.trim();
     this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
     if (this.running.length === 0 && !this.needsUpdate) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
     const groups = this.running.map((read): Group => {

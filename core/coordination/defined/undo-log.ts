@@ -44,7 +44,13 @@ export class UndoLog {
     const record = { index, time: this.clock.now(), key, value: old === undefined ? NO_BYTES : new Uint8Array(old) };
     records.push(record);
     this.bytes += sizeOf(record);
-    while (this.bytes > MAX_BYTES || (records.at(0)?.time ?? Infinity) < record.time - MAX_AGE_MS) {
+    this.trim();
+  }
+
+  /** Call it before a read too: after the last change of a burst, a watch would otherwise take a round trip for each of its results. */
+  trim(): void {
+    const { records } = this;
+    while (records.length > 0 && (this.bytes > MAX_BYTES || records.at(0)!.time < this.clock.now() - MAX_AGE_MS)) {
       this.oldest = records.at(0)!.index;
       this.bytes -= sizeOf(records.shift()!);
     }

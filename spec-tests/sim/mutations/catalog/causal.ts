@@ -197,6 +197,13 @@ export const causalMutations: readonly Mutation[] = [
     'if (false)',
   ),
   episode(
+    'replays-a-whole-burst',
+    'a slow watch delays its client only for a limited time',
+    'coordination/defined/reads.ts',
+    'this.undo.trim();',
+    '',
+  ),
+  episode(
     'copies-no-entry',
     "a plugin's entries reach all that get a later message",
     'host/causal/causal-order.ts',
