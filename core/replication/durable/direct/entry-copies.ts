@@ -99,6 +99,7 @@ export class EntryCopies<S> implements CopySource {
     const index = doubleAt(message, EPOCH_BYTES);
     if (doubleAt(message, 0) !== epoch.plan.epoch) return;
     epoch.direct!.takeArrived();
+    epoch.direct!.choice.onCopy(message.length);
     this.confirm(index);
     if (epoch.isCatchingUp || log.last.epoch !== epoch.plan.epoch) return;
     if (index === log.lastIndex + 1 && message.length > PAIR_BYTES) this.append(index, message);

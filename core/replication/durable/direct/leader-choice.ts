@@ -23,6 +23,10 @@ const ENTRY_OVERHEAD_BYTES = 150;
 /** With round trips below this, a flood is limited by the CPU. */
 const CLOSE_MS = 1.5;
 const MIN_RING_TERM_MS = 1000;
+/** A copied entry crosses each line at least twice. With more bytes of copies in a window, the ring alone is cheaper. */
+const MAX_COPIED_BYTES = 4000;
+/** Only a leader's term shows whether copies are still needed, and each such trial costs some. */
+const RING_TERM_AFTER_COPIES_MS = 10_000;
 
 /** Measures the distances and the load, and says who should lead. */
 export class LeaderChoice {
@@ -35,6 +39,8 @@ export class LeaderChoice {
   private windowEndsAt = -Infinity;
   private windowBytes = 0;
   private floodedAt = -Infinity;
+  private copiedBytes = 0;
+  private copiedAt = -Infinity;
   private leaderlessAt = -Infinity;
 
   constructor(
@@ -70,11 +76,17 @@ export class LeaderChoice {
     this.proposer = proposer;
     if (now >= this.windowEndsAt) {
       this.windowEndsAt = now + FLOOD_WINDOW_MS;
-      this.windowBytes = 0;
+      this.windowBytes = this.copiedBytes = 0;
     }
     this.windowBytes += ENTRY_OVERHEAD_BYTES + bytes;
     if (this.windowBytes > FLOOD_BYTES) this.floodedAt = now;
     this.used();
+  }
+
+  /** The ring has delivered a copy of an entry: see entry-copies.ts. */
+  onCopy(bytes: number): void {
+    this.copiedBytes += bytes;
+    if (this.copiedBytes > MAX_COPIED_BYTES) this.copiedAt = this.context.clock.now();
   }
 
   onTerm(leader: number): void {
@@ -118,7 +130,9 @@ export class LeaderChoice {
   }
 
   private prefersRing(leader: number): boolean {
-    const since = this.context.clock.now() - MIN_RING_TERM_MS;
+    const now = this.context.clock.now();
+    if (now - this.copiedAt < RING_TERM_AFTER_COPIES_MS) return true;
+    const since = now - MIN_RING_TERM_MS;
     // A flood lengthens the round trips, so they decide only when it begins.
     if (leader === NO_LEADER) return Math.max(this.floodedAt, this.leaderlessAt) > since;
     return this.links.isImpaired || (this.floodedAt > since && this.farthestMs < CLOSE_MS);

@@ -144,6 +144,13 @@ export const directMutations: readonly Mutation[] = [
     'MAX_FLUSH_BYTES = Infinity',
   ),
   fullLine(
+    'keeps-copying',
+    "the ring orders a plugin's entries if it has to carry them anyway",
+    'replication/durable/direct/leader-choice.ts',
+    'this.copiedBytes > MAX_COPIED_BYTES',
+    'false',
+  ),
+  fullLine(
     'numbers-any-bytes',
     'the token paces long frames on a slow line',
     'totem/srp/byte-window.ts',
