@@ -31,8 +31,6 @@ export const POWER_HISTORIES = {
     'ffsplit 4 fabric amf 20 2325 leases init: hang 4 5, kill 3 3258, break 3 10000',
   'a node is spared that returns while its agent waits for the device':
     'lms 4 reboot amf 20 1: hang 2 5, hang 3 5, hang 4 6000, thaw 4 settle',
-  'a node that arrives during startup fencing does not make it begin again':
-    'lms 5 reboot amf 20 1: kill 1 5, kill 2 5, kill 3 5, kill 4 5, kill 5 5, break 5 5, start 1 60000',
   'a machine stays off that the operator has switched off during its reboot':
     'majority 3 reboot amf 20 1: fence 3 2000, ack 3 10000',
   'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',

@@ -17,6 +17,15 @@ describe('fence: the promises', () => {
     });
   }
 
+  it('a node that arrives during startup fencing does not make it begin again', async () => {
+    const history =
+      'lms 4 reboot amf 20 2391: kill 4 settle, stop 2 settle, kill 3 50, stop 1 5, split 1 1240, cut 4 688, heal 4 4000, hang 2 587, thaw 2 1500, cut 4 1503, heal 4 settle';
+    const log: string[] = [];
+    const { violation } = await replay(parseHistory(history), (line) => log.push(line));
+    expect(violation).to.equal(undefined);
+    expect(log.join().match(/(?<=sends "off" for )n\d/g)).to.deep.equal(['n4', 'n3', 'n1', 'n2']);
+  });
+
   for (const seed of SEEDS) {
     it(`hold in the random history of seed ${seed}`, async () => {
       const { history, violation } = await explore(settingOf(seed, []));

@@ -175,15 +175,6 @@ const RULES: readonly Mutation[] = [
     history: POWER_HISTORIES['a node is spared that returns while its agent waits for the device'],
   },
   {
-    id: 'startup-begins-again',
-    breaks: 'a ring that only gains nodes keeps its completed fencings',
-    file: 'admission.ts',
-    find: ' || this.continuesStartup(change, nodes)',
-    replace: '',
-    properties: [Property.TWO_CUTS],
-    history: POWER_HISTORIES['a node that arrives during startup fencing does not make it begin again'],
-  },
-  {
     id: 'on-after-acknowledgement',
     breaks: 'an acknowledgement ends the power cycle',
     file: 'own-attempts.ts',
