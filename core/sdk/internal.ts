@@ -16,6 +16,7 @@ export {
   voterCountOf,
 } from '../base/quorum-overlap.js';
 export type { Overlap, QuorumBasis } from '../base/quorum-overlap.js';
+export type { RecoveryPlan } from '../base/recovery-plan.js';
 export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { stays } from '../host/departure.js';

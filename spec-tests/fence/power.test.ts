@@ -1,9 +1,11 @@
 // @simulation
 import { expect } from 'chai';
+import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { connect } from '../../core/coordination/client/index.js';
 import { DEFAULT_RING_PARAMETERS } from '../../core/totem/srp/parameters.js';
 import { FrameType } from '../../core/totem/wire/header.js';
 import { failoverText } from '../../plugins/fence/cli/failover-text.js';
+import { acknowledgeVictims, isCutOff } from '../../plugins/fence/cli/recovery.js';
 import { warningsOf } from '../../plugins/fence/warnings.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import { FaultyCluster } from '../sim/harness/faulty-cluster.js';
@@ -185,6 +187,27 @@ describe('fence: the power of the victims', () => {
     world.cluster.partition([1, 2, 3, 4]);
     await world.cluster.run(4000);
     expect(world.engine(1).handoverStep).not.to.contain('n5');
+  });
+
+  it('leaves the lost machines off in a recovery whose survivor has restarted', async () => {
+    const plugins = (id: number) => votequorumPlugins(id, {}, new Map([1, 2, 3].map((node) => [node, 1])));
+    world = await FenceCluster.started({ ...PAIR, nodes: 3, plugins });
+    const { cluster } = world;
+    await cluster.run(3000);
+    for (const id of world.ids) world.powerOff(id);
+    world.start(1);
+    await cluster.run(4000);
+    const client = await world.client(1);
+    const areOff = Promise.all(world.engine(1).status.nodes.map((node) => isCutOff(client, node)));
+    expect(await cluster.settled(areOff)).to.deep.equal([false, true, true]);
+    const { clock } = cluster.program(1);
+    const pause = (ms: number) => new Promise<void>((resolve) => clock.timer(resolve).start(ms));
+    const votes = new VotequorumClient(cluster.node(1).connect('votequorum'), { clock });
+    await cluster.settled(votes.setExpectedVotes(1));
+    await world.until(() => world.engine(1).status.quorate, 'quorum');
+    await cluster.settled(acknowledgeVictims(client, [2, 3], 'a test', pause));
+    await cluster.run(20_000);
+    expect([words(), world.engine(1).mayStartWork]).to.deep.equal([[], true]);
   });
 
   it('keeps the time slots of two nodes when a manager repeats its request', async () => {

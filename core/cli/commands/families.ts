@@ -1,5 +1,6 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
 import type { CommandFamily } from '../../command/command-io.js';
+import type { RecoveryPlanner } from '../../management/cli/recover.js';
 import { isSupportedPlatform, loadNative } from '../../platform/native.js';
 import { bundledFamily } from './bundled-family.js';
 
@@ -18,8 +19,11 @@ const FAMILIES: readonly Family[] = [
     const { addSetupCommands } = await import('../../management/cli/index.js');
     const { drainFamily } = await import('./drain.js');
     return (program, context) => {
-      addSetupCommands(program, context, async (...args) =>
-        (await import('../backup/restore-backup.js')).openBackup(...args),
+      addSetupCommands(
+        program,
+        context,
+        async (...args) => (await import('../backup/restore-backup.js')).openBackup(...args),
+        recoveryPlannerOf,
       );
       drainFamily(
         program.commands.find((command) => command.name() === 'node')!,
@@ -60,6 +64,14 @@ const FAMILIES: readonly Family[] = [
   family('build-addon', async () => (await import('./build-addon.js')).buildAddonFamily),
   family('completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
+
+/** A bundled plugin takes part in `chorale recover` through the command that has the name of its service. */
+async function recoveryPlannerOf(service: string): Promise<RecoveryPlanner | undefined> {
+  const plugin = new Map(BUNDLED_COMMANDS).get(service);
+  if (plugin === undefined) return undefined;
+  const found: CommandFamily & { planRecovery?: RecoveryPlanner } = await bundledFamily(plugin, service);
+  return found.planRecovery;
+}
 
 /** Commands that can import plugins, or whose code would slow down the start of the others. */
 const UNBUNDLED = ['replay', 'log', 'blackbox', 'restore', 'doctor', 'demo', 'dev', 'proto'];

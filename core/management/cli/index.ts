@@ -7,7 +7,7 @@ import { between, seconds, withExamples, withJson, type JsonOption } from '../..
 import type { InitOptions, OpenBackup } from './init.js';
 import type { JoinOptions } from './join.js';
 import type { TokenOptions } from './manage.js';
-import type { RecoverOptions } from './recover.js';
+import type { FindPlanner, RecoverOptions } from './recover.js';
 
 const TOKEN_LIFETIME_S = 900;
 
@@ -15,7 +15,12 @@ const collect = (value: string, earlier: readonly string[] = []): string[] => [.
 const manage = () => import('./manage.js');
 
 /** `chorale init`, `join`, `node` and `recover`. */
-export function addSetupCommands(program: Command, context: CommandContext, openBackup: OpenBackup): void {
+export function addSetupCommands(
+  program: Command,
+  context: CommandContext,
+  openBackup: OpenBackup,
+  findPlanner: FindPlanner,
+): void {
   const init = program
     .command('init')
     .summary('create a cluster with this host as its first node')
@@ -118,7 +123,7 @@ export function addSetupCommands(program: Command, context: CommandContext, open
       .argument('<survivors...>', 'the name, id or address of every node that is left')
       .option('-y, --yes', 'do not ask'),
   ).action(async (names: string[], options: RecoverOptions) =>
-    (await import('./recover.js')).recover(names, options, context),
+    (await import('./recover.js')).recover(names, options, context, findPlanner),
   );
   withExamples(recover, [['Go on with two of five nodes:', ['chorale recover n1 n4']]]);
 }

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
+import type { RecoveryPlan } from '../../base/recovery-plan.js';
 import { ENDED } from '../../base/witness.js';
 import { openCmap } from '../../client/cmap/index.js';
 import { openVotequorum } from '../../client/votequorum/index.js';
@@ -27,6 +28,10 @@ export interface RecoverOptions extends JsonOption {
   readonly yes?: true;
 }
 
+/** It changes nothing, because the operator has not confirmed the recovery yet. */
+export type RecoveryPlanner = (lost: readonly number[], context: CommandContext) => Promise<RecoveryPlan>;
+export type FindPlanner = (service: string) => Promise<RecoveryPlanner | undefined>;
+
 const namesOf = (nodes: readonly NodeView[]): string =>
   printable(nodes.map(({ nodeId, name }) => name ?? `node ${nodeId}`).join(', '));
 const absentOf = ({ nodes }: Overview): NodeView[] => nodes.filter(({ member }) => !member);
@@ -35,7 +40,13 @@ const awaitsAbsentNode = ({ code, text }: DurableServiceView): boolean =>
   (code ?? releasedUnavailability(text)) === 'durable-awaits-absent-node';
 
 /** Each step follows from the daemon's present state, so the command can be repeated after a failure. */
-export async function recover(names: string[], options: RecoverOptions, { io, daemon }: CommandContext): Promise<void> {
+export async function recover(
+  names: string[],
+  options: RecoverOptions,
+  context: CommandContext,
+  findPlanner: FindPlanner,
+): Promise<void> {
+  const { io, daemon } = context;
   const ids = await Promise.all(names.map((name) => nodeIdOf(daemon(), name)));
   const survivors = new Survivors(ids, { timeout: TIMEOUT_S, ...daemon() });
   const before = await survivors.overview();
@@ -53,9 +64,18 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     io.err(
       `- There is no answer from ${namesOf(silent)}. A network fault looks the same, and would end in a split brain.`,
     );
-  if (!options.yes) await confirm(io, 'Are they off for good?').then(() => refuseListeners(before));
+  let plans = await plansOf(before, context, findPlanner);
+  if (!options.yes) {
+    await confirm(io, 'Are they off for good?');
+    await refuseListeners(before);
+    // The operator may have followed a warning meanwhile.
+    plans = await plansOf(before, context, findPlanner);
+  }
   try {
+    await survivors.overview();
+    for (const plan of plans) await plan.apply();
     await survivors.forceQuorum();
+    for (const plan of plans) await plan.apply();
     if (isManaged) await survivors.removeOthers();
     await survivors.acceptLosses();
   } catch (error) {
@@ -74,6 +94,23 @@ export async function recover(names: string[], options: RecoverOptions, { io, da
     ...warnings,
   ].join('\n');
   done(io, options, text, { survivors: ids, removed });
+}
+
+/** Prints the plans' warnings. A service that has failed must not prevent the recovery of the others. */
+async function plansOf(overview: Overview, context: CommandContext, findPlanner: FindPlanner): Promise<RecoveryPlan[]> {
+  const lost = absentOf(overview).map(({ nodeId }) => nodeId);
+  const warn = (text: string): void => context.io.err(`- ${printable(text)}`);
+  const plans: RecoveryPlan[] = [];
+  for (const { service } of overview.status.services) {
+    const planner = await findPlanner(service);
+    try {
+      if (planner !== undefined) plans.push(await planner(lost, context));
+    } catch (error) {
+      warn(`Service ${service} takes no part in the recovery: ${messageOf(error)}`);
+    }
+  }
+  plans.flatMap(({ warnings }) => warnings).forEach(warn);
+  return plans;
 }
 
 /** As in Corosync, the votes of a device and tracked votes stay expected. */

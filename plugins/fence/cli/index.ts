@@ -27,6 +27,7 @@ import { addAgents } from './agent-commands.js';
 import { addDeviceCommands } from './device-commands.js';
 import { awaitFencing, parseDlmRequest } from './dlm.js';
 import { historyLines, statusLines } from './lines.js';
+import { planRecovery } from './recovery.js';
 
 const fenceFamily: CommandFamily = (program, context) => {
   const fence = program
@@ -47,7 +48,7 @@ const fenceFamily: CommandFamily = (program, context) => {
   addDlm(fence, context);
 };
 
-export default fenceFamily;
+export default Object.assign(fenceFamily, { planRecovery });
 
 function addShowing(fence: Command, { io, daemon, finish }: CommandContext): void {
   withJson(fence.command('status', { isDefault: true }))
