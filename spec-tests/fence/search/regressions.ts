@@ -32,7 +32,7 @@ export const POWER_HISTORIES = {
   'a node is spared that returns while its agent waits for the device':
     'lms 4 reboot amf 20 1: hang 2 5, hang 3 5, hang 4 6000, thaw 4 settle',
   'a machine stays off that the operator has switched off during its reboot':
-    'majority 3 reboot amf 20 1: fence 3 2000, ack 3 10000',
+    'majority 3 reboot amf 20 1: fence 3 4000, ack 3 10000',
   'a pair without wait_for_all does not fence in a loop': 'cman_pair 2 reboot rgmanager 20 1: split 2 settle',
   'a failed stop leads to fencing although the first executor has no manager':
     'majority 3 off rgmanager 20 1 voter: jam 2 5, drain 2 settle',
