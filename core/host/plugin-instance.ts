@@ -182,6 +182,10 @@ class ServiceGate implements RingGate {
     return this.inbox?.view;
   }
 
+  get synchronizes(): boolean {
+    return this.service?.synchronizes === true;
+  }
+
   get open(): boolean {
     return this.service?.state === 'running';
   }

@@ -77,6 +77,8 @@ export interface RingGate {
   log?: CausalLog | undefined;
   /** @internal See `CausalLog`. */
   readonly runsPluginHandlers?: boolean;
+  /** @internal The engine has `sync`. */
+  readonly synchronizes?: boolean;
   /** Runs a callback of the service unless it has ended. */
   run(callback: () => void, what?: string): void;
 }
@@ -102,6 +104,8 @@ export class Router {
   serviceLists: () => ReadonlyMap<number, ServiceList> = () => new Map();
   /** @internal The feature level that all members have; the host sets it. */
   featureLevel: () => number = () => 0;
+  /** @internal See `SyncEngine.sendingService`; the host sets it. */
+  sendingService: () => number | undefined = () => undefined;
   /** @internal */
   readonly causal: CausalOrder;
   /** @internal The service that has queued this node's last multicast. */
@@ -292,6 +296,8 @@ class RoutedRing implements ServiceRing {
   private readonly view = new DataView(this.header.buffer);
   /** Reusable part lists, indexed by the number of parts. The first entry of each is the header. */
   private readonly lists: Uint8Array[][] = [];
+  /** An object, because `MemoryMode` sends through a ring that has this one as its prototype. */
+  private readonly lastAttempt = { wasRefused: false };
 
   constructor(
     private readonly router: Router,
@@ -330,11 +336,23 @@ class RoutedRing implements ServiceRing {
   }
 
   whenRoom(listener: () => void): void {
-    this.router.whenRoom(() => this.gate.run(listener, 'whenRoom'));
+    this.router.whenRoom(() => (this.yieldsToSync ? this.whenRoom(listener) : this.gate.run(listener, 'whenRoom')));
+  }
+
+  /**
+   * Synchronization has its own send queue. A plugin that refilled it after each token would overtake its earlier messages, and leave
+   * no room for a barrier. An engine with `sync` may be retrying a part of its state, so it goes on in its own phase.
+   */
+  private get yieldsToSync(): boolean {
+    const { router, gate } = this;
+    if (!router.synchronizing || gate.runsPluginHandlers !== true) return false;
+    return gate.synchronizes !== true || (this.lastAttempt.wasRefused && router.sendingService() !== this.service);
   }
 
   canMulticast(length: number): boolean {
-    return this.gate.open && this.router.canMulticast(length);
+    if (!this.gate.open) return false;
+    this.lastAttempt.wasRefused = !this.router.canMulticast(length);
+    return !this.lastAttempt.wasRefused;
   }
 
   get position(): Position {
@@ -416,6 +434,7 @@ class RoutedRing implements ServiceRing {
         ? this.group.multicast(list, guarantee)
         : this.proxy?.multicastAs(name, list, guarantee) === true;
     for (let i = 1; i < list.length; i++) list[i] = nothing;
+    this.lastAttempt.wasRefused = !taken;
     if (!taken) return false;
     tx[fn]!++;
     this.router.lastSender = this;

@@ -248,7 +248,10 @@ export interface ServiceRing {
   readonly synchronizing: boolean;
   /** For a handler that may have waited for its turn: the value when the ring delivered the message, which all members share. */
   readonly synchronizingAtDelivery?: boolean;
-  /** Calls `listener` once, after the next token has passed. Use it to retry when `multicast` returns false. */
+  /**
+   * Calls `listener` once, after the next token has passed. Use it to retry when `multicast` returns false. During synchronization,
+   * a plugin's retry waits for its own phase or for the end.
+   */
   whenRoom(listener: () => void): void;
   /** The extensions that the ring has. For one that the manifest requires, use `ringExtension`. */
   readonly extensions?: Partial<ServiceRingExtensions>;

@@ -88,6 +88,7 @@ export class ServiceHost {
     this.router.servicesOf = (nodeId) => this.sync.servicesOf(nodeId);
     this.router.serviceLists = () => this.sync.serviceLists;
     this.router.featureLevel = () => this.sync.featureLevel;
+    this.router.sendingService = () => this.sync.sendingService;
     this.reformTimer = clock.timer(() => {
       // A ring may have formed since the timer began. Members that have yet to install it would see the others leave.
       if (this.router.synchronizing) this.reformWanted = true;

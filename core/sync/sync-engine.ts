@@ -103,6 +103,7 @@ export class SyncEngine {
   /** Incremented at each phase change, so that an `afterToken` listener of an interrupted phase can detect that it is stale. */
   private step = 0;
   private completed = false;
+  private isBarrierQueued = false;
   /** Duration of the current phase, in multiples of SLOW_PHASE_MS. */
   private waitedMs = 0;
 
@@ -131,6 +132,12 @@ export class SyncEngine {
   /** @internal The lowest feature level among the members, or 0 until all their lists have arrived. */
   get featureLevel(): number {
     return this.commonLevel;
+  }
+
+  /** @internal The id of the service whose phase it is, unless this node's barrier waits for room in the send queue. */
+  get sendingService(): number | undefined {
+    const maySend = this.state === 'process' || (this.state === 'barrier' && this.isBarrierQueued);
+    return maySend ? this.phases[this.current]?.id : undefined;
   }
 
   /** Adds a loaded service, which takes part from the next synchronization on. */
@@ -246,7 +253,9 @@ export class SyncEngine {
 
   private sendBarrier(): void {
     const last = this.current === this.phases.length - 1;
+    this.isBarrierQueued = false;
     this.send(encodeBarrier(this.ringId!, this.littleEndian), () => {
+      this.isBarrierQueued = true;
       if (last) this.options.totem.synchronizationSent();
     });
   }

@@ -81,7 +81,7 @@ export class ThroughputEngine implements ServiceEngine {
   }
 
   configurationChanged(): void {
-    // The services synchronize next, and a flood would leave them no room in the send queue.
+    // The measurement fails, so the flood can end.
     this.sendsUntil = 0;
     this.senders.clear();
     this.last = undefined;

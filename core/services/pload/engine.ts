@@ -90,7 +90,7 @@ export class PloadEngine implements ServiceEngine {
     this.size = size;
     const parts = [new Uint8Array(Math.max(0, size - REQUEST_HEADER))];
     const send = (): void => {
-      while (this.unsent > 0 && ring.multicast(RingFn.MCAST, parts)) this.unsent--;
+      while (this.unsent > 0 && !ring.synchronizing && ring.multicast(RingFn.MCAST, parts)) this.unsent--;
       if (this.unsent > 0) ring.whenRoom(send);
     };
     send();
