@@ -8,7 +8,7 @@ import { exploreRelease, replay } from './play.js';
 import { Property } from './properties.js';
 import { FAULTY_RELEASE, MIXED_REGRESSIONS, REGRESSIONS } from './regressions.js';
 
-const MAX_SEED = 5000;
+const MAX_SEED = 20_000;
 
 /** Each with the settings that can have it, its property, and a pattern for the violation's text followed by the history. */
 const KNOWN_FAULTS = [
