@@ -181,6 +181,7 @@ async function hangs(world: EffectWorld): Promise<void> {
   const hung = (): Attempt => world.attemptsOf('hung')[0]!;
   await world.deploy({
     slow: { run: ({ wait }) => wait(4000) },
+    quick: { run: () => 'done' },
     query: {
       concurrency: 1,
       attempts: 1,
@@ -200,6 +201,15 @@ async function hangs(world: EffectWorld): Promise<void> {
     [hasBegun, others, world.attempts.length],
     [true, { next: 'done', slow: 'done' }, 3],
   );
+  // The second start cancels the first run, which ignores that.
+  for (const key of ['cancelled', 'cancelled', 'later']) {
+    await world.start('slow', key);
+    await world.cluster.run(500);
+  }
+  await world.start('quick', 'quick');
+  await world.cluster.run(500);
+  const threads = new Set(['later', 'quick'].map((key) => world.attemptsOf(key)[0]!.thread));
+  world.expect('they share a thread', threads.size, 1);
 }
 
 async function crashes(world: EffectWorld): Promise<void> {

@@ -151,7 +151,8 @@ export class EffectThread {
     } else if (run.phase === 'settling') {
       run.phase = 'cleaning up';
       run.deadline.start(Math.min(CLEAN_UP_MS, this.timeoutOf(run)));
-      this.owner.separate(run.work);
+      // A cancelled run has not hung, so its effect goes on sharing variables with the others.
+      if (run.failure !== undefined) this.owner.separate(run.work);
       this.retire();
       run.work.overdue();
     } else {
