@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { CONSENSUS_MS, Machines, TOKEN_MS, corosyncConf, terminate } from './shared-storage/machines.js';
 
-// T and G of docs/reference/failover/fencing.md. The clocks of emulated machines follow the host's, on which the test measures.
+// T and G of plugins/fence/watchdog.md. The clocks of emulated machines follow the host's, on which the test measures.
 const TIMEOUT_MS = 40_000;
 const GRACE_MS = 2 * (TOKEN_MS + CONSENSUS_MS);
 /** The time that the emulator takes to exit, and the test to notice that. */
