@@ -52,8 +52,8 @@ export class SimulatedDeployments {
     this.codes.set(hash, code);
     const outline = outlineOf(code.byNode.get(nodeId)!);
     const id = (this.lastId += ID_STEP);
-    const release = { id, hash, bytes: hash.length, timeMs: 0, outline };
-    const change = { kind: 'deploy', release, chunks: [new TextEncoder().encode(hash)] } as const;
+    const bundle = { id, hash, bytes: hash.length, timeMs: 0, outline };
+    const change = { kind: 'deploy', release: bundle, chunks: [new TextEncoder().encode(hash)] } as const;
     return new Promise((resolve, reject) => {
       const { coordinator } = this.cluster.node(nodeId).host.service(DEPLOYMENTS)!.engine as DeploymentEngine;
       this.running.set(nodeId, reject);
@@ -65,7 +65,7 @@ export class SimulatedDeployments {
   private effectsOf({ nodeId, clock }: PluginContext): DeploymentActions {
     return {
       codeOf: ({ hash }) => ({ ...this.codes.get(hash)!.byNode.get(nodeId)!, source: hash }),
-      tryImport: (_release, _chunks, done) => clock.timer(() => done()).start(IMPORT_MS),
+      tryImport: (_bundle, _chunks, done) => clock.timer(() => done()).start(IMPORT_MS),
       deleteState: (_service, done) => clock.timer(() => done('a workload cannot remove a service')).start(0),
     };
   }

@@ -56,7 +56,7 @@ describe('the deployment service', () => {
     await settled(rig.deploy(1, FIRST));
     await settled(rig.add(3, 'a'));
     const engine = (node: number) => rig.sim.node(node).host.service('a')!.engine as DefinedEngine;
-    const namesCode = (): boolean => engine(1).current.header.releases !== undefined;
+    const namesCode = (): boolean => engine(1).current.header.bundles !== undefined;
     const { replica } = engine(3)[DURABLE]!;
     expect(replica['copy'].downgrade.isMarked).to.equal(true);
     const { service } = replica['copy'];
@@ -85,7 +85,7 @@ describe('the deployment service', () => {
       await rig.sim.formed(1, 2);
       await settled(rig.deploy(1, FIRST));
       await settled(rig.add(1, 'a'));
-      const namesCode = (): boolean => rig.engine(1).loader.definedEngine('a')!.current.header.releases !== undefined;
+      const namesCode = (): boolean => rig.engine(1).loader.definedEngine('a')!.current.header.bundles !== undefined;
       expect(namesCode()).to.equal(!isEarlier);
       rig.sim.start(3);
       expect(await settled(rig.add(3, 'a'))).to.include({ count: 2 });
@@ -122,7 +122,7 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'file' });
     expect(await settled(rig.deploy(2, { ...FIRST, version: 2, mark: 'second' }))).to.deep.include({ nodes: NODES });
     expect(await settled(rig.add(1, 'a'))).to.include({ count: 3, mark: 'second' });
-    expect(rig.engine(1).loader.definedEngine('a')!.local.releases).to.have.length(1);
+    expect(rig.engine(1).loader.definedEngine('a')!.local.bundles).to.have.length(1);
   });
 
   it('takes no member for outdated while a ring forms', async () => {
@@ -264,7 +264,7 @@ describe('the deployment service', () => {
     });
   });
 
-  it('refuses a rollback without a previous release, and changes without quorum', async () => {
+  it('refuses a rollback without a previous bundle, and changes without quorum', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));
     expect(String(await settled(rig.change(1, { kind: 'rollback', service: 'a' })))).to.include(

@@ -95,8 +95,8 @@ export class Deployer {
     const text = JSON.stringify(source);
     const chunks = text.match(new RegExp(`.{1,${CHUNK_LENGTH}}`, 'g'))!.map((part) => new TextEncoder().encode(part));
     const outline = { name: source.name, version: source.version };
-    const release = { id: ++this.lastId, hash: source.mark, bytes: text.length, timeMs: 0, outline };
-    return { kind: 'deploy', release, chunks };
+    const bundle = { id: ++this.lastId, hash: source.mark, bytes: text.length, timeMs: 0, outline };
+    return { kind: 'deploy', release: bundle, chunks };
   }
 
   connect(nodeId: number): Promise<Cluster> {
@@ -117,8 +117,8 @@ export class Deployer {
     const sourceOf = (chunks: readonly Uint8Array[]): Source => JSON.parse(Buffer.concat(chunks).toString());
     const later = (ms: number, done: () => void): void => this.engine(nodeId).context.clock.timer(done).start(ms);
     return {
-      codeOf: (_release, chunks) => this.compile(sourceOf(chunks))[DEFINITION],
-      tryImport: (_release, chunks, done) => {
+      codeOf: (_bundle, chunks) => this.compile(sourceOf(chunks))[DEFINITION],
+      tryImport: (_bundle, chunks, done) => {
         const isBroken = this.broken.has(nodeId) || sourceOf(chunks).brokenOn?.includes(nodeId);
         later(IMPORT_MS * nodeId, () => done(isBroken ? 'it is broken' : undefined));
       },

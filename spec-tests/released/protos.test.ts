@@ -32,6 +32,11 @@ const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '9951e65b': { disk_fails: 'resigns' },
 };
 
+/** The same for words that other files still use, by today's path. */
+const RENAMED_IN_FILE: typeof RENAMED = {
+  'core/coordination/protocol/defined.proto': { Releases: 'Bundles', releases: 'bundles', release: 'bundle' },
+};
+
 type Declaration = protobuf.Type | protobuf.Enum;
 
 function declarationsOf(text: string): Map<string, Declaration> {
@@ -84,7 +89,7 @@ describe('the messages of each release', () => {
         const path = MOVED.reduce((moved, [from, to]) => moved.replace(from, to), file);
         const released = readFileSync(join(folder, file), 'utf8').replace(
           /\w+/g,
-          (word) => RENAMED[commit]?.[word] ?? word,
+          (word) => RENAMED[commit]?.[word] ?? RENAMED_IN_FILE[path]?.[word] ?? word,
         );
         return incompatibilities(released, readFileSync(join(ROOT, path), 'utf8')).map(
           (change) => `${path}: ${change}`,

@@ -7,7 +7,7 @@ import { CodeOffer, NodeCode, Offer, RetryRequest } from '../protocol/defined.pr
 import type { DefinedEngine } from './engine.js';
 import { LocalCode, nodeCodeOf } from './local-code.js';
 import { MigrationAttempts } from './migration-attempts.js';
-import { adoptOffer, setOffers } from './releases.js';
+import { adoptOffer, setOffers } from './bundle-switch.js';
 import { SINCE } from './rules.js';
 import type { Code } from './thread.js';
 
@@ -48,16 +48,16 @@ export class CodeAgreement {
     } else if (this.local.servesIn(this.host.current) === false) for (const runner of runners) runner.dropSuccessor();
     this.host.effectRuns.handover.codeInstalled(next);
     // A bundle that is deployed again gets a new id, and the old one serves until the switch.
-    const isKept = this.host.current.header.releases && before?.id && !next.releases.some(({ id }) => id === before.id);
-    this.local = isKept ? new LocalCode([...next.releases, before], next.revision) : next;
+    const isKept = this.host.current.header.bundles && before?.id && !next.bundles.some(({ id }) => id === before.id);
+    this.local = isKept ? new LocalCode([...next.bundles, before], next.revision) : next;
     if (before !== undefined && this.host.code !== before.code) this.codeChanged();
     this.offer();
   }
 
   /** The nodes that must have an operation before it may run. Where the log names the code, only that counts. */
   votersFor(code: Code): readonly NodeCode[] {
-    const { releases, voters } = this.host.current.header;
-    if (releases === undefined) return voters;
+    const { bundles, voters } = this.host.current.header;
+    if (bundles === undefined) return voters;
     if (!this.ownVoters.has(code)) this.ownVoters.set(code, [nodeCodeOf(this.nodeId, code)]);
     return this.ownVoters.get(code)!;
   }
@@ -90,7 +90,7 @@ export class CodeAgreement {
     const isKnownToAll = this.replica.nodesBefore(SINCE.loggedBundles, expected)?.length === 0;
     setOffers(this.host.current, isKnownToAll ? offers : []);
     // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
-    if (header.releases === undefined) header.failure = '';
+    if (header.bundles === undefined) header.failure = '';
     header.version ||= this.host.current.agreedVersion;
     this.isOffering = false;
     this.agree();
@@ -111,11 +111,11 @@ export class CodeAgreement {
     const { header } = current;
     const { offer } = CodeOffer.decode(announcement);
     if (node === this.nodeId) this.isOffering = false;
-    if (header.releases === undefined || offer === undefined) return;
+    if (header.bundles === undefined || offer === undefined) return;
     header.voters = header.voters.map((one) => (one.node === node ? NodeCode.decode(announcement) : one));
     setOffers(
       current,
-      header.releases.offers.map((one) => (one.node === node ? offer : one)),
+      header.bundles.offers.map((one) => (one.node === node ? offer : one)),
     );
     if (this.agree() || String(candidates) !== String(this.host.fittingMembers)) this.host.restart();
   }
@@ -138,14 +138,14 @@ export class CodeAgreement {
   private offer(): void {
     if (!this.host.mayExecute || this.isOffering) return;
     const { local, nodeId } = this;
-    const { releases, voters, version } = this.host.current.header;
+    const { bundles, voters, version } = this.host.current.header;
     const isLogged =
-      releases === undefined
+      bundles === undefined
         ? includes(NodeCode, voters, local.nodeCode(nodeId, version))
-        : includes(Offer, releases.offers, local.offer(nodeId));
+        : includes(Offer, bundles.offers, local.offer(nodeId));
     if (isLogged) return;
     // Release 0.5.0 learns of a member's code only from the first entry of an epoch.
-    if (releases === undefined || this.host[DURABLE]!.operations.refusal('operations', OFFER.id) !== undefined)
+    if (bundles === undefined || this.host[DURABLE]!.operations.refusal('operations', OFFER.id) !== undefined)
       return this.replica.requestRound();
     this.isOffering = true;
     this.send(this.announcement());

@@ -125,7 +125,7 @@ export class DefinedEngine extends SessionEngine {
       sharedHeap: environmentOf(context)?.shareHeap?.(this),
     });
     this.replica.postponeSnapshotsWhile(() => this.current.hasLargeHeader);
-    this.replica.refuseDowngradeWhile(() => this.current.header.releases !== undefined);
+    this.replica.refuseDowngradeWhile(() => this.current.header.bundles !== undefined);
     this[SESSIONS].delegate = this;
     this[SESSIONS].parts.rights = definedRights(this.name, this.log);
     this.serveVolatile(SUBMIT, (submission, _to, node) => {
@@ -163,7 +163,7 @@ export class DefinedEngine extends SessionEngine {
   get runsHandlers(): boolean {
     const active = this.local.activeIn(this.current);
     if (active === undefined || active.loads === false) return false;
-    return this.current.header.releases === undefined || this.candidates.includes(this.nodeId);
+    return this.current.header.bundles === undefined || this.candidates.includes(this.nodeId);
   }
 
   get current(): DefinedState {

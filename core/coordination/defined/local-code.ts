@@ -3,7 +3,7 @@ import { DEFINITION } from '../../protocol/sessions.js';
 import type { NodeCode, Offer } from '../protocol/defined.proto.js';
 import type { Defined } from '../protocol/definition.js';
 import { effectNames } from './effects/definition.js';
-import { activeBundle } from './releases.js';
+import { activeBundle } from './bundle-switch.js';
 import type { DefinedState } from './state.js';
 import type { Code } from './thread.js';
 
@@ -18,11 +18,11 @@ export interface LocalBundle {
 /** The code that one node has for a service. A deployment replaces it as a whole. */
 export class LocalCode {
   /**
-   * @param releases the latest first
+   * @param bundles the latest first
    * @param revision that of the deployment, or 0
    */
   constructor(
-    readonly releases: readonly LocalBundle[],
+    readonly bundles: readonly LocalBundle[],
     readonly revision = 0,
   ) {}
 
@@ -36,23 +36,23 @@ export class LocalCode {
   }
 
   get latest(): LocalBundle {
-    return this.releases[0]!;
+    return this.bundles[0]!;
   }
 
-  /** The release that has to run on this state, if this node has it. */
+  /** The bundle that has to run on this state, if this node has it. */
   activeIn(state: DefinedState): LocalBundle | undefined {
     const active = activeBundle(state);
-    if (active !== 0) return this.releases.find(({ id }) => id === active);
+    if (active !== 0) return this.bundles.find(({ id }) => id === active);
     if (state.header.version === this.latest.code.version) return this.latest;
     return this.earlier.find(({ code }) => code.version === state.agreedVersion) ?? this.latest;
   }
 
-  /** Whether the latest release serves. Undefined until the service's log has decided that. */
+  /** Whether the latest bundle serves. Undefined until the service's log has decided that. */
   servesIn({ header, agreedVersion }: DefinedState): boolean | undefined {
-    const { releases, version, failure, voters } = header;
+    const { bundles, version, failure, voters } = header;
     const { id, code } = this.latest;
     if (version < agreedVersion) return undefined;
-    if (releases !== undefined) return releases.revision === this.revision ? releases.serving === id : undefined;
+    if (bundles !== undefined) return bundles.revision === this.revision ? bundles.serving === id : undefined;
     if (version >= code.version) return version === code.version;
     return failure !== '' || voters.some((voter) => voter.version === 0) ? false : undefined;
   }
@@ -65,15 +65,15 @@ export class LocalCode {
   }
 
   offer(node: number): Offer {
-    const { revision, latest, releases } = this;
+    const { revision, latest, bundles } = this;
     const ids = (verdict: boolean | undefined): number[] =>
-      releases.filter(({ loads }) => loads === verdict).map(({ id }) => id);
+      bundles.filter(({ loads }) => loads === verdict).map(({ id }) => id);
     const { version } = latest.code;
-    return { node, revision, release: latest.id, version, loaded: ids(true), untried: ids(undefined) };
+    return { node, revision, bundle: latest.id, version, loaded: ids(true), untried: ids(undefined) };
   }
 
   private get earlier(): LocalBundle[] {
-    return this.releases.filter(({ code, loads }) => code.version < this.latest.code.version && loads !== false);
+    return this.bundles.filter(({ code, loads }) => code.version < this.latest.code.version && loads !== false);
   }
 }
 

@@ -25,8 +25,8 @@ export class DefinedState {
   }
 
   versionAmong(nodes: Header['voters']): number {
-    const { version, failure, releases } = this.header;
-    if (releases !== undefined && failure === '') return Math.max(version, releases.version);
+    const { version, failure, bundles } = this.header;
+    if (bundles !== undefined && failure === '') return Math.max(version, bundles.version);
     return nodes.length === 0 || failure !== ''
       ? version
       : Math.max(version, Math.min(...nodes.map((code) => code.version)));

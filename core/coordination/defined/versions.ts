@@ -3,7 +3,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import { HANDLER_FAILED } from '../protocol/defined.js';
 import type { NodeCode } from '../protocol/defined.proto.js';
 import { EFFECT_PREFIX } from '../protocol/timer-call.js';
-import { activeBundle, nodesWith } from './releases.js';
+import { activeBundle, nodesWith } from './bundle-switch.js';
 import type { DefinedState } from './state.js';
 
 export function nodesText(voters: readonly NodeCode[]): string {
@@ -39,7 +39,7 @@ export function candidatesOf(state: DefinedState, has: (node: number) => boolean
   if (active !== 0)
     return nodesWith(
       active,
-      header.releases!.offers.filter(({ node }) => has(node)),
+      header.bundles!.offers.filter(({ node }) => has(node)),
     );
   if (agreedVersion === 0) return [];
   return header.voters.filter((code) => canRun(code, agreedVersion) && has(code.node)).map(({ node }) => node);

@@ -8,9 +8,9 @@ export const DEPLOYMENT_ACTIONS = 'deploymentEffects';
 /** The deployment service's use of the machine. No `done` is called from within a method. */
 export interface DeploymentActions {
   /** Imports the bundle once, and ends that thread. */
-  tryImport(release: DeployedBundle, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
+  tryImport(bundle: DeployedBundle, chunks: readonly Uint8Array[], done: (problem?: string) => void): void;
   /** It imports nothing before a handler has to run. */
-  codeOf(release: DeployedBundle, chunks: readonly Uint8Array[]): Code;
+  codeOf(bundle: DeployedBundle, chunks: readonly Uint8Array[]): Code;
   /** Durably deletes the files of a service that is not loaded. */
   deleteState(service: string, done: (problem?: string) => void): void;
 }

@@ -98,9 +98,9 @@ export class Coordinator {
       job.step = 'committing';
       return engine.order(Operations.remove, { id, service });
     }
-    const release = change.kind === 'deploy' ? change.release : before!.previous;
-    if (release === undefined) return this.fail(job, `service ${service} has no previous deployment`);
-    const isSame = change.kind === 'deploy' && before?.current.hash === release.hash;
+    const bundle = change.kind === 'deploy' ? change.release : before!.previous;
+    if (bundle === undefined) return this.fail(job, `service ${service} has no previous deployment`);
+    const isSame = change.kind === 'deploy' && before?.current.hash === bundle.hash;
     if (isSame && engine.members.every((node) => engine.reportOf(node, service)?.state === 'serving')) {
       job.notes.push('This code was deployed already.');
       return this.committed(id, before.revision, undefined);
@@ -111,7 +111,7 @@ export class Coordinator {
     const keepsPrevious = change.kind === 'deploy' && (isSame || !serves);
     const { mayFound } = engine;
     job.step = 'proposing';
-    engine.order(Operations.propose, { id, release, base: before?.revision ?? 0, keepsPrevious, mayFound });
+    engine.order(Operations.propose, { id, release: bundle, base: before?.revision ?? 0, keepsPrevious, mayFound });
   }
 
   /** Undefined while the service's log has not decided that. Until then the state may need either stored bundle. */
@@ -226,6 +226,6 @@ function byText(nodes: readonly number[], textOf: (node: number) => string | und
   return Array.from(groups, ([text, group]) => `on ${nodeList(group)}: ${text}`).join('; ');
 }
 
-function describe(release: DeployedBundle): string {
-  return `${describeBundle(viewOf(release))} of service ${release.outline.name}`;
+function describe(bundle: DeployedBundle): string {
+  return `${describeBundle(viewOf(bundle))} of service ${bundle.outline.name}`;
 }

@@ -39,7 +39,7 @@ export class DeployedService {
     private readonly actions: DeploymentActions,
   ) {}
 
-  /** Whether the current release serves. Undefined until the service's log has decided that. */
+  /** Whether the current bundle serves. Undefined until the service's log has decided that. */
   get serves(): boolean | undefined {
     const { local, current } = this.engine;
     return this.isServing && local.revision === this.deployment.revision ? local.servesIn(current) : undefined;
@@ -169,18 +169,18 @@ export class DeployedService {
   private readCode(): LocalCode {
     const { name, deployment, code: before } = this;
     const { current, imports, context } = this.deployments;
-    const localOf = (release: DeployedBundle): LocalBundle => ({
-      id: release.id,
-      loads: imports.loads(release),
-      code: before?.releases.find(({ id }) => id === release.id)?.code ?? {
-        ...this.actions.codeOf(release, current.chunksOf(release)),
+    const localOf = (bundle: DeployedBundle): LocalBundle => ({
+      id: bundle.id,
+      loads: imports.loads(bundle),
+      code: before?.bundles.find(({ id }) => id === bundle.id)?.code ?? {
+        ...this.actions.codeOf(bundle, current.chunksOf(bundle)),
         id: SHARED_SERVICE_ID,
         isDeployed: true,
       },
     });
     if (before?.revision !== deployment.revision) {
-      const release = describeBundle(viewOf(deployment.current));
-      context.log.log('notice', `Node ${context.nodeId} has loaded ${release} of the deployed service ${name}`);
+      const bundle = describeBundle(viewOf(deployment.current));
+      context.log.log('notice', `Node ${context.nodeId} has loaded ${bundle} of the deployed service ${name}`);
     }
     return (this.code = new LocalCode([...bundlesOf(deployment).map(localOf), ...this.fileCode], deployment.revision));
   }
@@ -188,9 +188,9 @@ export class DeployedService {
   /** The code of a replaced file stays until the state is migrated, because it has to serve if that fails. */
   private get fileCode(): LocalBundle[] {
     const engine = this.deployments.loader.definedEngine(this.name);
-    if (engine === undefined || engine.current.header.releases?.serving) return [];
+    if (engine === undefined || engine.current.header.bundles?.serving) return [];
     const { version } = this.deployment.current.outline;
-    return engine.local.releases.filter(({ id, code }) => id === 0 && code.version < version);
+    return engine.local.bundles.filter(({ id, code }) => id === 0 && code.version < version);
   }
 
   /** A member would miss the reports that are sent before it has loaded the service. */

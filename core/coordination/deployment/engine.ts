@@ -150,7 +150,7 @@ export class DeploymentEngine extends DurableEngine<DeploymentState> {
     }));
   }
 
-  /** Undefined until the member has loaded the service's current release, or has failed to. */
+  /** Undefined until the member has loaded the service's current bundle, or has failed to. */
   reportOf(node: number, name: string): ServiceReport | undefined {
     const { revision } = this.state.services.get(name)!;
     return this.reports.get(node)?.services.find((one) => one.name === name && one.revision === revision);

@@ -10,8 +10,8 @@ const RETRY_MS = 60_000;
 export class Imports {
   /** The problem, if any, by the id of a proposal. */
   private readonly proposals = new Map<number, string | undefined>();
-  /** By the id of a release. */
-  private readonly releases = new Map<number, { readonly problem: string | undefined; readonly at: number }>();
+  /** By the id of a bundle. */
+  private readonly bundles = new Map<number, { readonly problem: string | undefined; readonly at: number }>();
   private isTrying = false;
 
   constructor(
@@ -20,26 +20,26 @@ export class Imports {
   ) {}
 
   get trials(): Report['trials'] {
-    return [...this.engine.current.proposals.values()].flatMap(({ id, release }) => {
-      const problem = this.engine.loader.objectionTo(release) ?? this.proposals.get(id);
+    return [...this.engine.current.proposals.values()].flatMap(({ id, release: bundle }) => {
+      const problem = this.engine.loader.objectionTo(bundle) ?? this.proposals.get(id);
       return problem !== undefined ? { id, problem } : this.proposals.has(id) ? { id } : [];
     });
   }
 
   /** Undefined also while it is unknown. */
   problemOf({ id }: DeployedBundle): string | undefined {
-    return this.releases.get(id)?.problem;
+    return this.bundles.get(id)?.problem;
   }
 
   /** Undefined until it is tried. */
-  loads(release: DeployedBundle): boolean | undefined {
-    return this.releases.has(release.id) ? this.problemOf(release) === undefined : undefined;
+  loads(bundle: DeployedBundle): boolean | undefined {
+    return this.bundles.has(bundle.id) ? this.problemOf(bundle) === undefined : undefined;
   }
 
-  /** The release of a proposal has loaded. */
-  passed(proposal: number, release: DeployedBundle): void {
+  /** The bundle of a proposal has loaded. */
+  passed(proposal: number, bundle: DeployedBundle): void {
     this.proposals.set(proposal, undefined);
-    this.releases.set(release.id, { problem: undefined, at: 0 });
+    this.bundles.set(bundle.id, { problem: undefined, at: 0 });
   }
 
   proceed(): void {
@@ -47,11 +47,11 @@ export class Imports {
     const proposals = [...current.proposals.values()];
     const stored = [...current.services.values()].flatMap(bundlesOf);
     for (const id of this.proposals.keys()) if (!proposals.some((one) => one.id === id)) this.proposals.delete(id);
-    const used = new Set([...stored, ...proposals.map(({ release }) => release)].map(({ id }) => id));
-    for (const id of this.releases.keys()) if (!used.has(id)) this.releases.delete(id);
+    const used = new Set([...stored, ...proposals.map(({ release: bundle }) => bundle)].map(({ id }) => id));
+    for (const id of this.bundles.keys()) if (!used.has(id)) this.bundles.delete(id);
     if (this.isTrying) return;
 
-    const proposal = proposals.find(({ id, release }) => !this.proposals.has(id) && current.isStored(release));
+    const proposal = proposals.find(({ id, release: bundle }) => !this.proposals.has(id) && current.isStored(bundle));
     if (proposal !== undefined) {
       return this.attempt(proposal.release, (problem) => {
         if (problem === undefined) this.passed(proposal.id, proposal.release);
@@ -59,18 +59,18 @@ export class Imports {
       });
     }
     const isDue = (one: DeployedBundle): boolean =>
-      this.problemOf(one) !== undefined && context.clock.now() - this.releases.get(one.id)!.at >= RETRY_MS;
+      this.problemOf(one) !== undefined && context.clock.now() - this.bundles.get(one.id)!.at >= RETRY_MS;
     const needed = [...current.services].flatMap(([name, deployment]) =>
       loader.service(name)?.serves === false ? bundlesOf(deployment) : deployment.current,
     );
-    const release = needed.find(({ id }) => !this.releases.has(id)) ?? needed.find(isDue);
-    if (release !== undefined)
-      this.attempt(release, (problem) => this.releases.set(release.id, { problem, at: context.clock.now() }));
+    const bundle = needed.find(({ id }) => !this.bundles.has(id)) ?? needed.find(isDue);
+    if (bundle !== undefined)
+      this.attempt(bundle, (problem) => this.bundles.set(bundle.id, { problem, at: context.clock.now() }));
   }
 
-  private attempt(release: DeployedBundle, done: (problem?: string) => void): void {
+  private attempt(bundle: DeployedBundle, done: (problem?: string) => void): void {
     this.isTrying = true;
-    this.actions.tryImport(release, this.engine.current.chunksOf(release), (problem) => {
+    this.actions.tryImport(bundle, this.engine.current.chunksOf(bundle), (problem) => {
       this.isTrying = false;
       done(problem);
       this.engine.wake();

@@ -67,7 +67,7 @@ export class Loader {
     return false;
   }
 
-  /** Why this release must not replace the service that has its name here. */
+  /** Why this bundle must not replace the service that has its name here. */
   objectionTo({ outline: { name, version } }: DeployedBundle): string | undefined {
     const hosted = this.host.service(name);
     if (hosted !== undefined && !(DEFINITION in hosted.plugin))

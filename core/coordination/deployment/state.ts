@@ -18,13 +18,13 @@ export interface Deployment {
   readonly previous?: DeployedBundle | undefined;
 }
 
-/** A release on its way to becoming the current one of its service. */
+/** A bundle on its way to becoming the current one of its service. */
 export interface Proposal {
   readonly id: number;
   readonly release: DeployedBundle;
   /** The revision of the deployment that it replaces, or 0. */
   readonly base: number;
-  /** The current release is dropped instead of the previous one. */
+  /** The current bundle is dropped instead of the previous one. */
   readonly keepsPrevious: boolean;
   /** The absent nodes know charters too. */
   readonly mayFound?: boolean;
@@ -55,7 +55,7 @@ export class DeploymentState {
   /** By removed service: the nodes that have yet to delete its state. Until then they load no service of that name. */
   readonly removals = new Map<string, readonly number[]>();
   charters = new Charters();
-  /** By the id of their release. */
+  /** By the id of their bundle. */
   private readonly bundles = new Map<number, Uint8Array[]>();
   private listed: readonly number[] = [];
   private loading: Uint8Array[] = [];
@@ -64,18 +64,18 @@ export class DeploymentState {
     return this.bundles.get(id) ?? [];
   }
 
-  isStored(release: DeployedBundle): boolean {
-    return this.chunksOf(release).reduce((bytes, { length }) => bytes + length, 0) === release.bytes;
+  isStored(bundle: DeployedBundle): boolean {
+    return this.chunksOf(bundle).reduce((bytes, { length }) => bytes + length, 0) === bundle.bytes;
   }
 
   /** A name is used again before all nodes have deleted its earlier state. Release 0.5.0 would refuse that in a replay. */
   get reusesName(): boolean {
-    const proposed = Array.from(this.proposals.values(), ({ release }) => release.outline.name);
+    const proposed = Array.from(this.proposals.values(), ({ release: bundle }) => bundle.outline.name);
     return [...this.removals.keys()].some((name) => this.services.has(name) || proposed.includes(name));
   }
 
-  refusalOf({ release, base, mayFound }: Proposal): string | undefined {
-    const { name } = release.outline;
+  refusalOf({ release: bundle, base, mayFound }: Proposal): string | undefined {
+    const { name } = bundle.outline;
     const waiting = this.removals.get(name);
     if (waiting !== undefined && !(mayFound && this.charters.areInForce)) {
       return (
@@ -89,11 +89,11 @@ export class DeploymentState {
     if (others.length >= MAX_SERVICES) return `${MAX_SERVICES} services are deployed, which is the limit: remove one`;
     const sameTag = others.find((other) => tagOf(SHARED_SERVICE_ID, other) === tagOf(SHARED_SERVICE_ID, name));
     if (sameTag !== undefined) return `the names ${name} and ${sameTag} have the same hash: choose another name`;
-    // The release replaces one of its own service's, so that a full store still accepts a smaller one.
+    // The bundle replaces one of its own service's, so that a full store still accepts a smaller one.
     const kept = others.flatMap((other) => bundlesOf(this.services.get(other)!));
     const bytes = kept.reduce(
       (sum, one) => sum + one.bytes,
-      release.bytes + (this.services.get(name)?.current.bytes ?? 0),
+      bundle.bytes + (this.services.get(name)?.current.bytes ?? 0),
     );
     if (bytes <= MAX_STORED_BYTES) return undefined;
     return `all bundles together would exceed ${MAX_STORED_BYTES / 2 ** 20} MiB: remove a service, or make bundles smaller`;
@@ -108,8 +108,8 @@ export class DeploymentState {
   }
 
   addChunk(node: number, chunk: Uint8Array): void {
-    const release = this.proposals.get(node)?.release;
-    if (release !== undefined) this.bundles.set(release.id, [...this.chunksOf(release), chunk]);
+    const bundle = this.proposals.get(node)?.release;
+    if (bundle !== undefined) this.bundles.set(bundle.id, [...this.chunksOf(bundle), chunk]);
   }
 
   commit(node: number, id: number, revision: number): string | undefined {
@@ -188,7 +188,7 @@ export class DeploymentState {
   }
 
   private dropUnusedBundles(): void {
-    const proposed = Array.from(this.proposals.values(), ({ release }) => release);
+    const proposed = Array.from(this.proposals.values(), ({ release: bundle }) => bundle);
     const used = new Set([...[...this.services.values()].flatMap(bundlesOf), ...proposed].map(({ id }) => id));
     for (const id of this.bundles.keys()) if (!used.has(id)) this.bundles.delete(id);
   }

@@ -33,19 +33,19 @@ export async function importBundle(
 /** A service that has threads on this node. */
 interface ActiveService {
   readonly threads: Set<Thread>;
-  tried?: { readonly release: number; readonly module: ThreadedModule } | undefined;
+  tried?: { readonly bundle: number; readonly module: ThreadedModule } | undefined;
 }
 
 /** The threads of a node's bundles. Their starts are most of a deployment's work, so the one that has tried a bundle also runs it. */
 export class Bundles {
   private readonly active = new Map<string, ActiveService>();
 
-  tryImport(release: number, chunks: readonly Uint8Array[]): Promise<Outline> {
+  tryImport(bundle: number, chunks: readonly Uint8Array[]): Promise<Outline> {
     return importBundle(chunks, ({ name }, module) => {
       const service = this.active.get(name);
       if (service === undefined) return false;
       service.tried?.module.dropSpare();
-      service.tried = { release, module };
+      service.tried = { bundle, module };
       return true;
     });
   }
@@ -57,7 +57,7 @@ export class Bundles {
     const start = (listener: ThreadListener): Thread => {
       const service: ActiveService = this.active.get(code.name) ?? { threads: new Set() };
       this.active.set(code.name, service);
-      if (service.tried?.release === id) {
+      if (service.tried?.bundle === id) {
         module = service.tried.module;
         service.tried = undefined;
       }

@@ -89,7 +89,7 @@ export class Deployments implements DeploymentNode {
       );
     };
     return {
-      codeOf: (release, chunks) => this.bundles.codeOf(release, chunks),
+      codeOf: (bundle, chunks) => this.bundles.codeOf(bundle, chunks),
       tryImport: ({ id, outline }, chunks, done) =>
         report('the import of a bundle', done, async () => {
           const { name, version } = await this.bundles.tryImport(id, chunks);

@@ -66,10 +66,10 @@ export class Handover {
   }
 
   /** An engine gets the hooks only with its first effects, because a node that has workloads stops more slowly. */
-  codeInstalled({ releases }: LocalCode): void {
+  codeInstalled({ bundles }: LocalCode): void {
     const engine: ServiceEngine = this.host;
     this.migrationWaitsSince = undefined;
-    if (engine.drainNode !== undefined || !releases.some(({ code }) => code.effects)) return;
+    if (engine.drainNode !== undefined || !bundles.some(({ code }) => code.effects)) return;
     engine.drainNode = (done) => {
       this.isDrained = true;
       this.awaitRuns(done);

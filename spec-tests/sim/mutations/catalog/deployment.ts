@@ -44,9 +44,9 @@ export const deploymentMutations: readonly Mutation[] = [
   mutation(
     'keeps-the-old-code',
     "an entry of the service's log switches the code",
-    'coordination/defined/releases.ts',
-    'releases.serving = releases.release;',
-    'releases.serving ||= releases.release;',
+    'coordination/defined/bundle-switch.ts',
+    'bundles.serving = bundles.bundle;',
+    'bundles.serving ||= bundles.bundle;',
   ),
   mutation(
     'reuses-a-removed-name',
