@@ -4,6 +4,7 @@
 import { expect } from 'chai';
 import { LONG } from '../support/effort.js';
 import { knownSeeds } from './mutations/known-seeds.js';
+import { affectedBy } from './mutations/mutation.js';
 import { mutatedSource } from './mutations/patch.js';
 import { Control, searchAll } from './mutations/search.js';
 import { catalogs, mutations } from './mutations/table.js';
@@ -11,7 +12,7 @@ import { catalogs, mutations } from './mutations/table.js';
 /** Seeds tried for a mutation that the known seed does not show any more; `npm run mutations` tries more. */
 const MAX_SEEDS = 60;
 
-/** `npm run verify` asks for all mutations of a changed file. */
+/** `npm run verify` asks for all mutations of a changed source or catalog. */
 const CHANGED = process.env['CHORALE_MUTATED_FILE'];
 
 describe('the checker', function () {
@@ -30,7 +31,8 @@ describe('the checker', function () {
   });
 
   for (const [subsystem, catalog] of catalogs) {
-    const wanted = catalog.filter(({ file }, at) => (CHANGED === undefined ? LONG || at === 0 : file === CHANGED));
+    const wanted =
+      CHANGED === undefined ? catalog.slice(0, LONG ? Infinity : 1) : affectedBy(CHANGED, subsystem, catalog);
     if (wanted.length === 0) continue;
     it(`finds ${wanted.length} of the ${catalog.length} mutations of ${subsystem}`, async () => {
       const verdicts = await searchAll(wanted, {

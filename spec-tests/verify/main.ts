@@ -8,7 +8,7 @@ import { plan } from '../long/runner/schedule.js';
 import { RUN_SEED } from '../support/effort.js';
 import { changedFiles, filesBelow } from './changes.js';
 import { select } from './selection.js';
-import { passesStaticChecks } from './static-checks.js';
+import { runChecks, staticChecksOf } from './static-checks.js';
 
 /** The time that it takes to stop the last units, and to remove their processes. */
 const CLEANUP_MS = 5000;
@@ -22,8 +22,10 @@ const command = new Command('npm run verify --')
   .parse();
 const { since, minutes, list } = command.opts<{ since?: string; minutes: number; list?: true }>();
 const changed = readChange();
-if (list || passesStaticChecks(changed)) await test();
-else process.exitCode = 1;
+const interruption = watchSignals();
+const endsAt = 60_000 * minutes - CLEANUP_MS;
+if (list || (await passesStaticChecks())) await test();
+else process.exitCode ??= 1;
 
 function readChange(): string[] {
   if (command.args.length > 0 && since !== undefined) command.error('Give either paths or --since.');
@@ -34,30 +36,39 @@ function readChange(): string[] {
   }
 }
 
+function printLeft(names: readonly string[], hasFailed: boolean): void {
+  const heading = hasFailed || interruption.aborted ? 'These did not run:' : `These did not fit into ${minutes} min:`;
+  console.log([heading, ...names].join('\n  '));
+}
+
+async function passesStaticChecks(): Promise<boolean> {
+  const { failed, left } = await runChecks(staticChecksOf(changed), interruption, endsAt);
+  if (failed.length === 0 && left.length === 0) return true;
+  printLeft([...left, 'All tests, which --list names'], failed.length > 0);
+  for (const title of failed) console.log(`FAILED: ${title}`);
+  return false;
+}
+
 async function test(): Promise<void> {
   // The catalogs may import generated code, which the build has written by now.
-  const { mutations } = await import('../sim/mutations/table.js');
-  const { quick, direct, related, long } = select(changed, mutations);
+  const { catalogs } = await import('../sim/mutations/table.js');
+  const { quick, direct, related, long } = select(changed, catalogs);
   const records = readRecords();
   const stages = [[quick], direct, related].map((units) => plan(units, records).sort((a, b) => a.minutes - b.minutes));
   const names = stages.flat().map(({ name }) => name);
   if (list) return console.log(names.join('\n'));
 
-  const interruption = watchSignals();
   const outcomes = new Map<string, Outcome>();
   const count = (wanted: Outcome['result']): number =>
     [...outcomes.values()].filter(({ result }) => result === wanted).length;
   for (const jobs of stages) {
     if (jobs.length === 0 || count('FAILED') > 0 || interruption.aborted) continue;
-    for (const [{ name }, outcome] of await runAll(jobs, RUN_SEED, interruption, 60_000 * minutes - CLEANUP_MS))
-      outcomes.set(name, outcome);
+    for (const [{ name }, outcome] of await runAll(jobs, RUN_SEED, interruption, endsAt)) outcomes.set(name, outcome);
   }
 
   console.log('');
   const left = names.filter((name) => (outcomes.get(name)?.result ?? 'UNFINISHED') === 'UNFINISHED');
-  const isStopped = count('FAILED') > 0 || interruption.aborted;
-  if (left.length > 0)
-    console.log([isStopped ? 'These did not run:' : `These did not fit into ${minutes} min:`, ...left].join('\n  '));
+  if (left.length > 0) printLeft(left, count('FAILED') > 0);
   if (long.length > 0) console.log(`The long suites of this change: npm run test:long -- ${long.join(' ')}`);
   for (const [name, outcome] of outcomes)
     if (outcome.result !== 'passed' && !left.includes(name))

@@ -4,6 +4,8 @@ import { testFilesOf, type Unit } from '../long/runner/units.js';
 import { select } from './selection.js';
 import { SUBJECTS, hasSubject, subjectsOf } from './subjects.js';
 
+const CATALOGS = new Map([['ckpt', [{ file: 'plugins/ckpt/section.ts' }, { file: 'plugins/ckpt/index.ts' }]]]);
+
 const namesOf = (units: readonly Unit[]): string[] => units.map(({ name }) => name);
 
 describe('the selection of npm run verify', () => {
@@ -18,24 +20,30 @@ describe('the selection of npm run verify', () => {
   });
 
   it("takes the mutations of a changed file, and only its folder's tests", () => {
-    const mutations = [{ file: 'plugins/ckpt/section.ts' }, { file: 'plugins/ckpt/index.ts' }];
-    const { direct, related } = select(['plugins/ckpt/section.ts', 'plugins/ckpt/deleted.ts'], mutations);
+    const { direct, related } = select(['plugins/ckpt/section.ts', 'plugins/ckpt/deleted.ts'], CATALOGS);
     expect(namesOf(direct)).to.deep.equal(['plugins/ckpt/section.ts:mutations']);
     expect(namesOf(related)).to.include('spec-tests/interop/ais-ckpt.test.ts:short');
     expect(namesOf(related).filter((name) => !name.includes('ckpt'))).to.deep.equal([]);
+  });
+
+  it('takes the mutations of a changed catalog', () => {
+    const catalog = 'spec-tests/sim/mutations/catalog/ckpt.ts';
+    expect(namesOf(select([catalog], CATALOGS).direct)).to.deep.equal([`${catalog}:mutations`]);
   });
 
   it('takes a changed test alone, and only names a long one', () => {
     const changed = ['programs.test.ts', 'protos.test.ts', 'programs.long.ts'].map(
       (name) => `spec-tests/released/${name}`,
     );
-    const { direct, related, long } = select(changed, []);
+    const { direct, related, long } = select(changed, CATALOGS);
     expect([namesOf(direct), related, long]).to.deep.equal([[`${changed[0]}:short`], [], [changed[2]]]);
   });
 
   for (const file of ['core/protocol/control.proto', 'plugins/lck/rules.ts', 'core/base/features.ts']) {
     it(`takes an upgrade for ${file}`, () => {
-      expect(namesOf(select([file], []).direct)).to.deep.equal(['spec-tests/released/rolling-upgrade.test.ts:short']);
+      expect(namesOf(select([file], CATALOGS).direct)).to.deep.equal([
+        'spec-tests/released/rolling-upgrade.test.ts:short',
+      ]);
     });
   }
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { testFilesOf, type Kind, type Unit } from '../long/runner/units.js';
-import type { Mutation } from '../sim/mutations/mutation.js';
+import { affectedBy, type Mutation } from '../sim/mutations/mutation.js';
 import { hasSubject, subjectsOf } from './subjects.js';
 
 const MUTATIONS = 'spec-tests/sim/mutations.test.ts';
@@ -12,7 +12,7 @@ const MINUTES = { quick: 1, file: 0.3, mutation: 0.05 };
 
 export interface Selection {
   readonly quick: Unit;
-  /** The changed tests, the mutations of the changed files, and an upgrade if a protocol has changed. */
+  /** The changed tests, the mutations of the changed sources and catalogs, and an upgrade if a protocol has changed. */
   readonly direct: readonly Unit[];
   /** The other tests of the changed folders. */
   readonly related: readonly Unit[];
@@ -21,14 +21,18 @@ export interface Selection {
 }
 
 /** Selects the tests of the working directory for these changed files, which may have been deleted. */
-export function select(changed: readonly string[], mutations: readonly Pick<Mutation, 'file'>[]): Selection {
+export function select(
+  changed: readonly string[],
+  catalogs: ReadonlyMap<string, readonly Pick<Mutation, 'file'>[]>,
+): Selection {
   const subjects = [...new Set(changed.filter((file) => !/\.(test|long)\.ts$/.test(file)).flatMap(subjectsOf))];
   const hasProtocol = changed.some((file) => PROTOCOL.test(file));
   const isDirect = (test: string): boolean => changed.includes(test) || (hasProtocol && test === UPGRADE);
   const tests = testFilesOf('.').filter((test) => isDirect(test) || subjects.some((one) => hasSubject(test, one)));
   const short = tests.filter((test) => test.endsWith('.test.ts'));
   const mutated = changed.flatMap((source) => {
-    const minutes = MINUTES.mutation * mutations.filter(({ file }) => file === source).length;
+    const minutes =
+      MINUTES.mutation * [...catalogs].flatMap(([name, catalog]) => affectedBy(source, name, catalog)).length;
     const unit = unitOf(`${source}:mutations`, MUTATIONS, 'simulation', minutes, { CHORALE_MUTATED_FILE: source });
     return minutes === 0 ? [] : unit;
   });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Entry } from './records.js';
-import { plan, startable, type Job } from './schedule.js';
+import { oldestFirst, plan, startable, type Job } from './schedule.js';
 import { unitsOf, type Kind } from './units.js';
 
 const jobsOf = (kind: Kind, count: number): Job[] => plan(unitsOf('a.long.ts', `// @parts ${count}\n// @${kind}`), []);
@@ -28,6 +28,14 @@ describe('the schedule of the long tests', () => {
     const running = plan(unitsOf('r.long.ts', '// @busy\n// @cpus 2'), []);
     const queue = [...jobsOf('busy', 1), ...jobsOf('waiting', 1), ...jobsOf('simulation', 1)];
     expect(started(queue, running)).to.equal('simulation');
+  });
+
+  it('moves a unit that always skips tests behind the others in a limited run, but not one that fails', () => {
+    const results = ['passed', 'INCOMPLETE', 'FAILED'] as const;
+    const records = results.map((result): Entry => ({ unit: `${result}.long.ts`, commit: 'c', seed: 1, result }));
+    const units = records.flatMap(({ unit }) => unitsOf(unit, ''));
+    const order = oldestFirst(plan(units, records), records).map(({ name }) => name);
+    expect(order).to.deep.equal(['FAILED.long.ts', 'passed.long.ts', 'INCOMPLETE.long.ts']);
   });
 
   it('plans from the last pass, and starts a unit that has used more CPUs than there are', () => {

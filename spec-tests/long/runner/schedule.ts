@@ -1,7 +1,7 @@
 import { lastPass, type Entry } from './records.js';
 import type { Kind, Unit } from './units.js';
 
-/** A unit whose `minutes` are those of its last pass, if it has one. */
+/** A unit whose `minutes` are those of its last pass, or else of its last run with skipped tests. */
 export interface Job extends Unit {
   /** The number of CPUs that are reserved for it. */
   readonly cpus: number;
@@ -9,11 +9,16 @@ export interface Job extends Unit {
 
 const MIN_CPUS: Readonly<Record<Kind, number>> = { simulation: 1, waiting: 0.5, busy: 1, alone: 1 };
 
+/** The position of the last run that ended without a failure, or -1. On some machines a unit always skips tests, and so never passes. */
+function lastCompletion(records: readonly Entry[], { name }: Unit): number {
+  return records.findLastIndex(({ unit, result }) => unit === name && (result === 'passed' || result === 'INCOMPLETE'));
+}
+
 /** The longest units come first, so that none is left over at the end. Those that run alone come last. */
 export function plan(units: readonly Unit[], records: readonly Entry[]): Job[] {
   const jobs = units.map((unit): Job => {
     const cpus = Math.max(MIN_CPUS[unit.kind], unit.minCpus);
-    const times = lastPass(records, unit)?.times;
+    const times = (lastPass(records, unit) ?? records[lastCompletion(records, unit)])?.times;
     if (times === undefined) return { ...unit, cpus };
     // A simulation's elapsed time depends on what ran beside it.
     if (unit.kind === 'simulation') return { ...unit, cpus, minutes: times.cpuSeconds / 60 };
@@ -25,21 +30,21 @@ export function plan(units: readonly Unit[], records: readonly Entry[]): Job[] {
 }
 
 /**
- * The order for a limited time: first the units that have never passed, and then those whose last pass is oldest.
+ * The order for a limited time: first the units that have never completed, and then those whose last completion is oldest.
  *
  * A unit that outlasts its estimate is stopped at the limit, and so stays first. Its estimate grows, or it would take every later run.
  */
 export function oldestFirst(jobs: readonly Job[], records: readonly Entry[]): Job[] {
   return jobs
     .map((job) => {
-      const passedAt = records.findLastIndex(({ unit, result }) => unit === job.name && result === 'passed');
+      const completedAt = lastCompletion(records, job);
       const attempts = records
-        .slice(passedAt + 1)
+        .slice(completedAt + 1)
         .filter(({ unit, result }) => unit === job.name && result === 'UNFINISHED');
       const minutes = Math.max(job.minutes, ...attempts.map(({ times }) => (1.25 * (times?.seconds ?? 0)) / 60));
-      return { passedAt, job: { ...job, minutes } };
+      return { completedAt, job: { ...job, minutes } };
     })
-    .sort((a, b) => a.passedAt - b.passedAt)
+    .sort((a, b) => a.completedAt - b.completedAt)
     .map(({ job }) => job);
 }
 

@@ -151,3 +151,12 @@ export function mutationsOf(
     runs,
   });
 }
+
+/** The mutations of a catalog that a change of this file concerns: those of a source, or all if it is the catalog itself. */
+export function affectedBy<One extends Pick<Mutation, 'file'>>(
+  changed: string,
+  name: string,
+  catalog: readonly One[],
+): One[] {
+  return catalog.filter(({ file }) => changed === file || changed === `spec-tests/sim/mutations/catalog/${name}.ts`);
+}
