@@ -5,8 +5,7 @@ import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import type { RepairOptions, Upgrade } from '../host/durability.js';
-import { ExitCode, StartError } from '../host/errors.js';
-import { attempt, messageOf } from '../base/errors.js';
+import { attempt } from '../base/errors.js';
 import type { PluginImporter } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
 import type { Plugin } from '../host/plugin.js';
@@ -15,7 +14,7 @@ import { keepingStates, statesToKeep } from '../host/restart-state.js';
 import { CORE_SERVICE_NAMES } from '../base/core-services.js';
 import { bundledNameOf } from '../base/service-table.js';
 import { repairState, skipEntry } from './durable-repair.js';
-import { isOptional, leftOut, type LeftOutService } from './optional-services.js';
+import { ServiceImportError, isOptional, leftOut, type LeftOutService } from './optional-services.js';
 import type { Composition, NodeAccess } from './parts/part.js';
 
 /** An optional service and its origin. */
@@ -67,12 +66,14 @@ export async function importServices(
       imported.push({
         plugin: { service: plugin.service.name, place, section },
         request: {
-          ...({ plugin, serviceVersion: section.version, withAuxiliaries: true } as const),
+          plugin,
+          serviceVersion: section.version,
+          withAuxiliaries: true as const,
           ...(section.settings && { settings: section.settings }),
         },
       });
     } catch (error) {
-      throw new StartError(ExitCode.SERVICE_ENGINE, `service "${section.name}": ${messageOf(error)}`, { cause: error });
+      throw new ServiceImportError(section, error);
     }
   }
   return imported;

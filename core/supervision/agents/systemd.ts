@@ -2,7 +2,17 @@ import { OcfCode, type ResourceAction } from './agent.js';
 import type { Inspection } from './inspections.js';
 import { isOrderingUnit, orderAtShutdown, stopAheadOfQueue } from './shutdown-order.js';
 import { SETTLE_MS, reasonIn, repeated, type Outcome, type Steps } from './steps.js';
-import { hasJob, isGone, isRestarting, query, queryFrom, systemctl, unitsIn, type Report } from './unit-state.js';
+import {
+  hasJob,
+  isGone,
+  isRestarting,
+  outcomeAsPart,
+  query,
+  queryFrom,
+  systemctl,
+  unitsIn,
+  type Report,
+} from './unit-state.js';
 
 /** A unit, followed by its parts. */
 type Group = readonly Report[];
@@ -126,7 +136,7 @@ function stateOf(group: Group): Outcome {
       .find(Boolean);
     return { ...top.state, ...(pid !== undefined && { pid }) };
   }
-  const outcome = odd.state.outcome.replace('the unit', `its part ${odd.unit}`);
+  const outcome = outcomeAsPart(odd);
   return { code: OcfCode.Error, outcome, ...(odd.properties && { remains: 'found' }) };
 }
 

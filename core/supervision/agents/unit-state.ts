@@ -33,9 +33,14 @@ export function* query(unit: string): Steps<Report> {
   return { unit, state: stateOf(unit, properties), properties };
 }
 
-function stateOf(unit: string, properties: Properties): Outcome {
+/** The text of a unit's state within the result of the unit that it belongs to. */
+export function outcomeAsPart({ unit, state, properties }: Report): string {
+  return (properties === undefined ? state : stateOf(unit, properties, `its part ${unit}`)).outcome;
+}
+
+function stateOf(unit: string, properties: Properties, subject = 'the unit'): Outcome {
   const { ActiveState, SubState, Result, LoadState, MainPID } = properties;
-  const outcome = `found the unit ${ActiveState} (${ActiveState === 'failed' ? Result : SubState})`;
+  const outcome = `found ${subject} ${ActiveState} (${ActiveState === 'failed' ? Result : SubState})`;
   const state = { ...fromActiveState(ActiveState), outcome };
   if (state.code === OcfCode.Success) return { ...state, ...(Number(MainPID) > 0 && { pid: Number(MainPID) }) };
   if (state.code !== OcfCode.NotRunning) return state;
@@ -44,7 +49,7 @@ function stateOf(unit: string, properties: Properties): Outcome {
   if (LoadState === 'loaded') return state;
   return {
     code: OcfCode.NotInstalled,
-    outcome: `cannot load the unit (${LoadState}); install or unmask it on this node`,
+    outcome: `cannot load ${subject} (${LoadState}); install or unmask it on this node`,
   };
 }
 

@@ -68,10 +68,7 @@ export function parseMetadata(name: string, xml: string): AgentMetadata {
   try {
     parsed = parseAgentMetadata(xml);
   } catch (error) {
-    throw new Error(
-      messageOf(error).replace('the metadata', () => `the metadata of ${name}`),
-      { cause: error },
-    );
+    throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
   }
   const { root, texts } = parsed;
   const textOf = (element: ClusterElement, child: string): string =>
