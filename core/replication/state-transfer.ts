@@ -20,23 +20,25 @@ interface Provenance extends StateRank {
 }
 
 /**
+ * A new engine begins as `unsettled`.
+ *
  * | from | event | to |
  * | --- | --- | --- |
  * | any | `begin`: a new ring synchronizes | transferring |
  * | transferring | `activate` | active |
- * | transferring | `abort` | interrupted |
- * | active | `abandonJoin` returns to a state that was set aside | interrupted |
+ * | transferring | `abort` | unsettled |
+ * | active | `abandonJoin` returns to a state that was set aside | unsettled |
  */
 type Phase<S> =
   /** The engine is new, or its state is not the result of the last ring's transfer. */
-  | { readonly name: 'interrupted' }
+  | { readonly name: 'unsettled' }
   | { readonly name: 'transferring'; readonly transfer: RingTransfer<S> }
   /** The last ring's transfer has ended. `unranked` is that ring until it is found quorate, and so becomes `Provenance.lastQuorate`. */
   | { readonly name: 'active'; unranked: QuorateRing | undefined };
 
 /** Begins a `RingTransfer` for each ring, and remembers from one ring to the next which state this node has. */
 export class StateTransfer<S> {
-  private phase: Phase<S> = { name: 'interrupted' };
+  private phase: Phase<S> = { name: 'unsettled' };
   private provenance: Provenance = { lineage: NO_STATE };
   /** Whether the last ring on which the state was active was quorate at its end. */
   private endedQuorate = false;
@@ -107,7 +109,7 @@ export class StateTransfer<S> {
   }
 
   abort(): void {
-    if (this.phase.name === 'transferring') this.phase = { name: 'interrupted' };
+    if (this.phase.name === 'transferring') this.phase = { name: 'unsettled' };
   }
 
   /** The engine has replaced its state with the result of the last activation. */
@@ -122,7 +124,7 @@ export class StateTransfer<S> {
   abandonJoin(): void {
     this.provenance = this.setAside ?? { lineage: NO_STATE };
     if (this.setAside !== undefined) {
-      this.phase = { name: 'interrupted' };
+      this.phase = { name: 'unsettled' };
       this.endedQuorate = false;
     } else if (this.phase.name === 'active') this.phase.unranked = undefined;
   }

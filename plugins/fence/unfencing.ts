@@ -82,10 +82,12 @@ export class Unfencing {
     return hasPorts(this.state);
   }
 
+  /** The node may be admitted: it has run any `on` that was due, and its port counts as open. */
   get isDone(): boolean {
     return this.port === 'open' && this.allowsWork;
   }
 
+  /** No `on` is due. Unlike `isDone`, this stays true while the status of the port is in doubt. */
   get allowsWork(): boolean {
     return this.state.opening === 'done';
   }
@@ -108,10 +110,12 @@ export class Unfencing {
   doubt(continuity: Continuity, hasKeptQuorum = this.dependencies.quorum.quorate): void {
     this.state = after.change(this.state, continuity, hasKeptQuorum);
     if (!this.isNeeded || continuity === 'majority') return;
+    // An `on` or a status that began before the change may have come before a fencing. Metadata does not depend on the port.
     if (this.running?.action !== 'metadata') this.cancel();
     this.pause.stop();
   }
 
+  /** The domain has recorded a fencing of this node. */
   fenced(): void {
     this.state = after.fencing(this.state);
     this.doubt('broken');
@@ -144,7 +148,9 @@ export class Unfencing {
   private startAgent(node: ConfiguredNode, situation: Situation): void {
     const { inventory, isMember, work } = this.dependencies;
     const { kind, opening, doubt } = this.state;
+    // Leftovers would turn `added` into `due` (see `update`), and are known only when the start records have been read.
     if (opening === 'added' && !work.isKnown) return this.poll.start(POLL_MS);
+    // `on` must not give fenced work its storage back. So either no fencing has closed the port, or the node neither has nor gets work.
     const isHarmless = (): boolean => kind === 'open' || opening === 'added' || (!isMember() && work.isIdle);
     if (opening !== 'done' && mayOpen(situation) && isHarmless())
       return this.run('on', unfenceNode(node, inventory), (outcome) => this.unfenced(node, outcome));

@@ -129,7 +129,7 @@ export class Replica<S> implements Durability {
    * round, and a new round is no reason to trust the node again. So this is set in any phase, and only a new epoch clears it.
    */
   private verdict: Availability | undefined;
-  /** The copies of the last epoch, until the next election. */
+  /** Repeats on the ring the entries that the last epoch's leader has sent directly. It lasts until the next election. */
   private copies: EntryCopies<S> | undefined;
   /** This node has sent a `RESTART` for the current round. */
   private wantsRound = false;
@@ -396,6 +396,7 @@ export class Replica<S> implements Durability {
   ringLeft(survivors: readonly number[]): void {
     const voters = this.copy.machine.start?.voters;
     const has = (node: number): boolean => survivors.includes(node);
+    // Unless the survivors block them, the absent voters can begin an epoch. Where quorum or its device decides, `quorumChanged` reports.
     const isCutOff = voters && !trustsQuorum(voters) && !blocksOthers(voters, has) && !needsDevice(voters, has);
     this.copy.isRingForming = true;
     this.epochLease.keepOnly(survivors);
@@ -549,6 +550,7 @@ export class Replica<S> implements Durability {
     this.update();
   }
 
+  /** The transition from any phase to `electing`. */
   private endRound(): void {
     this.epoch?.close();
     this.copies?.endRound();
@@ -597,6 +599,7 @@ export class Replica<S> implements Durability {
     this.update();
   }
 
+  /** The transition from `electing` to `joining`. */
   private begin(plan: Plan, reports: readonly Report[]): void {
     const { context, service, copy, outbox, transfers } = this;
     const { nodeId, clock, log: logger } = context;
@@ -676,6 +679,7 @@ export class Replica<S> implements Durability {
   }
 
   private onAcknowledgement(body: Uint8Array, sender: number): void {
+    // Without an epoch, the message acknowledges nothing, and only says that its sender's catch-up has progressed.
     if (doubleAt(body, 0) === NO_EPOCH) return void this.progress.steps++;
     const epoch = this.epochOf(body);
     if (epoch === undefined) return this.observed?.onAcknowledgement(body, sender);
