@@ -39,6 +39,14 @@ describe('SimulatedCluster.fromConfiguration', () => {
     return cluster.now - began;
   }
 
+  it('gives a host name beside IPv6 addresses one of those, and waits as long as a slow token needs', async () => {
+    const nodes = ['2001:db8::1', 'two', 'three'].map(
+      (host, at) => `node {\nnodeid: ${at + 1}\nring0_addr: ${host}\n}\n`,
+    );
+    await form(`totem {\nversion: 2\ncluster_name: slow\ntoken: 30000\n}\nnodelist {\n${nodes.join('')}}\n`);
+    expect(await failoverMs()).to.be.within(60_000, 70_000);
+  });
+
   it('has the services, the leases and the quorum rule of the file that init writes', async () => {
     await form(initFile(3, 'chorale/lck'));
     expect(servicesOf(1)).to.include.members(['cfg', 'evs', 'maintenance', 'management', 'deployments', 'lck']);

@@ -15,6 +15,7 @@ import { type DaemonHost, SimDaemon } from './daemon.js';
 import { ConfigLoader } from './loader.js';
 import type { ConfiguredCluster, ConfiguredClusterOptions } from './types.js';
 
+const WAIT_MS = 60_000;
 const DECIDED_BY_FILE = ['nodes', 'parameters', 'coreServices'];
 
 /** Chorale's own tests also use the internals of the machines and the daemons. */
@@ -162,7 +163,7 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
 
     override async until(done: () => boolean, what: string, limitMs?: number): Promise<void> {
       await this.awaitRealWork();
-      await super.until(done, what, limitMs);
+      await super.until(done, what, limitMs ?? WAIT_MS + this.failoverMs);
     }
 
     override close(): void {
@@ -178,6 +179,12 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
     protected override connect(nodeId: number, service: string, pid: number): ServiceConnection {
       if (!this.simulated(nodeId).running) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
       return this.daemon(nodeId).connect(service, pid);
+    }
+
+    /** The time after which the ring gives a silent node up. A file may make that longer than the usual limit of a wait. */
+    private get failoverMs(): number {
+      const times = [...this.daemons.values()].map(({ config: { totem } }) => totem.tokenMs + totem.consensusMs);
+      return Math.max(0, ...times);
     }
 
     private async boot(host: DaemonHost): Promise<void> {

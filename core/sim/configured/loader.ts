@@ -25,7 +25,7 @@ export class ConfigLoader {
     directory = '.',
   ) {
     this.path = resolve(directory, isXml(firstText, false) ? 'cluster.conf' : 'corosync.conf');
-    this.needsIPv6 = /^\s*ip_version\s*:\s*ipv6\s*$/m.test(firstText);
+    this.needsIPv6 = needsIPv6(firstText);
   }
 
   /** The first file, as its first node reads it. Rejects if it cannot be simulated. */
@@ -78,6 +78,16 @@ export class ConfigLoader {
     const number = this.names.indexOf(name) + 1 || this.names.push(name);
     return this.needsIPv6 ? `2001:2::${number}` : `198.18.${number >> 7}.${number & 127}`;
   }
+}
+
+/** The addresses of a link must be of one family, so host names follow `ip_version`, or else the addresses beside them. */
+function needsIPv6(text: string): boolean {
+  const version = /^\s*ip_version\s*:\s*ipv([46])\s*$/m.exec(text)?.[1];
+  if (version !== undefined) return version === '6';
+  const families = Array.from(text.matchAll(/^\s*ring\d_addr\s*:\s*(\S+)/gm), ([, value]) =>
+    familyOf(withoutZone(value!)),
+  );
+  return families.includes(6) && !families.includes(4);
 }
 
 function numeric(address: string): NumericAddress {
