@@ -2,21 +2,15 @@ import type { Ballot, Configuration, Logger, QuorumReport, QuorumRules, RingId }
 import { LeaveReason, NodeState, VERSION } from '../libcman/protocol.js';
 import type { CmanConfiguration } from './configuration.js';
 import { votingDeviceOf, type QuorumDevice } from './device.js';
-import {
-  encodeFenceStatus,
-  encodeKill,
-  encodeTransition,
-  KillReason,
-  MAX_CLUSTER_NAME,
-  Notice,
-  type Transition,
-} from './messages.js';
+import { encodeFenceStatus, encodeKill, KillReason, MAX_CLUSTER_NAME, type Transition } from './messages.js';
 import { NodeTable, type CmanNode } from './node-table.js';
 import { count, type Count, type CountingRules } from './quorum.js';
 
 export interface MembershipListener {
   /** Sends to all nodes, or to one. */
   send(body: Uint8Array, target?: number): void;
+  /** Repeats this node's introduction, unless it is leaving. */
+  introduceAgain(): void;
   /** Reports to the quorum service. */
   decide(report: QuorumReport): void;
   /** Notifies clients of a state change. */
@@ -276,7 +270,7 @@ export class Membership {
     this.undecided.clear();
     if (this.nodes.members.length > 1) this.isFirst = false;
     // Up to 0.6.0, an outdated node compares a newcomer only with itself, and so has refused this node's first introduction.
-    if (hasMetOutdated) this.listener.send(encodeTransition(this.transition, Notice.INTRODUCTION));
+    if (hasMetOutdated) this.listener.introduceAgain();
     this.synchronizing = false;
     this.publish();
   }

@@ -25,6 +25,8 @@ interface Question {
 
 /** Asks the clients whether the node may leave. It keeps its votes until it has handed its work over. */
 export class Shutdown {
+  /** This node's LEAVE is queued, so all that it sends from now on is delivered after that. */
+  hasAnnounced = false;
   /** This node's LEAVE has been delivered. */
   hasLeft = false;
   private question: Question | undefined;
@@ -85,6 +87,7 @@ export class Shutdown {
   /** The handover is complete. */
   finish(done: () => void): void {
     if (this.reason === undefined) return done();
+    this.hasAnnounced = true;
     this.dependencies.announce(this.reason, () => {
       this.waiting?.write(reply(Command.TRY_SHUTDOWN, 0));
       this.waiting = undefined;
