@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { drainAndRestart } from './procedures.js';
 import { cellOf } from './simulated/known-faults.js';
 import { runCell, type Scenario } from './simulated/run.js';
 import { CATCH_UP_MS } from './simulated/slow-transfers.js';
@@ -18,4 +19,15 @@ describe('the model of the simulated procedures', () => {
       expect((await runCell(cell)).violations).to.deep.equal([]);
     });
   }
+
+  it('changes the boot id in a planned reboot', async () => {
+    const run: Scenario['run'] = async (operator) => {
+      const bootId = () => operator.cluster.host(2).machine.readFile('/proc/sys/kernel/random/boot_id');
+      const before = bootId();
+      await drainAndRestart(operator, 2);
+      expect(bootId()).to.not.equal(before);
+    };
+    const cell = cellOf('rolling restart', 2, 'auto_tie_breaker', { scenario: { name: 'one reboot', run } });
+    expect((await runCell(cell)).violations).to.deep.equal([]);
+  });
 });

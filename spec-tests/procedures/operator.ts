@@ -19,8 +19,11 @@ export interface Operator {
   resume(host: number): Promise<void>;
   /** `systemctl stop choraled`: SIGTERM, until the process has ended. */
   stop(host: number): Promise<void>;
-  /** `systemctl start choraled`: until the daemon accepts commands. Its catch-up is slow. */
-  start(host: number): Promise<void>;
+  /**
+   * `systemctl start choraled`: until the daemon accepts commands. Its catch-up is slow. Only a simulated host can reboot before,
+   * because the real ones share this machine's kernel.
+   */
+  start(host: number, options?: { readonly afterReboot?: boolean }): Promise<void>;
   /** Repeats `chorale status` on that host until it shows every listed node, with quorum and the device's vote. */
   awaitVotes(host: number): Promise<void>;
   /** Repeats `chorale status --check` on that host until it exits with 0. */

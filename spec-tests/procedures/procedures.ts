@@ -152,7 +152,7 @@ export async function drainAndRestart(operator: Operator, host: number, whileOff
   if (!(await drain(operator, host))) return;
   await operator.stop(host);
   await whileOff?.();
-  await operator.start(host);
+  await operator.start(host, { afterReboot: true });
 }
 
 /** SIGTERM cannot be refused, so the restart of a host that the others need for quorum is an outage. */

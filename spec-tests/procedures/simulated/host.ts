@@ -31,6 +31,12 @@ export class Host {
     this.machine.configuration = text;
   }
 
+  /** Ends all programs, and changes the boot id. Call it when the daemon has ended. */
+  reboot(): void {
+    this.machine.losePower();
+    this.machine.hasPower = true;
+  }
+
   async load(text = this.file): Promise<ClusterConfig> {
     const file = new this.release.ConfigText(Buffer.from(text), FILE);
     const { config } = await this.release.loadConfig(

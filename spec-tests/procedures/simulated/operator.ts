@@ -113,7 +113,7 @@ export class SimulatedOperator implements Operator {
       throw new Error(`the stop of all took ${cluster.now - began} ms`);
   }
 
-  async start(host: number): Promise<void> {
+  async start(host: number, { afterReboot = false } = {}): Promise<void> {
     const { cluster } = this;
     const isAlone = cluster.daemons.length === 0;
     if (!this.farBehind.has(host)) this.writeBallast().catch(() => undefined);
@@ -121,6 +121,7 @@ export class SimulatedOperator implements Operator {
     // Hosts that start much later than the others meet startup fencing, by design.
     await cluster.sleep(isAlone ? cluster.random.uniform(300, 2000) : cluster.random.logUniform(...DOWNTIME_MS));
     this.farBehind.delete(host);
+    if (afterReboot) cluster.host(host).reboot();
     await this.boot(host);
   }
 

@@ -43,7 +43,7 @@ export const DRAINS_WITH_A_FAULT: Scenario = {
         if (!(error instanceof Refusal) || daemon.isRunning) throw error;
       });
       if (daemon.isRunning) await operator.stop(host.id);
-      if (!host.hasFailed) await operator.start(host.id);
+      if (!host.hasFailed) await operator.start(host.id, { afterReboot: true });
     };
     const strike = async (): Promise<void> => {
       await cluster.sleep(random.chance(0.3) ? random.logUniform(1, 3000) : random.uniform(0, 2 * CATCH_UP_MS));
@@ -74,7 +74,7 @@ export const SCENARIOS: readonly Scenario[] = [
         await operator.drain(host);
         await operator.cluster.sleep(5000);
         await operator.stop(host);
-        await operator.start(host);
+        await operator.start(host, { afterReboot: true });
       };
       await Promise.all(operator.hosts.map(reboot));
     },
