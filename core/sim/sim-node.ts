@@ -70,6 +70,8 @@ export class SimNode {
   clock: VirtualClock | undefined;
   threadClock: VirtualClock | undefined;
   transport: SimTransport | undefined;
+  /** @internal */
+  leases: NodeBindings['leases'];
   /** Called when an incarnation has ended. */
   onEnd: (() => void) | undefined;
   private pauses = 0;
@@ -120,6 +122,7 @@ export class SimNode {
     this.threadClock = new VirtualClock(scheduler, clockRate, guard);
     const hosts = hasFailureDetectors ? this.dependencies.hosts : undefined;
     const host = hosts?.begin(this.position, life.index, clock, this.threadClock);
+    this.leases = host?.leases;
     const frames = SimFrameMemory.take(...memory);
     frames.misused = (text) => recorder.problem('a frame has one owner', `node ${this.nodeId} ${text}`);
     const transport = this.dependencies.openTransport({ frames, clock, log: this.loggerOf('KNET'), guard });

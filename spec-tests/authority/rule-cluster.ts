@@ -12,7 +12,7 @@ import { settlePromises } from '../../core/sim/turn.js';
 import amfPlugin, { HaState } from '../../plugins/amf/index.js';
 import cmanPlugin from '../../plugins/cman/index.js';
 import { AmfMachine } from '../ais/amf/machine.js';
-import { CmanMachine } from '../cman/cluster.js';
+import { StubDaemon } from '../cman/cluster.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from './quorum-device.js';
@@ -85,7 +85,7 @@ export class RuleCluster {
       'device.timeout': DEVICE_TIMEOUT_MS,
       'device.sync_timeout': 3 * DEVICE_TIMEOUT_MS,
     };
-    const cman = new Map(nodes.map((node) => [node, new CmanMachine(node, cmanKeys)]));
+    const cman = new Map(nodes.map((node) => [node, new StubDaemon(node, cmanKeys)]));
     const provider = (node: number): Plugin[] =>
       device === 'disk'
         ? [cman.get(node)!.control, quorumPlugin(true), cmanPlugin]
@@ -101,7 +101,6 @@ export class RuleCluster {
         ...this.machines.get(node)!.boot(),
         ...options.capabilities,
         ...options.capabilitiesOf?.(node),
-        sockets: cman.get(node)!.sockets.capability,
         configuration: () => cman.get(node)!.configuration,
       }),
     });

@@ -6,23 +6,18 @@ import {
   type ReloadOrder,
   type ServiceEngine,
 } from 'chorale/sdk';
-import {
-  SimulatedCluster,
-  SimulatedSockets,
-  type SimulatedClusterOptions,
-  type SimulatedConnection,
-} from 'chorale/testing';
+import { SimulatedCluster, type SimulatedClusterOptions, type SimulatedConnection } from 'chorale/testing';
 import { quorumPlugin, type QuorumEngine } from '../../core/services/quorum/index.js';
 import cman, { CmanClient, CmanError } from '../../plugins/cman/index.js';
 import { packet, PacketReader, type Packet } from '../../plugins/cman/libcman/packet.js';
+import { machineOf } from '../sim/harness/machines.js';
 
 type Keys = Record<string, string | number>;
 type Plugins = readonly Plugin[] | ((nodeId: number) => readonly Plugin[]);
 
-/** A machine of the cluster, as cman sees it. */
-export class CmanMachine {
-  readonly sockets = new SimulatedSockets();
-  /** Why its daemon had to end. */
+/** Takes the place of the daemon's cfg service and cmap, so that a test can give cman any keys, and make a reload fail or hang. */
+export class StubDaemon {
+  /** Why it had to end. */
   readonly ended: string[] = [];
   /** What the file says now; a reload takes it over. */
   written: Keys;
@@ -100,7 +95,7 @@ export class OldProgram {
 
 /** Simulated nodes with cman. */
 export class CmanCluster {
-  readonly machines = new Map<number, CmanMachine>();
+  readonly daemons = new Map<number, StubDaemon>();
   readonly simulated: SimulatedCluster;
   readonly warnings: string[] = [];
 
@@ -119,25 +114,21 @@ export class CmanCluster {
     );
     for (const id of nodes) {
       const all = { 'totem.cluster_name': 'alpha', 'totem.config_version': 1, ...configured, ...keys };
-      this.machines.set(id, new CmanMachine(id, all, () => this.simulated.node(id).host.prepareStop()));
+      this.daemons.set(id, new StubDaemon(id, all, () => this.simulated.node(id).host.prepareStop()));
     }
     this.simulated = new SimulatedCluster({
       ...options,
       nodes,
       log: (line) => void (line.includes('warning') && this.warnings.push(line)),
       plugins: (id) => [
-        this.machines.get(id)!.control,
+        this.daemons.get(id)!.control,
         quorumPlugin(true),
         cman,
         ...(typeof plugins === 'function' ? plugins(id) : plugins),
       ],
       capabilities: (id) => {
-        const { sockets, configuration } = this.machines.get(id)!;
-        return {
-          sockets: sockets.capability,
-          configuration: () => configuration,
-          machine: () => ({ userId: () => 0 }),
-        };
+        const { sockets, machine } = machineOf(this.simulated, id).capabilities();
+        return { sockets: sockets!, machine: machine!, configuration: () => this.daemons.get(id)!.configuration };
       },
     });
   }
@@ -154,7 +145,7 @@ export class CmanCluster {
   }
 
   program(nodeId: number, socket: 'cman_client' | 'cman_admin' = 'cman_client'): OldProgram {
-    return new OldProgram(this.machines.get(nodeId)!.sockets.connect(`/var/run/${socket}`));
+    return new OldProgram(machineOf(this.simulated, nodeId).sockets.connect(`/var/run/${socket}`));
   }
 
   quorumOf(nodeId: number): QuorumEngine {

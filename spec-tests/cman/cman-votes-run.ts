@@ -62,10 +62,10 @@ class VotesRun extends ClusterRun {
   private reconfigure(votes: readonly number[]): void {
     this.version++;
     const said = Object.fromEntries(votes.map((count, at) => [`nodelist.node.${at}.quorum_votes`, count]));
-    for (const machine of this.cman.machines.values()) {
-      machine.written = { ...machine.keys, ...said, 'totem.config_version': this.version };
+    for (const daemon of this.cman.daemons.values()) {
+      daemon.written = { ...daemon.keys, ...said, 'totem.config_version': this.version };
     }
-    void this.cman.machines.get(this.random.pick(this.nodeIds))!.reload();
+    void this.cman.daemons.get(this.random.pick(this.nodeIds))!.reload();
   }
 
   private command(votes: readonly number[]): void {

@@ -40,7 +40,7 @@ describe('cman: its configuration', () => {
     const plugin = definePlugin({ name: 'reader', version: '1', sdk: 1, service, requires: ['cluster-conf'], create });
     cluster.simulated.node(1).host.load([{ plugin }]);
     expect(conf.read()[1]).to.deep.equal({ name: 'alpha', config_version: '1' });
-    cluster.machines.get(1)!.keys['cluster.document'] = DOCUMENT({ config_version: '7' }, {}, NODES);
+    cluster.daemons.get(1)!.keys['cluster.document'] = DOCUMENT({ config_version: '7' }, {}, NODES);
     expect(conf.read()[1]).to.deep.equal({ name: 'alpha', config_version: '7' });
   });
 
@@ -98,22 +98,58 @@ describe('cman: its configuration', () => {
       simulated.start(3);
       await simulated.formed(...all);
       await simulated.run(100);
-      expect(cluster.machines.get(3)!.ended).to.deep.equal([]);
+      expect(cluster.daemons.get(3)!.ended).to.deep.equal([]);
       expect(all.filter((id) => cluster.isQuorate(id))).to.deep.equal(all);
       expect((await cluster.settled(cluster.client(outdated).extra())).totalVotes).to.equal(5);
     });
   }
+
+  it('a starting node that has left does not join when it meets an outdated one', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3, 4, 5]);
+    const { simulated } = cluster;
+    simulated.partition([1, 2, 3, 4]);
+    await simulated.formed(1, 2, 3, 4);
+    for (const id of [1, 2, 3, 4]) write(cluster, id, { 'totem.config_version': 2 });
+    await cluster.settled(cluster.client(1).reload());
+    simulated.crash(3);
+    simulated.partition([1, 2, 4, 5]);
+    simulated.start(3);
+    await simulated.formed(1, 2, 4, 5);
+    await simulated.formed(3);
+    await cluster.settled(cluster.client(3).leave());
+    simulated.partition();
+    await simulated.formed(1, 2, 3, 4, 5);
+    await simulated.run(100);
+    expect((await cluster.settled(cluster.client(1).extra())).totalVotes).to.equal(4);
+  });
+
+  it('an outdated node that has left does not join when it gets the newer version', async () => {
+    const cluster = await CmanCluster.formed([1, 2, 3]);
+    const { simulated } = cluster;
+    simulated.crash(3);
+    await simulated.formed(1, 2);
+    for (const id of [1, 2]) write(cluster, id, { 'totem.config_version': 2 });
+    await cluster.settled(cluster.client(1).reload());
+    simulated.start(3);
+    await simulated.formed(1, 2, 3);
+    await cluster.settled(cluster.client(3).leave({ isRemoved: true }));
+    write(cluster, 3, { 'totem.config_version': 2 });
+    await simulated.run(1100);
+    await simulated.leave(3);
+    await simulated.formed(1, 2);
+    expect((await cluster.settled(cluster.client(1).extra())).expectedVotes).to.equal(2);
+  });
 
   it('a node that starts with a newer version than the others use ends, and they go on', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     const { simulated } = cluster;
     simulated.crash(3);
     await simulated.formed(1, 2);
-    const machine = cluster.machines.get(3)!;
-    machine.keys = { ...machine.keys, 'totem.config_version': 2 };
+    const daemon = cluster.daemons.get(3)!;
+    daemon.keys = { ...daemon.keys, 'totem.config_version': 2 };
     simulated.start(3);
     await simulated.formed(1, 2, 3);
-    expect(machine.ended[0]).to.match(
+    expect(daemon.ended[0]).to.match(
       /^this node has version 2 of the configuration: the cluster uses version 1\. Load the newer one/,
     );
     expect([1, 2].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);
@@ -124,23 +160,23 @@ const NEWER = { 'totem.config_version': 2, 'quorum.expected_votes': 5 };
 
 /** What the node's file says from now on. */
 function write(cluster: CmanCluster, nodeId: number, keys: Record<string, string | number>): void {
-  const machine = cluster.machines.get(nodeId)!;
-  machine.written = { ...machine.keys, ...keys };
+  const daemon = cluster.daemons.get(nodeId)!;
+  daemon.written = { ...daemon.keys, ...keys };
 }
 
 async function versions(cluster: CmanCluster): Promise<number[]> {
-  const ids = [...cluster.machines.keys()];
+  const ids = [...cluster.daemons.keys()];
   const said = await cluster.settled(Promise.all(ids.map((id) => cluster.client(id).version())));
   return said.map(({ configuration }) => configuration);
 }
 
 describe('cman: a new configuration is used by all nodes, or by none', () => {
   const refused = async (cluster: CmanCluster, cause: RegExp): Promise<void> => {
-    const problem = await cluster.settled(cluster.machines.get(1)!.reload());
+    const problem = await cluster.settled(cluster.daemons.get(1)!.reload());
     expect(problem).to.match(/^no node uses version 2 of the configuration, because not all can\. /);
     expect(problem).to.match(cause);
     expect(await versions(cluster)).to.deep.equal([1, 1, 1]);
-    expect(cluster.machines.get(1)!.keys['totem.config_version']).to.equal(1);
+    expect(cluster.daemons.get(1)!.keys['totem.config_version']).to.equal(1);
     expect([1, 2, 3].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true, true]);
   };
 
@@ -166,7 +202,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
     for (const id of [1, 2]) write(cluster, id, NEWER);
     await refused(cluster, /node 3: it has version 1: copy the new file there, and try again$/);
     write(cluster, 3, NEWER);
-    expect(await cluster.settled(cluster.machines.get(1)!.reload())).to.equal(undefined);
+    expect(await cluster.settled(cluster.daemons.get(1)!.reload())).to.equal(undefined);
     expect(await versions(cluster)).to.deep.equal([2, 2, 2]);
   });
 
@@ -187,10 +223,10 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
   it('not while a node cannot read its own, or takes for ever', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     for (const id of [1, 2, 3]) write(cluster, id, NEWER);
-    cluster.machines.get(2)!.isReadable = false;
-    cluster.machines.get(3)!.isSilent = true;
+    cluster.daemons.get(2)!.isReadable = false;
+    cluster.daemons.get(3)!.isSilent = true;
     await refused(cluster, /node 2: there is a typing mistake; node 3: it has not read its configuration within 8 s/);
-    cluster.machines.get(1)!.isReadable = false;
+    cluster.daemons.get(1)!.isReadable = false;
     expect(await cluster.status(cluster.client(1).reload())).to.equal(-2);
     expect(cluster.isQuorate(1)).to.equal(true);
   });
@@ -198,8 +234,8 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
   it('also when a node goes meanwhile, and when several nodes ask at once', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     for (const id of [1, 2, 3]) write(cluster, id, NEWER);
-    cluster.machines.get(3)!.isSilent = true;
-    const asked = [1, 2].map((id) => cluster.machines.get(id)!.reload());
+    cluster.daemons.get(3)!.isSilent = true;
+    const asked = [1, 2].map((id) => cluster.daemons.get(id)!.reload());
     await cluster.simulated.run(50);
     expect(await versions(cluster)).to.deep.equal([1, 1, 1]);
     cluster.simulated.crash(3);
@@ -211,7 +247,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     const client = cluster.client(1);
     await cluster.settled(client.setVotes(3, 1));
-    expect(await cluster.settled(cluster.machines.get(1)!.reload())).to.equal(undefined);
+    expect(await cluster.settled(cluster.daemons.get(1)!.reload())).to.equal(undefined);
     expect((await cluster.settled(client.extra())).votes).to.equal(3);
   });
 });
@@ -227,8 +263,8 @@ describe('cman: partitions whose programs have a state of their own', () => {
     cluster.simulated.partition();
     await cluster.simulated.formed(1, 2, 3);
     await cluster.simulated.run(100);
-    expect(cluster.machines.get(1)!.ended[0]).to.match(/^node [23] has killed this node$/);
-    expect([2, 3].map((id) => cluster.machines.get(id)!.ended)).to.deep.equal([[], []]);
+    expect(cluster.daemons.get(1)!.ended[0]).to.match(/^node [23] has killed this node$/);
+    expect([2, 3].map((id) => cluster.daemons.get(id)!.ended)).to.deep.equal([[], []]);
     const nodes = await cluster.settled(cluster.client(2).nodes());
     expect(nodes[0]!.state).to.not.equal(NodeState.MEMBER);
     expect([2, 3].map((id) => cluster.isQuorate(id))).to.deep.equal([true, true]);

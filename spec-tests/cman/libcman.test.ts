@@ -116,7 +116,7 @@ describe('libcman’s protocol', () => {
     listener.connection.close();
     await cluster.simulated.run(50);
     expect(first.received.map(({ body }) => hex(body))).to.deep.equal(['00000000']);
-    expect(cluster.machines.get(1)!.ended).to.have.length(1);
+    expect(cluster.daemons.get(1)!.ended).to.have.length(1);
   });
 
   it('has the original’s status codes (11)', async () => {

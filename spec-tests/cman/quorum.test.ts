@@ -245,7 +245,7 @@ describe('cman: votes and quorum', () => {
 
   it('a node of another cluster is on the ring, and no member', async () => {
     const cluster = new CmanCluster([1, 2, 3]);
-    const foreign = cluster.machines.get(3)!;
+    const foreign = cluster.daemons.get(3)!;
     foreign.keys = { ...foreign.keys, 'totem.cluster_name': 'beta' };
     cluster.simulated.start();
     await cluster.simulated.formed(1, 2, 3);
@@ -258,7 +258,7 @@ describe('cman: votes and quorum', () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     await cluster.settled(cluster.client(1).killNode(3));
     await cluster.simulated.run(50);
-    expect(cluster.machines.get(3)!.ended).to.deep.equal(['node 1 has killed this node']);
+    expect(cluster.daemons.get(3)!.ended).to.deep.equal(['node 1 has killed this node']);
     expect((await cluster.settled(cluster.client(1).node('n3'))).state).to.equal(NodeState.LEAVING);
     expect(await cluster.status(cluster.client(1).killNode(3))).to.equal(-22);
   });

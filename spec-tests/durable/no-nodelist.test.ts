@@ -8,10 +8,10 @@ const nodes = [1, 2, 3];
 
 /** Each node has the keys of `choraled --join`. */
 function joined(): SimulatedCluster {
-  const { machines, simulated } = new CmanCluster(nodes, {}, {}, [journalPlugin({})]);
-  for (const [id, machine] of machines) {
+  const { daemons, simulated } = new CmanCluster(nodes, {}, {}, [journalPlugin({})]);
+  for (const [id, daemon] of daemons) {
     const totem = { 'totem.cluster_name': 'alpha', 'totem.transport': 'udp', 'totem.block_unlisted_ips': 'no' };
-    machine.keys = { ...totem, 'quorum.expected_votes': 1, 'nodelist.node.0.nodeid': id };
+    daemon.keys = { ...totem, 'quorum.expected_votes': 1, 'nodelist.node.0.nodeid': id };
   }
   return simulated;
 }

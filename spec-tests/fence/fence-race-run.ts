@@ -4,7 +4,7 @@ import { Random } from '../../core/sim/random.js';
 import cmanPlugin from '../../plugins/cman/index.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../authority/quorum-device.js';
 import { QuorumDisk } from '../authority/quorum-disk.js';
-import { CmanMachine } from '../cman/cluster.js';
+import { StubDaemon } from '../cman/cluster.js';
 import { votequorumPlugins } from '../durable/journal-cluster.js';
 import { FenceCluster, device, methods, type AgentRun, type FenceClusterOptions } from './cluster.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
@@ -187,10 +187,10 @@ function quorumOf(rule: Rule, size: number): FenceClusterOptions {
     ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.nodeid`, node])),
     ...Object.fromEntries(nodes.map((node, at) => [`nodelist.node.${at}.name`, `n${node}`])),
   };
-  const machines = nodes.map((node) => new CmanMachine(node, keys));
+  const daemons = nodes.map((node) => new StubDaemon(node, keys));
   return {
-    plugins: (node) => [machines[node - 1]!.control, quorumPlugin(true), cmanPlugin],
-    capabilities: (node) => ({ configuration: () => machines[node - 1]!.configuration }),
+    plugins: (node) => [daemons[node - 1]!.control, quorumPlugin(true), cmanPlugin],
+    capabilities: (node) => ({ configuration: () => daemons[node - 1]!.configuration }),
   };
 }
 

@@ -4,7 +4,7 @@ import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import cmanPlugin from '../../plugins/cman/index.js';
-import { CmanMachine } from '../cman/cluster.js';
+import { StubDaemon } from '../cman/cluster.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { FenceCluster, type FenceClusterOptions } from './cluster.js';
@@ -131,9 +131,9 @@ function providerOf(size: number, rule: QuorumKeys | 'disk'): FenceClusterOption
     ['clusternodes', {}, listed],
   ];
   const keys = { [CLUSTER_DOCUMENT_KEY]: JSON.stringify(['cluster', { name: 'disk', config_version: '1' }, elements]) };
-  const machines = nodes.map((node) => new CmanMachine(node, keys));
+  const daemons = nodes.map((node) => new StubDaemon(node, keys));
   return {
-    plugins: (node) => [machines[node - 1]!.control, quorumPlugin(true), cmanPlugin],
-    capabilities: (node) => ({ configuration: () => machines[node - 1]!.configuration }),
+    plugins: (node) => [daemons[node - 1]!.control, quorumPlugin(true), cmanPlugin],
+    capabilities: (node) => ({ configuration: () => daemons[node - 1]!.configuration }),
   };
 }

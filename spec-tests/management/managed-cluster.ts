@@ -159,7 +159,10 @@ export class ManagedCluster {
   }
 }
 
-/** The daemon's part on one host, for one run of the node. Each disk operation takes up to 20 ms. */
+/**
+ * A stub of the engine's contract with the daemon, for one run of the node. Each call takes up to 20 ms, and a test can make it fail.
+ * The search of the whole product runs the daemon's own implementation on simulated machines.
+ */
 class Daemon implements ManagedConfig {
   private readonly map = new Icmap();
   private readonly waiting = new Map<number, (outcome: Outcome | undefined) => void>();

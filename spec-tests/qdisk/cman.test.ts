@@ -107,7 +107,7 @@ describe('qdisk: with cman', () => {
     await cluster.settled(cluster.client(1).leave());
     await cluster.simulated.run(1000);
     expect(users[0]!.ending).to.equal('stopped');
-    expect(cluster.machines.get(1)!.ended).to.have.length(1);
+    expect(cluster.daemons.get(1)!.ended).to.have.length(1);
   });
 
   describe('an evicted node that cannot be restarted', () => {
@@ -120,7 +120,7 @@ describe('qdisk: with cman', () => {
       await device.write(slotOffset(1, device.sectorBytes), writeNodeBlock(notice, device.sectorBytes));
       await cluster.simulated.run(2000);
       expect([user!.restarts, user!.ending]).to.deep.equal([['node 2 has evicted this node'], 'restarted']);
-      return cluster.machines.get(1)!.ended;
+      return cluster.daemons.get(1)!.ended;
     };
 
     it('leaves the cluster at once', async () => {

@@ -1,5 +1,7 @@
 import { AisLibrary, B_01_01 } from 'chorale/sdk';
+import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import type { MachineCluster } from '../../core/sim/configured/cluster.js';
+import type { SimDaemon } from '../../core/sim/configured/daemon.js';
 import { OpenAmf } from '../../plugins/amf/cli/open.js';
 import { addService } from '../../plugins/amf/cli/service.js';
 import { Document } from '../../plugins/amf/configuration/document.js';
@@ -27,8 +29,9 @@ export interface Operator {
   /** Adds the second application. */
   add(node: number): Promise<void>;
   remove(node: number): Promise<void>;
+  daemonStarted?(daemon: SimDaemon): void;
   /** A daemon has exited. Returns whether the manual has a cause for that, and follows its remedy on the running nodes. */
-  remedyExit?(running: readonly number[]): boolean;
+  remedyExit?(exited: SimDaemon, running: readonly SimDaemon[]): boolean;
 }
 
 /** The operator of a cluster that `chorale init` has created. */
@@ -102,6 +105,8 @@ export class ManagedOperator implements Operator {
 export class CmanOperator implements Operator {
   private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
   private version = 1;
+  /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
+  private readonly joinedAt = new WeakMap<SimDaemon, number>();
 
   constructor(private readonly cluster: MachineCluster) {}
 
@@ -137,12 +142,26 @@ export class CmanOperator implements Operator {
     return this.push(node, (text) => text.replace(CmanOperator.SERVICE, ''));
   }
 
-  /** After a reload has failed, a node that starts has a newer version than the cluster, and may not join before that has reloaded. */
-  remedyExit(running: readonly number[]): boolean {
-    const daemons = running.map((node) => this.cluster.daemon(node));
-    const behind = daemons.filter(({ config }) => config.totem.configVersion < this.version);
-    for (const daemon of behind) daemon.reload().catch(() => undefined);
-    return behind.length > 0;
+  daemonStarted(daemon: SimDaemon): void {
+    (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ members, ringId }) => {
+      if (members.length > 1 && !this.joinedAt.has(daemon)) this.joinedAt.set(daemon, ringId.seq);
+    });
+  }
+
+  /**
+   * After a reload has failed, a node that starts has a newer version than the cluster, and may not join before that has reloaded.
+   * That excuses no exit of a member, and none beside a member that has the version already.
+   */
+  remedyExit(exited: SimDaemon, running: readonly SimDaemon[]): boolean {
+    const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
+    const { failure } = exited;
+    if (!failure?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
+    const wasMember = (daemon: SimDaemon): boolean =>
+      failure.members.includes(daemon.node.nodeId) && (this.joinedAt.get(daemon) ?? Infinity) < failure.ringSeq;
+    if ([exited, ...running].some((daemon) => wasMember(daemon) && versionOf(daemon) >= versionOf(exited)))
+      return false;
+    for (const daemon of running) if (versionOf(daemon) < this.version) daemon.reload().catch(() => undefined);
+    return true;
   }
 
   private copy(edit: (text: string) => string): void {

@@ -43,7 +43,7 @@ export async function wholeWorld(setting: Setting, log?: Log): Promise<WholeWorl
 export class WholeWorld extends World<WholeHost> {
   declare readonly cluster: MachineCluster & QuickCluster;
   readonly clients: Clients = new Clients(this);
-  private readonly operator: Operator;
+  readonly operator: Operator;
   /** The commands that have not been answered. */
   private readonly commands = new Set<{ readonly name: string }>();
 
@@ -86,11 +86,15 @@ export class WholeWorld extends World<WholeHost> {
       .finally(() => commands.delete(command));
   }
 
-  daemonExited(host: Host): void {
+  daemonExited(host: Host, exited: SimDaemon): void {
     this.observer.performing('kill');
     host.kill();
-    if (this.operator.remedyExit?.(this.hosts.flatMap(({ id, daemon }) => (daemon ? id : []))) !== true)
-      this.clients.violate(Property.STAYS_UP, `the daemon of n${host.id} has ended`);
+    const running = this.hosts.flatMap(({ process }) => (process?.isRunning ? process : []));
+    if (this.operator.remedyExit?.(exited, running) !== true)
+      this.clients.violate(
+        Property.STAYS_UP,
+        `the daemon of n${host.id} has ended: ${exited.failure?.reason ?? 'it gave no reason'}`,
+      );
   }
 
   override async verify(): Promise<void> {
@@ -129,16 +133,15 @@ export class WholeWorld extends World<WholeHost> {
 
 /** A host whose daemon boots from its file, and runs installed agents through the process helper. */
 class WholeHost extends Host {
+  process: SimDaemon | undefined;
   private hasSecond = false;
   private isStarting = false;
-  private process: SimDaemon | undefined;
 
   constructor(
     protected override readonly world: WholeWorld,
     id: number,
   ) {
     super(world, id, world.cluster.machine(id));
-    this.machine.install('/usr/sbin/fence_switch', (agent) => world.fenceDevice.serve(this, agent));
     this.machine.install(RESOURCE, (agent) => this.resource.serve(agent));
     this.machine.install(SECOND, (agent) => this.serveSecond(agent));
   }
@@ -167,10 +170,11 @@ class WholeHost extends Host {
     this.daemonStarted();
     this.process = cluster.daemon(this.id);
     const [daemon, { ended }] = [this.daemon!, this.process];
+    this.world.operator.daemonStarted?.(this.process);
     void clients.begin(this, ended);
     await ended;
     if (this.daemon !== daemon || daemon.isStopping) return;
-    this.world.daemonExited(this);
+    this.world.daemonExited(this, this.process);
   }
 
   private serveSecond(agent: SimulatedProcess): void {

@@ -54,6 +54,8 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
   /** By service: see `PeerStates.answerWith`. */
   readonly stateSources = new Map<string, () => boolean | undefined>();
   isRunning = true;
+  /** Set if it has exited with an error, with its ring at that time. */
+  failure: { readonly reason: string; readonly members: readonly number[]; readonly ringSeq: number } | undefined;
   private isStopping = false;
   private readonly connections: ClientConnection[] = [];
 
@@ -79,6 +81,7 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
         `Node ${this.node.nodeId} exits with code ${exitCode}: ${reason}`,
       );
       if (exitCode === 0) return void this.stop();
+      this.failure = { reason, members: [...this.node.members], ringSeq: this.node.orderedRing?.ringId.seq ?? 0 };
       this.node.crash();
       process.clock.timer(() => host.simNode.crash()).start(0);
     });

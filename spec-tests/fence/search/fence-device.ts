@@ -1,5 +1,4 @@
-import type { CapabilityUser, Processes } from 'chorale/sdk';
-import { SimulatedProcesses, type SimulatedProcess } from 'chorale/testing';
+import type { SimulatedProcess } from 'chorale/testing';
 import { switchesOf } from './configuration.js';
 import type { Daemon } from './daemon.js';
 import type { Host } from './host.js';
@@ -25,40 +24,8 @@ export class FenceDevice {
     return !from.isCut && !target?.hasBrokenDevice && (this.isFabric || !target?.isCut);
   }
 
-  /** The capability of the fence service on a host without a process helper. */
-  processes(host: Host, user: CapabilityUser): Processes {
-    const processes = new SimulatedProcesses();
-    const inner = processes.capability(user);
-    let exempt: readonly string[] = [];
-    // A crash kills the agents. The dead daemon must not hear of that, or it would start the next in its queue.
-    let hasEnded = false;
-    user.onEnd(() => (hasEnded = true));
-    return {
-      ...inner,
-      exemptFromLease: (names) => void (exempt = names),
-      start: (command, listener) => {
-        inner.start(command, (event) => hasEnded || listener(event));
-        const agent = processes.started.at(-1)!;
-        const hadLease = host.isQuorate && host.ring.length > 1 && this.world.setting.hasLeases;
-        let isKilled = false;
-        this.serve(host, agent, () => {
-          // The process helper kills the programs of a node whose lease has expired.
-          if (!isKilled && hadLease && !host.isQuorate && !exempt.includes(command.name!)) agent.signal('SIGKILL');
-          return agent.running && !isKilled;
-        });
-        return {
-          signal: (name) => {
-            isKilled = true;
-            // A real process reports its end after the call has returned.
-            host.machine.after(0, () => agent.signal(name));
-          },
-        };
-      },
-    };
-  }
-
   /** Runs the agent. */
-  serve(host: Host, agent: SimulatedProcess, isAlive = () => agent.running): void {
+  serve(host: Host, agent: SimulatedProcess): void {
     const { runs } = host;
     const after = (delayMs: number, act: () => void): void =>
       host.machine.after(delayMs, () => host.runs === runs && act());
@@ -71,7 +38,7 @@ export class FenceDevice {
     const send = (delayMs: number, [first, ...rest]: readonly string[]): void => {
       const expiresAt = this.world.now + delayMs + SESSION_MS;
       after(delayMs, () => {
-        if (!isAlive()) return;
+        if (!agent.running) return;
         const exitCode = this.world.now > expiresAt ? FAILED : this.act(first, ip, host, target, witnesses);
         if (exitCode === FAILED && target?.switchedOff) target.switchedOff.hasFailed = true;
         if (target === host && host.daemon) {

@@ -37,6 +37,7 @@ export abstract class Host {
     readonly machine: SimMachine,
   ) {
     this.resource = new Resource(world, this);
+    machine.install('/usr/sbin/fence_switch', (agent) => world.fenceDevice.serve(this, agent));
     machine.control = {
       reset: () => {
         world.note(`the watchdog resets n${id}`);

@@ -2,9 +2,9 @@ import type { Capabilities, Plugin } from 'chorale/sdk';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import { quorumPlugin } from '../../../core/services/quorum/index.js';
 import cmanPlugin from '../../../plugins/cman/index.js';
-import { CmanMachine } from '../../cman/cluster.js';
+import { StubDaemon } from '../../cman/cluster.js';
 import { votequorumPlugins } from '../../durable/journal-cluster.js';
-import { machineOf } from '../../sim/harness/machines.js';
+import { leasedHelperOf, machineOf } from '../../sim/harness/machines.js';
 import { documentOf, quorumKeysOf, ringParametersOf, votesOf } from './configuration.js';
 import { type Setting, nodesOf } from './history.js';
 import { Host } from './host.js';
@@ -40,7 +40,7 @@ export async function narrowWorld(setting: Setting, log?: Log): Promise<World> {
 }
 
 class NarrowHost extends Host {
-  private readonly cman: CmanMachine;
+  private readonly cman: StubDaemon;
 
   constructor(
     world: World,
@@ -49,7 +49,7 @@ class NarrowHost extends Host {
     private readonly current: Software,
   ) {
     super(world, id, machineOf(world.cluster, id));
-    this.cman = new CmanMachine(id, {
+    this.cman = new StubDaemon(id, {
       'cluster.document': JSON.stringify(documentOf(world.setting)),
       ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }),
     });
@@ -81,13 +81,13 @@ class NarrowHost extends Host {
   }
 
   capabilities(): Capabilities {
-    const { fenceDevice } = this.world;
+    // Only fence agents end with the lease. The end of the manager's programs would stop the work, and so hide a missing fencing.
+    const helper = leasedHelperOf(this.world.cluster, this.id);
     const capabilities = this.resource.boot();
     return {
       ...capabilities,
       configuration: () => this.cman.configuration,
-      processes: (user) =>
-        user.service === 'fence' ? fenceDevice.processes(this, user) : capabilities['processes']!(user),
+      processes: (user) => (user.service === 'fence' ? helper.capability(user) : capabilities['processes']!(user)),
     };
   }
 

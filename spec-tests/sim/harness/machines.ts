@@ -4,6 +4,7 @@ import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { SimMachine } from '../../../core/sim/machine/machine.js';
 import { SimProcessHelper } from '../../../core/sim/machine/process-helper.js';
 import type { SimDisk } from '../../../core/sim/sim-disk.js';
+import { LeaseTable } from '../../../core/totem/failure/lease-table.js';
 
 const machines = new WeakMap<SimDisk, SimMachine>();
 
@@ -27,4 +28,10 @@ export function bootMachine(
   const helper = new SimProcessHelper(machine, cluster['simulated'](nodeId).clock!);
   machine.hasPower = true;
   return { ...machine.capabilities(), processes: helper.capability };
+}
+
+/** A process helper for the starting daemon that kills its programs when the node's lease expires. */
+export function leasedHelperOf(cluster: SimulatedCluster, nodeId: number): SimProcessHelper {
+  const { clock, leases } = cluster['simulated'](nodeId);
+  return new SimProcessHelper(machineOf(cluster, nodeId), clock!, leases && new LeaseTable(leases.cells));
 }
