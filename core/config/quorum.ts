@@ -51,3 +51,8 @@ function keysOf(store: ConfigStore, list: NodeList): QuorumKeys {
     keys: (prefix) => [...store.under(prefix)].map(({ entry }) => entry.path),
   };
 }
+
+/** Whether the provider compares the nodes' `config_version` itself, and makes an outdated node catch up. */
+export function providerChecksVersion({ provider }: QuorumConfig): boolean {
+  return provider === 'quorum_cman';
+}

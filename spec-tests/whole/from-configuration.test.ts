@@ -5,6 +5,7 @@ import { expect } from 'chai';
 import { connect } from 'chorale';
 import { B_01_01, defineService } from 'chorale/sdk';
 import { type ConfiguredCluster, type ConfiguredClusterOptions, SimulatedCluster } from 'chorale/testing';
+import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { LckLibrary, ResourceOpenFlags } from '../../plugins/lck/index.js';
 import { edited, initFile } from './files.js';
 
@@ -38,6 +39,18 @@ describe('SimulatedCluster.fromConfiguration', () => {
     await cluster.formed(1, 2);
     return cluster.now - began;
   }
+
+  it('keeps a cman node that joins with an older file, without quorum until it gets the newer one', async () => {
+    const newer = CLUSTER_CONF.replace('config_version="1"', 'config_version="2"');
+    cluster = await SimulatedCluster.fromConfiguration(newer);
+    cluster.machine(9).configuration = CLUSTER_CONF;
+    await cluster.start();
+    await cluster.run(3000);
+    const quorum = cluster.node(9).host.service('quorum')!.engine as QuorumEngine;
+    expect([cluster.node(9).members, quorum.quorate]).to.deep.equal([[7, 9], false]);
+    cluster.machine(9).configuration = newer;
+    await cluster.until(() => quorum.quorate, 'quorum');
+  });
 
   it('gives a host name beside IPv6 addresses one of those, and waits as long as a slow token needs', async () => {
     const nodes = ['2001:db8::1', 'two', 'three'].map(

@@ -154,10 +154,10 @@ export class CmanOperator implements Operator {
    */
   remedyExit(exited: SimDaemon, running: readonly SimDaemon[]): boolean {
     const versionOf = ({ config }: SimDaemon): number => Number(config.totem.configVersion);
-    const { failure } = exited;
-    if (!failure?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
+    const { exit } = exited;
+    if (!exit?.reason.startsWith(`this node has version ${versionOf(exited)} of the configuration`)) return false;
     const wasMember = (daemon: SimDaemon): boolean =>
-      failure.members.includes(daemon.node.nodeId) && (this.joinedAt.get(daemon) ?? Infinity) < failure.ringSeq;
+      exit.members.includes(daemon.node.nodeId) && (this.joinedAt.get(daemon) ?? Infinity) < exit.ringSeq;
     if ([exited, ...running].some((daemon) => wasMember(daemon) && versionOf(daemon) >= versionOf(exited)))
       return false;
     for (const daemon of running) if (versionOf(daemon) < this.version) daemon.reload().catch(() => undefined);

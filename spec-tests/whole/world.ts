@@ -93,7 +93,7 @@ export class WholeWorld extends World<WholeHost> {
     if (this.operator.remedyExit?.(exited, running) !== true)
       this.clients.violate(
         Property.STAYS_UP,
-        `the daemon of n${host.id} has ended: ${exited.failure?.reason ?? 'it gave no reason'}`,
+        `the daemon of n${host.id} has ended: ${exited.exit?.reason ?? 'it gave no reason'}`,
       );
   }
 

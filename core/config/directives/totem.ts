@@ -54,7 +54,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     type: 'u64',
     default: '0',
     meaning:
-      'Version of this file. A joining node exits if another member has a higher one; 0 disables the check. With `system.manage_config` it takes over the newer file instead.',
+      'Version of this file. A joining node exits if another member has a higher one; 0 disables the check. With `system.manage_config` it takes over the newer file instead, and with a cluster.conf it waits for that file.',
   },
   ip_version: {
     field: 'ipVersion',

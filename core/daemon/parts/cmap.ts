@@ -2,6 +2,7 @@ import type { Machine } from '../../base/machine.js';
 import { typeOfKey } from '../../config/cmap-keys.js';
 import { runtimeEntries } from '../../config/entries.js';
 import type { ClusterConfig, CmapEntry } from '../../config/model.js';
+import { providerChecksVersion } from '../../config/quorum.js';
 import type { Plugin } from '../../host/plugin.js';
 import { StatisticsMap, cmapPlugin, requireTypes, setEntries, type ClearableKind } from '../../services/cmap/index.js';
 import { publishClients } from '../cmap/client-keys.js';
@@ -47,6 +48,7 @@ export const cmapPart = definePurePart('cmap', (daemon) => {
         entries: daemon.config.entries,
         addressOf: (nodeId) => network.textOf(nodeId),
         isRemote,
+        providerChecksVersion: providerChecksVersion(daemon.config.quorum),
         daemonUid: () => machine.userId(),
         begin: ({ store, clock }) => {
           machine = storedMachine(store);

@@ -23,6 +23,8 @@ export interface CmapDependencies {
   addressOf(nodeId: number): string;
   /** The ring keys describe a remote ring, as on a satellite, and another service fills them. Default: false. */
   readonly isRemote?: boolean;
+  /** @internal The quorum provider withholds quorum from a node with an older version, and reloads it. So that node stays. */
+  readonly providerChecksVersion?: boolean;
   /** The user that the daemon runs as. Default: root. */
   readonly daemonUid?: () => number;
   /** Stops the daemon gracefully. `reason` includes the remedy. */
@@ -132,7 +134,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
 
   /** Only at the first synchronization with others: later on, versions differ while a reload is under way. */
   syncActivate(): void {
-    if (this.cameAlone || !this.firstSync) return;
+    if (this.cameAlone || !this.firstSync || this.dependencies.providerChecksVersion) return;
     this.firstSync = false;
     if (this.ownVersion === 0n || this.highestVersion === this.ownVersion) return;
     const reason =

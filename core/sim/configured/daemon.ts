@@ -54,8 +54,8 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
   /** By service: see `PeerStates.answerWith`. */
   readonly stateSources = new Map<string, () => boolean | undefined>();
   isRunning = true;
-  /** Set if it has exited with an error, with its ring at that time. */
-  failure: { readonly reason: string; readonly members: readonly number[]; readonly ringSeq: number } | undefined;
+  /** Set if it has decided to exit, with its ring at that time. */
+  exit: { readonly reason: string; readonly members: readonly number[]; readonly ringSeq: number } | undefined;
   private isStopping = false;
   private readonly connections: ClientConnection[] = [];
 
@@ -80,8 +80,8 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
         exitCode === 0 ? 'notice' : 'error',
         `Node ${this.node.nodeId} exits with code ${exitCode}: ${reason}`,
       );
+      this.exit = { reason, members: [...this.node.members], ringSeq: this.node.orderedRing?.ringId.seq ?? 0 };
       if (exitCode === 0) return void this.stop();
-      this.failure = { reason, members: [...this.node.members], ringSeq: this.node.orderedRing?.ringId.seq ?? 0 };
       this.node.crash();
       process.clock.timer(() => host.simNode.crash()).start(0);
     });
