@@ -1,11 +1,10 @@
 import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { execFileSync } from '../support/commands.js';
 import { builtOnce, withLock } from '../support/build-cache.js';
+import { CHECKOUT } from '../support/program-file.js';
 
-const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
 const BUILD_TIMEOUT_MS = 900_000;
 
 const cacheOf = (commit: string): string => join(tmpdir(), `chorale-release-${commit}-node${process.versions.modules}`);

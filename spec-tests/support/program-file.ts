@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 // This file is spec-tests/support/... in the sources and dist/spec-tests/support/... in a build.
-const CHECKOUT = [new URL('../../', import.meta.url), new URL('../../../', import.meta.url)]
+export const CHECKOUT = [new URL('../../', import.meta.url), new URL('../../../', import.meta.url)]
   .map((url) => fileURLToPath(url))
   .find((folder) => existsSync(join(folder, 'package.json')))!;
 const SOURCES = pathToFileURL(join(CHECKOUT, 'spec-tests/support/sources.mjs')).href;
