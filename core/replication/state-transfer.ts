@@ -72,6 +72,7 @@ export class StateTransfer<S> {
     let { lineage } = this.provenance;
     // Only members that leave a ring together have delivered the same messages, so the lineage now names them.
     if (lineage !== NO_STATE) lineage += `|${transitional.join()}`;
+    // A handler may have thrown on only some of those members, whose states then differ from the others'.
     if (lineage !== NO_STATE) lineage += this.source.exceptions?.lineageSuffix ?? '';
     this.provenance = { ...this.provenance, lineage };
     const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId) };
@@ -126,7 +127,10 @@ export class StateTransfer<S> {
     if (this.setAside !== undefined) {
       this.phase = { name: 'unsettled' };
       this.endedQuorate = false;
-    } else if (this.phase.name === 'active') this.phase.unranked = undefined;
+    } else if (this.phase.name === 'active') {
+      // This node has no state, so the ring's quorum must not rank it.
+      this.phase.unranked = undefined;
+    }
   }
 
   /** Records the active ring if it is quorate now, because quorum may be lost before the ring ends. */

@@ -5,7 +5,7 @@ import type { QuorumRules } from 'chorale/sdk/engine';
  *
  * - `majority`: a plain majority has come along, so no other ring can have been quorate.
  * - `orderly`: nodes have only joined, or only stopped, so none had a reason to fence this one.
- * - `broken`: anything.
+ * - `broken`: any other change. Another ring may have been quorate meanwhile, and may have fenced this node.
  */
 export type Continuity = 'majority' | 'orderly' | 'broken';
 

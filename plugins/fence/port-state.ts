@@ -15,18 +15,39 @@ interface Doubt {
 /**
  * Whether the node has run the action `on`. Agents such as fence_scsi need it after each start, whatever their status.
  *
+ * - `done`: it has, or it has no ports.
  * - `due`: a fencing may have closed the port, so `on` waits until the port is found open or the node has no work.
  * - `added`: a reload has added the port to a quorate node. No fencing has closed it, so `on` may run beside the work.
  */
 type Opening = 'done' | 'due' | 'added';
 
-/** The knowledge of a node about its own fabric ports. The node takes work only if `opening` is `done`. */
+/**
+ * The knowledge of a node about its own fabric ports. The node takes work only if `opening` is `done`. `after` has a function for
+ * each event; `close` leads to `fenced` if the domain has recorded a fencing, and otherwise to `closed`.
+ *
+ * | from | event | to |
+ * | --- | --- | --- |
+ * | any | `noLines` | none |
+ * | unread, none, open | `newLines`, added to a node that no fencing can have hit | open |
+ * | unread, none, open | `newLines` otherwise | checking |
+ * | open | `change`, unless a majority has stayed together | checking |
+ * | checking | `lateStatus` | unknown after a `broken` change, otherwise open |
+ * | checking | `failedUnfencing` | unknown |
+ * | any with ports | `status` is `on` | closed if work runs in spite of a recorded fencing, otherwise open |
+ * | any with ports | `status` is `off` | `close` |
+ * | any with ports | `status` is `none` | open |
+ * | open, checking | `status` is `error` or `unsupported`, and no change was `broken` | open |
+ * | any with ports | `status` is `error` otherwise | `close` if the port was closed or a fencing is recorded, otherwise unknown |
+ * | any with ports | `status` is `unsupported` otherwise | open for work that has kept quorum and was not fenced, otherwise `close` |
+ * | unknown | `presumption`: this ring has fenced all absent nodes | open |
+ * | any with ports | `unfencing` | open |
+ */
 export type PortState = Phase & { readonly doubt: Doubt };
 
 type Phase =
   /** The agents have not told yet whether the node has ports. */
   | { readonly kind: 'unread'; readonly opening: Opening }
-  /** The node has no ports. `due`: its unfence lines have an error. */
+  /** The node has no ports. If its unfence lines have an error, `opening` stays `due`, so that it takes no work. */
   | { readonly kind: 'none'; readonly opening: 'done' | 'due' }
   /** No other ring can have closed the port since its last status. */
   | { readonly kind: 'open'; readonly opening: Opening }
@@ -87,7 +108,10 @@ export const after = {
     return { kind: 'none', opening: hasError ? 'due' : 'done', doubt: {} };
   },
 
-  /** The configuration gives the node its first ports, or other ones. */
+  /**
+   * The configuration gives the node its first ports, or other ones. A quorate member whose earlier ports were open has not been
+   * fenced, so its new ports are `added`. For any other node the old status says nothing about them.
+   */
   newLines(state: PortState, isQuorate: boolean, isMember: boolean): PortState {
     const kind = fabricPortOf(state);
     const isAdded = state.kind === 'unread' ? state.opening === 'added' : kind === 'open' && isQuorate && isMember;
@@ -96,12 +120,14 @@ export const after = {
 
   /** The ring or quorum has changed. */
   change(state: PortState, continuity: Continuity, hasKeptQuorum: boolean): PortState {
+    // An `unread` state needs no note of the change, because `start` has given it the gravest doubt.
     if (!hasPorts(state)) return state;
     const change = gravestOf(state.doubt.change, continuity);
     const doubt = { ...state.doubt, change, hasLostQuorum: state.doubt.hasLostQuorum || !hasKeptQuorum };
     // No other ring can have been quorate beside a majority, so the port still counts as open.
     if (continuity === 'majority') return { ...state, doubt };
     const next: PortState = state.kind === 'open' ? { ...state, kind: 'checking', doubt } : { ...state, doubt };
+    // Another ring may have fenced this node through its new port, so `on` may no longer run beside the work.
     return continuity === 'broken' && next.opening === 'added' ? { ...next, opening: 'due' } : next;
   },
 
@@ -125,8 +151,10 @@ export const after = {
       case 'off':
         return close(state);
       case 'error':
+        // Nobody had a reason to close the port, so the error changes nothing. A pending `on` will test the device anyway.
         if (hasStayedOpen(state))
           return opening === 'done' ? { next: after.presumption(), effect: 'repeat' } : { next: open(opening) };
+        // An error does not refute a recorded fencing, or an earlier status.
         if (doubt.wasFenced || isClosed(state)) return close(state);
         // A node that is no member has no admission to lose, so a successful `on` can replace the status.
         return { next: { kind: 'unknown', opening: node.isMember ? opening : 'due', doubt }, effect: 'retry' };

@@ -13,7 +13,9 @@ import type { FencedBy } from './state.js';
 
 /** Fencing and probes wait no longer for a status, because another method may work while this device hangs. */
 const STATUS_WAIT_MS = 10_000;
+/** The interval for conditions that no event reports. */
 const POLL_MS = 100;
+/** The pause after a failed agent for which nothing waits. */
 const REPEAT_MS = 30_000;
 
 export interface UnfencingDependencies extends Dependencies {
@@ -44,7 +46,7 @@ const mayOpen = ({ mayUnfence, state }: Situation): boolean => mayUnfence && sta
  * a state calls for.
  */
 export class Unfencing {
-  /** The error of the last agent. */
+  /** For the status: the error of the last agent or of the unfence lines, or an empty text. */
   error = '';
   private state: PortState;
   /** The inputs as they were last seen: the node's configuration, its unfence lines as JSON, and its state in the domain. */
@@ -101,7 +103,10 @@ export class Unfencing {
     return isClosed(this.state);
   }
 
-  /** The port is known to be closed or open. A node that counts as fenced can find its port open: a merge may bring back a record from before its unfencing. */
+  /**
+   * The port is known to be closed or open. A node that counts as fenced can find its port open, because a merge may bring back a
+   * record from before its unfencing.
+   */
   get hasStatus(): boolean {
     return this.isClosed || this.state.kind === 'open';
   }
@@ -128,11 +133,12 @@ export class Unfencing {
     // Even an attempt that has failed may have closed a port.
     if (this.seen.inDomain === 'victim' && inDomain !== 'victim') this.doubt('broken');
     this.seen.inDomain = inDomain;
+    // Others may be fencing this node now, and an `on` that ends after their `off` would undo that.
     if (!mayOpen(situation) && this.running?.action === 'on') this.cancel();
     if (node === undefined) return this.useLines([], '');
     if (node !== this.seen.node) this.readLines(node);
     if (!this.isNeeded) return;
-    // Leftovers show that the node may have been fenced before its lines were added.
+    // Work that its manager no longer wants here has moved elsewhere, so the node may have been fenced before its lines were added.
     if (this.state.opening === 'added' && work.hasLeftovers) this.doubt('broken');
     const { kind, opening, doubt } = this.state;
     // Without quorum this node may have been fenced itself, so only an operator's acknowledgement counts then.
@@ -154,6 +160,7 @@ export class Unfencing {
     const isHarmless = (): boolean => kind === 'open' || opening === 'added' || (!isMember() && work.isIdle);
     if (opening !== 'done' && mayOpen(situation) && isHarmless())
       return this.run('on', unfenceNode(node, inventory), (outcome) => this.unfenced(node, outcome));
+    // No fencing has closed an added port, so it needs no status, and only waits until `on` may run.
     if (opening === 'added') return;
     // Many devices accept only one login, so a check that nothing waits for leaves them to the fencing.
     if (doubt.change !== undefined && (doubt.change !== 'majority' || situation.mayTakeOver)) {
@@ -164,6 +171,7 @@ export class Unfencing {
     if ((opening === 'due' || situation.state === 'fenced') && situation.mayUnfence) this.poll.start(POLL_MS);
   }
 
+  /** Finds the node's ports: those of its written unfence lines, and those whose agents ask for unfencing in their metadata. */
   private readLines(node: ConfiguredNode): void {
     this.seen.node = node;
     this.cancel();
@@ -182,7 +190,7 @@ export class Unfencing {
   }
 
   private useLines(uses: readonly DeviceUse[], problem: string): void {
-    // Without the passwords, which a replay lacks.
+    // The comparison omits the passwords, because a replay lacks them and has to take the same decisions.
     const lines = JSON.stringify([uses.map((use) => [addressOf(use), plugsOf(use)]), problem]);
     if (lines === this.seen.lines) return;
     const { quorum, isMember } = this.dependencies;
@@ -201,6 +209,7 @@ export class Unfencing {
     const node = { isMember: this.dependencies.isMember(), isIdle: work.isIdle, isActive: work.isActive };
     const { next, effect } = after.status(before, answer, node);
     this.state = next;
+    // While `on` is pending, the error is that of its last attempt, which a status does not cure.
     if (before.opening === 'done') this.error = '';
     if (effect === 'repeat') this.pause.start(REPEAT_MS);
     if (effect === 'retry') this.retry(`its port has no status: ${text}`);
@@ -237,7 +246,7 @@ export class Unfencing {
       this.running = undefined;
       this.statusDeadline.stop();
       done(result);
-      // Work that needs no agent ends within `update`.
+      // Work that needs no agent ends before `run` has returned, and so within `update`, which `changed` would enter again.
       if (running.cancel === undefined) this.poll.start(0);
       else this.dependencies.changed();
     });

@@ -130,9 +130,9 @@ export class Replica<S> implements Durability {
    */
   private verdict: Availability | undefined;
   /** Repeats on the ring the entries that the last epoch's leader has sent directly. It lasts until the next election. */
-  private copies: EntryCopies<S> | undefined;
-  /** This node has sent a `RESTART` for the current round. */
-  private wantsRound = false;
+  private entryCopies: EntryCopies<S> | undefined;
+  /** This node has sent a `RESTART` for the current round, so the phase is about to return to `electing`. */
+  private hasRequestedRound = false;
   /** By the last round's reports, some node has or may have data of a program. Only then does an outage need the operator. */
   private isUsed = false;
 
@@ -192,7 +192,7 @@ export class Replica<S> implements Durability {
       [Fn.PART]: (body, sender) => this.onPart(body, sender),
       [Fn.LEAD]: (body, sender) => this.epochOf(body)?.direct?.onLead(body, sender),
       [Fn.DATAGRAM]: (body, sender) => this.epochOf(body)?.direct?.links.receive(body, sender),
-      [Fn.COPY]: (body) => this.copies?.receive(body),
+      [Fn.COPY]: (body) => this.entryCopies?.receive(body),
     });
   }
 
@@ -290,7 +290,8 @@ export class Replica<S> implements Durability {
 
   /** The node will serve without anybody's help, unless its disk prevents that. */
   get isRecovering(): boolean {
-    const isPending = this.requests.availability.state === 'recovering' || this.wantsRound || this.copy.isLoading;
+    const isPending =
+      this.requests.availability.state === 'recovering' || this.hasRequestedRound || this.copy.isLoading;
     return isPending && this.copy.log.health.state === 'ok';
   }
 
@@ -427,7 +428,7 @@ export class Replica<S> implements Durability {
   }
 
   syncProcess(): boolean {
-    if (this.copies?.sendBeforeReport() === false) return false;
+    if (this.entryCopies?.sendBeforeReport() === false) return false;
     return this.context.ring.multicast(Fn.REPORT, [this.candidacy.report()]);
   }
 
@@ -466,7 +467,7 @@ export class Replica<S> implements Durability {
     this.founding.poll();
     if (this.candidacy.reported !== undefined) this.progress.announce(this.copy.diskWork, this.awaitsDisk);
     this.checkStanding();
-    if (this.isServing && !this.wantsRound) this.divergence.proceed();
+    if (this.isServing && !this.hasRequestedRound) this.divergence.proceed();
     if (this.handover.isPending) this.update();
   }
 
@@ -488,8 +489,8 @@ export class Replica<S> implements Durability {
 
   /** @internal */
   requestRound(): void {
-    if (this.wantsRound || this.rounds.current === undefined) return;
-    this.wantsRound = true;
+    if (this.hasRequestedRound || this.rounds.current === undefined) return;
+    this.hasRequestedRound = true;
     this.outbox.send(Fn.RESTART, Round.encode(this.rounds.current));
   }
 
@@ -515,6 +516,7 @@ export class Replica<S> implements Durability {
     if (epoch === undefined) return;
     const barrier = doubleAt(body, EPOCH_BYTES);
     if (barrier === COMPARISON) return this.onComparison(epoch, body, sender);
+    // Probes have their own queue, and so their own numbers: see `Requests.probes`.
     const isProbe = body[PAIR_BYTES] === 1;
     const reads = isProbe ? this.requests.probes : this.requests.reads;
     if (sender === this.context.nodeId) reads.delivered(barrier, epoch.committed);
@@ -539,10 +541,12 @@ export class Replica<S> implements Durability {
   /** Several members may ask at once. The first request ends the round, so the others name an old one and are ignored. */
   private onRestart(round: Round): void {
     if (!this.rounds.isCurrent(round)) return;
-    if (this.copies !== undefined) this.direct?.takeArrived();
+    // Direct entries whose frames precede this message must enter the log before the epoch closes its links.
+    if (this.entryCopies !== undefined) this.direct?.takeArrived();
     this.endRound();
     this.rounds.next();
-    this.copies?.sendBeforeReport((copy) => {
+    // Those that a member may lack go ahead of the report, so that all have them when the election begins.
+    this.entryCopies?.sendBeforeReport((copy) => {
       this.outbox.send(Fn.COPY, copy);
       return true;
     });
@@ -553,12 +557,12 @@ export class Replica<S> implements Durability {
   /** The transition from any phase to `electing`. */
   private endRound(): void {
     this.epoch?.close();
-    this.copies?.endRound();
+    this.entryCopies?.endRound();
     this.divergence.endEpoch();
     this.departures.agreed.endRound();
     this.phase = { name: 'electing' };
     this.candidacy.reported = undefined;
-    this.wantsRound = false;
+    this.hasRequestedRound = false;
     this.outbox.forget();
     this.requests.proposals.close();
     this.requests.probes.close();
@@ -568,8 +572,8 @@ export class Replica<S> implements Durability {
   /** Ends a round with its election. The reports are ordered messages, so all members reach the same outcome. */
   private decide(): void {
     const { service, context } = this;
-    this.copies?.close();
-    this.copies = undefined;
+    this.entryCopies?.close();
+    this.entryCopies = undefined;
     const reports = withoutRemovedStates(this.rounds.close());
     for (const report of reports) {
       service.failures.onReport(report);
@@ -580,16 +584,19 @@ export class Replica<S> implements Durability {
     const before = this.verdict;
     this.isUsed = reports.some((one) => one.used || isDamaged(one) || (plan === undefined && one.awaited.length > 0));
     this.candidacy.settleResignation(plan, reports);
+    // An epoch leaves a member out for one of three reasons: it has not read its disk, lacks quorum, or has another history.
     if (plan === undefined) this.verdict = outcome as Availability;
     else if (plan.start.members.some(({ node }) => node === context.nodeId)) this.begin(plan, reports);
     else if (reports.some(({ member, loading }) => loading && member.node === context.nodeId)) this.verdict = LOADING;
     else if (!this.candidacy.reported!.quorate) this.verdict = NO_QUORUM;
     else this.verdict = foreignState(service.name, context.nodeId);
+    // Quorum may have been lost since this node's report.
     if (!context.quorum.quorate) this.verdict = NO_QUORUM;
     if (this.phase.name === 'electing') this.phase = { name: 'excluded', observed: plan && new ObservedEpoch(plan) };
     const { verdict } = this;
     const epoch = this.epoch ?? this.observed;
     this.departures.agreed.decided({ ringMembers: this.rounds.ringMembers, reports, epoch, verdict });
+    // Too few nodes run the service for it ever to have had an epoch, so nothing may wait for the lease that an epoch gives.
     if (verdict?.reason === 'too-few-members' && reports.every(({ voters }) => voters.length === 0))
       this.epochLease.isSupported = false;
     if (verdict !== undefined && verdict.text !== before?.text && needsOperator(verdict, this.isUsed))
@@ -604,12 +611,14 @@ export class Replica<S> implements Durability {
     const { context, service, copy, outbox, transfers } = this;
     const { nodeId, clock, log: logger } = context;
     this.verdict = undefined;
+    // Only an epoch that may lack earlier changes skips revisions.
     if (plan.start.minRevision > 0) {
       const origin = plan.isNewCluster ? 'a backup or a change of its id' : 'an accepted loss';
       logger.log('warning', `Service ${service.name} goes on with the state of node ${plan.source}, after ${origin}`);
     }
     this.divergence.beginEpoch(plan);
     this.causal?.adopted(plan.last);
+    // Committed entries may be replaced only after a split of `two_node`, where both sides commit, or by another history.
     const wasTwoNode = copy.machine.start?.voters.tieRule === TieRule.fencing;
     const epoch = new Epoch(
       {
@@ -639,7 +648,8 @@ export class Replica<S> implements Durability {
         joined: () => {
           copy.joined();
           if (plan.latecomers.includes(nodeId) && !plan.isNewCluster) this.storeCatchUp();
-          if (!this.wantsRound) this.candidacy.continuity.joined(plan.start.voters);
+          // The request may be due to a loss of quorum, which has broken the continuity since this epoch's election.
+          if (!this.hasRequestedRound) this.candidacy.continuity.joined(plan.start.voters);
           // A snapshot may have left no entry to apply.
           this.progressed();
         },
@@ -647,7 +657,7 @@ export class Replica<S> implements Durability {
       plan,
     );
     this.phase = { name: 'joining', epoch };
-    this.copies = epoch.direct?.copies;
+    this.entryCopies = epoch.direct?.copies;
   }
 
   /** A latecomer may become a voter only when its catch-up is on disk, because every commit would otherwise wait for that. */

@@ -2,7 +2,10 @@ import { setU32, u32At } from '../../../base/bytes.js';
 import { Slab } from '../../../base/slab.js';
 import { doubleAt, setDouble } from '../wire.js';
 
-/** The messages between two members. A term is the time in which one leader orders the entries of an epoch. */
+/**
+ * The messages between two members. A term is the time in which one leader orders the entries of an epoch. A write takes the steps
+ * `FORWARD`, `APPEND`, `STORED` and `COMMITTED`, and a read `QUESTION` and `ANSWER`.
+ */
 export const Kind = {
   PING: 0,
   PONG: 1,
@@ -35,7 +38,10 @@ type Append = Of<'APPEND', { term: number; waiter: number; entry: Uint8Array }>;
 type Take = Of<'TAKE', { term: number }>;
 /** The sender's disk has the log up to this index. */
 type Stored = Of<'STORED', { index: number }>;
-/** The leader knows that a quorum has stored the log up to `index`. For the other field see `Links.receivedByAll`. */
+/**
+ * The leader knows that a quorum has stored the log up to `index`. All members have received it up to `receivedByAll`, so nobody has to
+ * repeat those entries on the ring (entry-copies.ts).
+ */
 type Committed = Of<'COMMITTED', { index: number; receivedByAll: number }>;
 /**
  * Before a linearizable read, a member asks a voter whether it is still in the epoch, and what it has stored. `question` is a sequence

@@ -221,7 +221,7 @@ export const causalMutations: readonly Mutation[] = [
     'reports-without-copies',
     "a plugin's entries precede the next ring's messages",
     'replication/durable/replica.ts',
-    'this.copies?.sendBeforeReport() === false',
+    'this.entryCopies?.sendBeforeReport() === false',
     'false',
   ),
 ];
