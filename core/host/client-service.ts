@@ -9,7 +9,7 @@ export const NODE_LEAVES = 'the node is leaving the ring';
 /** Makes the clients of a service take turns. */
 export interface RequestTurns {
   /** The time between these two calls counts towards the turn. */
-  readonly budget: { enter(): void; leave(): void };
+  readonly timeSlice: { enter(): void; leave(): void };
   admitsRequest(): boolean;
   /** Calls `resume` once, when a request that was not admitted has its turn. */
   whenRoom(resume: () => void): void;

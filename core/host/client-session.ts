@@ -167,7 +167,7 @@ export class ClientSession implements Client, ClientPort {
       return true;
     }
     this.handled++;
-    turns?.budget.enter();
+    turns?.timeSlice.enter();
     try {
       const merged = id === this.service.merging?.listId && length >= MERGED_AT + 4 ? request.u32(MERGED_AT) : 0;
       this.service.request(id, this, request);
@@ -180,7 +180,7 @@ export class ClientSession implements Client, ClientPort {
       else if (refusal.code === CsErrorCode.ERR_TRY_AGAIN && this.service.isFlowControlled(id)) return this.keep();
       if (refusal instanceof RequestFailure) this.end(refusal);
     } finally {
-      turns?.budget.leave();
+      turns?.timeSlice.leave();
     }
     return true;
   }

@@ -464,12 +464,12 @@ export class HostedService implements MessageTarget, SyncParticipant, ClientServ
 
   private handleInTurn(fn: number, message: MessageView, sender: number): void {
     const { inbox } = this;
-    if (inbox.budget.isSpent()) return inbox.defer(fn, message, sender);
-    inbox.budget.enter();
+    if (inbox.timeSlice.isSpent()) return inbox.defer(fn, message, sender);
+    inbox.timeSlice.enter();
     try {
       this.handle(fn, message, sender);
     } finally {
-      inbox.budget.leave();
+      inbox.timeSlice.leave();
     }
   }
 

@@ -48,7 +48,7 @@ export interface ConnectionStatus extends ChannelLoad {
 
 /** The server's side of one client's connection to one service. It never blocks on the client. */
 export class Connection implements ClientChannel {
-  /** Requests remain that exceeded the last round's budget. */
+  /** Requests remain that exceeded the last round's limit. */
   ready = false;
   /** The client has disconnected; the requests that it sent before are still handled. */
   dying = false;

@@ -10,7 +10,7 @@ export type QueueLevel = 'low' | 'good' | 'high' | 'critical';
 const SERVED_IN_SYNCHRONIZATION: ReadonlySet<string> = new Set(['votequorum', 'cmap']);
 
 /** Requests per client and round, by level. */
-const BUDGET: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
+const REQUESTS_AT_ONCE: Readonly<Record<QueueLevel, number>> = { low: 50, good: 5, high: 1, critical: 1 };
 
 /** Limits the request rate of clients by the fill level of the send queue, and during synchronization. */
 export class RateControl {
@@ -38,7 +38,7 @@ export class RateControl {
     return this.synchronizing && !SERVED_IN_SYNCHRONIZATION.has(service) ? FlowControl.LIMITED : FlowControl.OPEN;
   }
 
-  get budget(): number {
-    return BUDGET[this.level];
+  get requestsAtOnce(): number {
+    return REQUESTS_AT_ONCE[this.level];
   }
 }

@@ -4,7 +4,7 @@ import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
 import { RateLimit } from '../base/log-limits.js';
 import { BacklogPool, type BacklogLimits } from '../host/queues/client-backlog.js';
-import { TurnBudget } from '../host/turns/budget.js';
+import { TimeSlice } from '../host/turns/time-slice.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../protocol/client-message.js';
 import { loadNative } from '../platform/native.js';
 import { ACCEPT_NONE, ACCEPT_REJECTED, IPC_READY, READY_FIELDS, type NativeIpcPoller } from '../platform/native-ipc.js';
@@ -102,7 +102,7 @@ export class LibqbServer implements ConnectionHost {
   private readonly ready = new Set<Connection>();
   private readonly recent: RecentClients;
   /** For one pass over the ready clients. The node does not time multicasts, nor the reading of a request. */
-  private readonly budget = new TurnBudget(performance, () => undefined);
+  private readonly timeSlice = new TimeSlice(performance, () => undefined);
   private roundIsDue = false;
   private recheck: NodeJS.Timeout | undefined;
   private readonly descriptorLimit = descriptorLimit();
@@ -172,7 +172,7 @@ export class LibqbServer implements ConnectionHost {
   }
 
   get requestsAtOnce(): number {
-    return this.rate.budget;
+    return this.rate.requestsAtOnce;
   }
 
   queued(connection: Connection): void {
@@ -267,8 +267,8 @@ export class LibqbServer implements ConnectionHost {
 
   /** Whether a pass has no time for another client. It is timed from the second on, so a single client costs no reading of the clock. */
   private isOver(served: number): boolean {
-    if (served === 1) this.budget.restart();
-    return served > 1 && this.budget.isSpent();
+    if (served === 1) this.timeSlice.restart();
+    return served > 1 && this.timeSlice.isSpent();
   }
 
   /** Serves a round, and schedules another if requests remain. A disconnected client is removed once it has none or cannot be served. */

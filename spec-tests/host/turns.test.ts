@@ -7,7 +7,7 @@ import { jsonReplacer } from '../../core/base/plain-json.js';
 import { MessageView } from '../../core/base/message-view.js';
 import { sortInSteps } from '../../core/base/sort-in-steps.js';
 import { finishSteps } from '../../core/base/turns.js';
-import { TURN_MS } from '../../core/host/turns/budget.js';
+import { TURN_MS } from '../../core/host/turns/time-slice.js';
 import { Inbox, MAX_INBOX_BYTES } from '../../core/host/turns/inbox.js';
 import { ServiceTurns, TurnScheduler } from '../../core/host/turns/scheduler.js';
 import { SaErrorCode } from '../../core/protocol/ais/error.js';
@@ -54,7 +54,7 @@ class Loop implements Clock {
 }
 
 describe('the turns of the event loop', () => {
-  it('take short work at once, and share one budget among all services', () => {
+  it('take short work at once, and share one time slice among all services', () => {
     const loop = new Loop();
     for (const letter of 'abcd')
       new ServiceTurns(loop.scheduler).task(loop.steps(letter, letter === 'a' ? 1 : 20)).run();

@@ -2,7 +2,7 @@ import { Fifo } from '../../base/fifo.js';
 import { MessageView } from '../../base/message-view.js';
 import type { Steps, TurnTask } from '../../base/turns.js';
 import type { RequestTurns } from '../client-service.js';
-import type { TurnBudget } from './budget.js';
+import type { TimeSlice } from './time-slice.js';
 import type { ServiceTurns } from './scheduler.js';
 import { StepSequence } from './step-sequence.js';
 import type { WorkLimit } from './work-limit.js';
@@ -36,7 +36,7 @@ interface WaitingClient {
 
 /** The messages, membership changes and clients that wait for a service's turn, in the order of their arrival. */
 export class Inbox implements RequestTurns {
-  readonly budget: TurnBudget;
+  readonly timeSlice: TimeSlice;
   /** While the engine is behind: the ring at the point that it has reached. Every member must see the same one there. */
   view: RingView | undefined;
   /** The rest of the last message's handler. */
@@ -57,7 +57,7 @@ export class Inbox implements RequestTurns {
     private readonly currentView?: () => RingView,
     private readonly limit?: WorkLimit,
   ) {
-    this.budget = turns.budget;
+    this.timeSlice = turns.timeSlice;
     this.unfinished = new StepSequence((steps) => {
       const hasEnded = turns.advance(steps);
       if (!hasEnded) limit?.paused(this.isFinishing || currentView?.().synchronizing === true);
@@ -88,9 +88,9 @@ export class Inbox implements RequestTurns {
 
   /** A request must see the effects of all messages that were delivered before it, and of no half of one. */
   admitsRequest(): boolean {
-    if (this.admitted === undefined) return !this.isBehind && !this.budget.isSpent();
+    if (this.admitted === undefined) return !this.isBehind && !this.timeSlice.isSpent();
     if (this.unfinished.length > 0 || (this.admitted > 0 && this.bytes > CROWDED_BYTES)) return false;
-    return this.admitted++ === 0 || !this.budget.isSpent();
+    return this.admitted++ === 0 || !this.timeSlice.isSpent();
   }
 
   whenRoom(resume: () => void): void {

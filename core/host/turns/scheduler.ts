@@ -1,12 +1,12 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import { finishSteps, type Steps, type TurnQueue, type TurnTask, type Turns } from '../../base/turns.js';
 import type { Guard } from '../clock-scope.js';
-import { TurnBudget } from './budget.js';
+import { TimeSlice } from './time-slice.js';
 import { StepSequence } from './step-sequence.js';
 
 /** Gives the turns of a node's event loop to the services that have work left, in rotation. */
 export class TurnScheduler {
-  readonly budget: TurnBudget;
+  readonly timeSlice: TimeSlice;
   private readonly waiting = new Set<ServiceTurns>();
   private timer: Timer | undefined;
   private isInTurn = false;
@@ -16,7 +16,7 @@ export class TurnScheduler {
     private readonly clock: Clock,
     simulatedSteps?: number,
   ) {
-    this.budget = new TurnBudget(clock, () => this.requestTurn(), simulatedSteps);
+    this.timeSlice = new TimeSlice(clock, () => this.requestTurn(), simulatedSteps);
   }
 
   add(service: ServiceTurns): void {
@@ -30,22 +30,22 @@ export class TurnScheduler {
   }
 
   private turn(): void {
-    const { budget, waiting } = this;
+    const { timeSlice, waiting } = this;
     // Two long steps should not share a turn, but waiting work gets at least every second one.
-    this.hasSkipped = budget.isOverdrawn && !this.hasSkipped;
-    budget.reset();
+    this.hasSkipped = timeSlice.isOverdrawn && !this.hasSkipped;
+    timeSlice.reset();
     if (this.hasSkipped) return this.requestTurn();
     this.isInTurn = true;
     try {
       for (const service of waiting) {
         waiting.delete(service);
         service.takeTurn();
-        if (budget.isSpent()) break;
+        if (timeSlice.isSpent()) break;
       }
     } finally {
       this.isInTurn = false;
-      // New work has its own budget, so a short request does not wait behind long work.
-      budget.reset();
+      // New work has its own time slice, so a short request does not wait behind long work.
+      timeSlice.reset();
       if (waiting.size > 0) this.requestTurn();
     }
   }
@@ -55,7 +55,7 @@ export class TurnScheduler {
 export class ServiceTurns implements Turns {
   /** Until an inbox takes this over, nothing would hold the next message back. */
   inOrder: Turns['inOrder'] = finishSteps;
-  readonly budget: TurnBudget;
+  readonly timeSlice: TimeSlice;
   private readonly pending = new Set<() => void>();
   private isClosed = false;
 
@@ -64,11 +64,11 @@ export class ServiceTurns implements Turns {
     private readonly scheduler: TurnScheduler,
     private readonly guard: Guard = (work) => work(),
   ) {
-    this.budget = scheduler.budget;
+    this.timeSlice = scheduler.timeSlice;
   }
 
   task(step: () => boolean): TurnTask {
-    const { budget, pending } = this;
+    const { timeSlice, pending } = this;
     let isRunning = false;
     let isCancelled = false;
     const schedule = (): void => {
@@ -79,11 +79,11 @@ export class ServiceTurns implements Turns {
     const work = (): void => {
       isRunning = true;
       isCancelled = false;
-      budget.enter();
+      timeSlice.enter();
       try {
-        while (!this.isClosed && step() && !isCancelled) if (budget.isSpent()) return schedule();
+        while (!this.isClosed && step() && !isCancelled) if (timeSlice.isSpent()) return schedule();
       } finally {
-        budget.leave();
+        timeSlice.leave();
         isRunning = false;
       }
     };
@@ -91,7 +91,7 @@ export class ServiceTurns implements Turns {
       get isPending() {
         return pending.has(work);
       },
-      run: () => (isRunning || pending.has(work) || budget.isSpent() ? schedule() : work()),
+      run: () => (isRunning || pending.has(work) || timeSlice.isSpent() ? schedule() : work()),
       schedule,
       cancel: () => {
         isCancelled = true;
@@ -117,17 +117,17 @@ export class ServiceTurns implements Turns {
   }
 
   shouldYield(): boolean {
-    return this.budget.isSpent();
+    return this.timeSlice.isSpent();
   }
 
   readonly advance = (steps: Steps): boolean => {
-    const { budget } = this;
-    budget.enter();
+    const { timeSlice } = this;
+    timeSlice.enter();
     try {
-      while (steps.next().done !== true) if (budget.isSpent()) return false;
+      while (steps.next().done !== true) if (timeSlice.isSpent()) return false;
       return true;
     } finally {
-      budget.leave();
+      timeSlice.leave();
     }
   };
 

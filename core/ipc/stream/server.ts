@@ -4,7 +4,7 @@ import { RateLimit } from '../../base/log-limits.js';
 import type { Logger, Severity } from '../../base/logger.js';
 import { printable } from '../../base/printable.js';
 import type { ClientGate, ClientPort, Credentials } from '../../host/client-transport.js';
-import { TURN_MS } from '../../host/turns/budget.js';
+import { TURN_MS } from '../../host/turns/time-slice.js';
 import { networkId, sharedMemoryId } from '../../platform/namespaces.js';
 import { descriptorOf } from '../../platform/unix-socket.js';
 import { Greeting, type Open } from '../../protocol/stream.proto.js';

@@ -8,7 +8,7 @@ export const SIMULATED_STEPS = 512;
 const CARRIED_SHARE = 1 / 4;
 
 /** Measures the services' work in one turn of the event loop. It reads the node's clock, so a replay pauses at the same steps. */
-export class TurnBudget {
+export class TimeSlice {
   private usedMs = 0;
   private steps = 0;
   private depth = 0;
@@ -45,7 +45,7 @@ export class TurnBudget {
     return true;
   }
 
-  /** A single step has taken longer than the whole budget. */
+  /** A single step has taken longer than the whole slice. */
   get isOverdrawn(): boolean {
     return this.usedMs > 2 * TURN_MS;
   }
@@ -54,7 +54,7 @@ export class TurnBudget {
     this.usedMs = this.steps = 0;
   }
 
-  /** For a budget that times a single loop: only the time from now on counts. */
+  /** For a slice that times a single loop: only the time from now on counts. */
   restart(): void {
     this.reset();
     this.depth = 0;
