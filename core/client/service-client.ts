@@ -1,6 +1,7 @@
 import { deferred } from '../base/deferred.js';
 import type { Clock } from '../base/clock.js';
 import { CsError, CsErrorCode, messageOf } from '../base/errors.js';
+import { lostConnection } from '../protocol/connection-errors.js';
 import { MessageView } from '../base/message-view.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
 import { EventStream, reasonOf, type StreamOwner } from './event-stream.js';
@@ -86,7 +87,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
         event = this.read(MessageView.over(message));
       } catch (thrown) {
         // Rethrowing here would crash the program.
-        damage = new CsError('ERR_LIBRARY', `the daemon sent a malformed event (${messageOf(thrown)}): connect again.`);
+        damage = lostConnection(`the daemon sent a malformed event (${messageOf(thrown)})`);
         connection.close();
         return;
       }
@@ -265,7 +266,7 @@ export abstract class ServiceClient<E> implements Disposable, AsyncDisposable {
 
   /** The connection has ended; `reason` is missing if this side ended it. */
   protected connectionEnded(reason?: Error): void {
-    this.failure = reason ?? new CsError('ERR_LIBRARY', 'the connection has ended: connect again.');
+    this.failure = reason ?? lostConnection('the connection has ended');
     for (const stream of [...this.streams]) stream.end(reason);
     this.streams.clear();
     for (const reject of this.awaited) reject(this.failure);

@@ -1,6 +1,7 @@
 import { deferred, type Deferred } from '../base/deferred.js';
 import { toBytes, type Bytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
+import { lostConnection } from './connection-errors.js';
 import { Slab } from '../base/slab.js';
 import type { MessageView } from '../base/message-view.js';
 import type { EventReader, ServiceConnection } from './service-connection.js';
@@ -252,6 +253,6 @@ export class ClientConnection implements ServiceConnection {
   private closedError(): Error {
     if (this.end?.reason instanceof CsError) return this.end.reason;
     const why = this.end?.reason === undefined ? 'was closed' : `ended: ${this.end.reason.message}`;
-    return new CsError('ERR_LIBRARY', `the connection to service ${this.service} ${why}; connect again`);
+    return lostConnection(`the connection to service ${this.service} ${why}`);
   }
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { ClientConnection } from '../../protocol/client-connection.js';
 import { CsError, CsErrorCode, attempt, messageOf, type CsErrorName } from '../../base/errors.js';
+import { lostConnection, withSessionText } from '../../protocol/connection-errors.js';
 import { remedyForMissing } from '../../base/service-table.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { MAX_CLIENT_MESSAGE_BYTES } from '../../protocol/client-message.js';
@@ -185,7 +186,7 @@ function notForwarded(service: string): CsError {
 }
 
 function gone(): CsError {
-  return new CsError('ERR_LIBRARY', 'the daemon ended the connection before it was set up; connect again');
+  return lostConnection('the daemon ended the connection before it was set up');
 }
 
 /** Maps the errno of a refused handshake to an error. */
@@ -216,7 +217,9 @@ function connectError(name: string, error: unknown): CsError {
     return new CsError('ERR_ACCESS', `the daemon at ${name} belongs to another user: connect as that user or as root`);
   }
   if (code === 'ENOENT' || code === 'ECONNREFUSED') {
-    return absentDaemon(`no daemon listens at ${name}: start choraled or corosync`);
+    const cause = `no daemon listens at ${name}`;
+    const error = absentDaemon(`${cause}: start choraled or corosync`);
+    return withSessionText(error, `${cause}: start choraled, or "chorale dev" for development`);
   }
   return new CsError('ERR_LIBRARY', `cannot connect to ${name}: ${messageOf(error)}`);
 }

@@ -1,7 +1,7 @@
 import type { ConnectionResponse } from '../../protocol/libqb/handshake.js';
 import type { ClientPoller } from './poller.js';
 import type { ClientConnection, Wire } from '../../protocol/client-connection.js';
-import { CsError } from '../../base/errors.js';
+import { lostConnection } from '../../protocol/connection-errors.js';
 
 /** Maximum events read before yielding to the event loop. */
 const EVENT_BATCH = 256;
@@ -93,7 +93,7 @@ export abstract class LibqbWire implements Wire {
   }
 
   protected broken(why: string): void {
-    this.connection.ended(new CsError('ERR_LIBRARY', `the connection to the daemon was lost (${why}): connect again.`));
+    this.connection.ended(lostConnection(`the connection to the daemon was lost (${why})`));
   }
 
   private takeEventsSoon(): void {

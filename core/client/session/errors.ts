@@ -1,5 +1,6 @@
 import { CsError, CsErrorCode, messageOf } from '../../base/errors.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
+import { sessionTextOf } from '../../protocol/connection-errors.js';
 import { isAbsentDaemon, isForeignDaemon } from '../libqb/daemon-user.js';
 
 const CODES = new Map<number, string>([
@@ -10,10 +11,7 @@ const CODES = new Map<number, string>([
 
 /** The text of a connection's error, without the code and without the advice to reconnect, which this client does by itself. */
 export function causeOf(thrown: unknown): string {
-  return messageOf(thrown)
-    .replace(/^CS_\w+: /, '')
-    .replace('start choraled or corosync', 'start choraled, or "chorale dev" for development')
-    .replace(/[:;] connect again\.?$/, '');
+  return sessionTextOf(thrown) ?? messageOf(thrown).replace(/^CS_\w+: /, '');
 }
 
 export function connectError(thrown: unknown): ClusterError {

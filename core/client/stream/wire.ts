@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { deferred } from '../../base/deferred.js';
 import { CsError } from '../../base/errors.js';
+import { lostConnection } from '../../protocol/connection-errors.js';
 import { processId } from '../../platform/namespaces.js';
 import { readNow } from '../../platform/unix-socket.js';
 import { ClientConnection, type Wire } from '../../protocol/client-connection.js';
@@ -146,7 +147,7 @@ export class StreamWire implements Wire {
   private hungUp(): void {
     // A daemon that has too many handshakes closes the oldest.
     const code = this.expected === EXPECTED.opened ? 'ERR_TRY_AGAIN' : 'ERR_LIBRARY';
-    this.fail(new CsError(code, `the connection to the daemon at ${this.path} was lost: connect again.`));
+    this.fail(lostConnection(`the connection to the daemon at ${this.path} was lost`, code));
   }
 
   private fail(reason: Error): void {

@@ -22,6 +22,8 @@ export interface BacklogLimits extends Partial<ReaderTimeouts> {
   readonly allQueuesBytes?: number;
   /** A group's reader may exceed its limit by this much, since messages are under way when their senders learn of its backlog. */
   readonly inFlightBytes?: number;
+  /** False for a server outside the daemon, whose limits no directive sets. */
+  readonly namesDirectives?: boolean;
   /** See `BlockPool`. */
   readonly freeBlock?: (block: Uint8Array) => void;
 }
@@ -38,12 +40,14 @@ export class BacklogPool {
   readonly allQueuesBytes: number;
   readonly inFlightBytes: number;
   readonly timeouts: ReaderTimeouts;
+  readonly namesDirectives: boolean;
 
   constructor(limits: BacklogLimits = {}) {
     this.budget = new QueueBudget(new BlockPool(limits.freeBlock));
     this.logs = new SharedLogs(this.budget);
     this.allQueuesBytes = limits.allQueuesBytes ?? ALL_QUEUES_BYTES;
     this.queueBytes = limits.queueBytes ?? Infinity;
+    this.namesDirectives = limits.namesDirectives ?? true;
     this.inFlightBytes = limits.inFlightBytes ?? IN_FLIGHT_BYTES;
     this.timeouts = { ...READER_TIMEOUTS, ...limits };
   }
@@ -173,17 +177,18 @@ export class ClientBacklog {
 
   private enforceLimit(): void {
     const { queueBytes, inFlightBytes } = this.pool;
-    if (this.bytes > queueBytes + (this.slowsSenders ? inFlightBytes : 0)) this.overflow(' (system.ipc_queue_limit)');
+    if (this.bytes > queueBytes + (this.slowsSenders ? inFlightBytes : 0)) this.overflow('ipc_queue_limit');
   }
 
   private exceedTotal(): void {
     const { budget, allQueuesBytes } = this.pool;
-    this.overflow(`, and ${budget.bytes} of ${allQueuesBytes} for all clients (system.ipc_queue_total)`);
+    this.overflow('ipc_queue_total', `, and ${budget.bytes} of ${allQueuesBytes} for all clients`);
   }
 
-  private overflow(limit: string): void {
+  private overflow(directive: string, total = ''): void {
+    const limit = this.pool.namesDirectives ? ` (system.${directive})` : '';
     const cause = `it does not read its messages${this.monitor.isStalled ? '' : ' fast enough'}`;
-    const why = `${cause}: ${this.bytes} bytes are queued${limit}`;
+    const why = `${cause}: ${this.bytes} bytes are queued${total}${limit}`;
     this.clear();
     this.owner.overflowed(why);
   }

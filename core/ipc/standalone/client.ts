@@ -1,4 +1,5 @@
 import { CsError, CsErrorCode } from '../../base/errors.js';
+import { lostConnection } from '../../protocol/connection-errors.js';
 import { connectLibqb } from '../../client/libqb/connect.js';
 import { isAbsentDaemon } from '../../client/libqb/daemon-user.js';
 import { RESPONSE_HEADER_BYTES, requestMessage } from '../../protocol/client-message.js';
@@ -40,7 +41,7 @@ export async function connectIpc(path: string, options: IpcClientOptions = {}): 
       );
     },
   );
-  const ended = (): CsError => new CsError('ERR_LIBRARY', `the connection to ${name} has ended: connect again`);
+  const ended = (): CsError => lostConnection(`the connection to ${name} has ended`);
   connection.onEvent((event) => options.onEvent?.(bufferOf(event).subarray(RESPONSE_HEADER_BYTES)));
   const close = (): void => connection.close();
   return {

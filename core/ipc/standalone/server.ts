@@ -8,8 +8,6 @@ import type { IpcBytes, IpcCredentials, IpcPeer } from './types.js';
 
 /** The events that may wait for one client, beyond its shared memory. */
 const QUEUE_BYTES = 64 * 2 ** 20;
-/** The shared code names the daemon's directive for a limit. */
-const DIRECTIVE = / \(system\.\w+\)/;
 
 export interface IpcServerOptions {
   /** Returns the response. A client's requests come one at a time, in order. The message of an exception goes to the client. */
@@ -44,7 +42,7 @@ export function listenIpc(path: string, options: IpcServerOptions): IpcServer {
     gate: gateOf(options, peers),
     log: {
       enabled: () => true,
-      log: (severity, text) => void (severity === 'info' || log(text.replace(DIRECTIVE, ''))),
+      log: (severity, text) => void (severity === 'info' || log(text)),
     },
     nameOf: () => socket,
     // The gate decides who may connect, so the daemon's rules let everybody pass.
@@ -52,6 +50,7 @@ export function listenIpc(path: string, options: IpcServerOptions): IpcServer {
     isReady: () => true,
     queueUsed: () => 0,
     queueBytes: QUEUE_BYTES,
+    namesDirectives: false,
   });
   const close = (): void => server.close();
   try {
