@@ -26,7 +26,7 @@ describe('the checker', function () {
     for (const mutation of mutations) mutatedSource(mutation);
   });
 
-  it('knows a seed for each', () => {
+  it('has one recorded seed for the name of each, and for no other name', () => {
     expect(Object.keys(knownSeeds())).to.have.members(mutations.map(({ id }) => id));
   });
 
