@@ -2,6 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Section } from './directive-tree.js';
 import type { Report } from './errors.js';
+import { withoutTrailingComments } from './openais/comments.js';
 import { parseCorosyncConf } from './parser.js';
 import { readTextFile, warnOfEncoding } from './text/read-file.js';
 
@@ -20,7 +21,9 @@ export async function readDropIns(parent: string, key: 'uidgid' | 'service', rep
     const read = await readTextFile(path).catch(skip(path));
     if (read === undefined) continue;
     warnOfEncoding(read, path, report);
-    found.push(parseCorosyncConf(read.text, path, report, read.byteLines));
+    // Only the files of openais and Corosync 1 have a service.d.
+    const text = key === 'service' ? withoutTrailingComments(read.text) : read.text;
+    found.push(parseCorosyncConf(text, path, report, read.byteLines));
   }
   return found;
 }

@@ -74,6 +74,20 @@ describe('the files of openais and Corosync 1', () => {
     );
   });
 
+  it('may have comments where the old versions ignored them', async () => {
+    const commented = (text: string): string => text.replace(/(\{|\}|: [\d.]+)$/gm, '$1 # why: see above');
+    mkdirSync(join(directory, 'service.d'));
+    saved(commented(service('own')), 'service.d/own');
+    const text = commented(totem(OFF, 'token: 4000', group(0)));
+    for (const { totem: found, services } of [(await load(text)).config, await converted(text)]) {
+      expect(found.tokenMs).to.equal(4000);
+      expect(found.interface.mcastAddress).to.equal('239.1.1.1');
+      expect(services).to.have.length(7);
+    }
+    expect(await refusal(text.replace(OFF, `${OFF} # for now`))).to.include('counts as "on"');
+    expect(await refusal(commented(conf()))).to.include('a line of its own');
+  });
+
   it('have their members as the nodelist, but not with multicast', async () => {
     for (const { nodes, localNode } of [(await load(UNICAST)).config, await converted(UNICAST)]) {
       expect(nodes.map(({ nodeId }) => nodeId)).to.deep.equal([0xc0a80001, 0xc0a80002]);
@@ -125,6 +139,7 @@ describe('the files of openais and Corosync 1', () => {
     const [ykd, pacemaker] = [UNICAST.replace('threads: 0', 'vsftype: ykd'), UNICAST + service('pacemaker')];
     expect(await refusal(ykd)).to.include('corosync_votequorum');
     expect((await load(pacemaker)).warnings.join()).to.include('corosync_votequorum');
+    expect(await servicesOf(pacemaker + block('service', 'name: pacemaker', 'use_logd: no'))).to.deep.equal(SIX);
     for (const text of [ykd, pacemaker])
       expect((await converted(text)).quorum.provider).to.equal('corosync_votequorum');
   });

@@ -1,3 +1,4 @@
+import type { Section } from '../directive-tree.js';
 import { dropService, findService } from './services.js';
 import { lineIn, placeOf, remove, set, setDefault, type Translation } from './translation.js';
 
@@ -42,7 +43,9 @@ function replaceDynamicVoting(file: Translation, knowsVotes: boolean): void {
 function replacePacemakerPlugin(file: Translation, knowsNodes: boolean): void {
   const plugin = findService(file, 'pacemaker');
   if (plugin === undefined) return;
-  dropService(file, plugin);
+  // The file and service.d may both have it.
+  for (let one: Section | undefined = plugin; one !== undefined; one = findService(file, 'pacemaker'))
+    dropService(file, one);
   const isReplaced = file.isConversion && knowsNodes;
   if (isReplaced) setDefault(file.section('quorum'), 'provider', VOTEQUORUM);
   file.report.warn(

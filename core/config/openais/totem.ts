@@ -33,7 +33,8 @@ function translateEncryption(file: Translation): void {
     setDefault(totem, 'keyfile', join(OPENAIS_DIRECTORY, 'authkey'));
   if (cipher !== undefined && isOwnCipher(cipher.value)) return;
   const line = request ?? secauth;
-  const subject = line === undefined ? 'is on by default in a file without a nodelist, and asks' : 'asks';
+  const cause = line === secauth && line?.value !== 'on' ? 'counts as "on", and asks' : 'asks';
+  const subject = line === undefined ? 'is on by default in a file without a nodelist, and asks' : cause;
   file.replace(
     line === undefined ? { origin: totem.origin, key: 'totem.secauth' } : placeOf('totem', line),
     `${subject} for the encryption of openais and Corosync before version 3, which is not supported`,

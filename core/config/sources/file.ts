@@ -2,7 +2,8 @@ import { basename, dirname } from 'node:path';
 import type { DecodedText } from '../../base/text-encoding.js';
 import { readDropIns } from '../drop-ins.js';
 import type { Environment } from '../environment.js';
-import { ConfigError, type Report } from '../errors.js';
+import { ConfigError, Report } from '../errors.js';
+import { withoutTrailingComments } from '../openais/comments.js';
 import { isOpenaisFile } from '../openais/detect.js';
 import { parseCorosyncConf } from '../parser.js';
 import { MAX_FILE_BYTES, readTextFile, warnOfEncoding, tooLarge } from '../text/read-file.js';
@@ -30,7 +31,9 @@ export class FileSource implements ConfigSource {
       return { cluster: parseClusterXml(found.text, this.name, report) };
     }
     warnOfEncoding(found, this.name, report);
-    const root = parseCorosyncConf(found.text, this.name, report, found.byteLines);
+    const bare = withoutTrailingComments(found.text);
+    const allowsComments = bare !== found.text && isOpenaisFile(parseCorosyncConf(bare, this.name, new Report()));
+    const root = parseCorosyncConf(allowsComments ? bare : found.text, this.name, report, found.byteLines);
     // Corosync 3 ignores service.d, so beside a file with a nodelist it may be a leftover.
     const dropIns = isOpenaisFile(root) ? await readDropIns(this.directory, 'service', report) : [];
     return { root: { ...root, items: [root, ...dropIns].flatMap(({ items }) => items) } };
