@@ -24,7 +24,9 @@ const anyNameExcept = (names: readonly string[]): Lines =>
 
 function valuePattern(rule: ValueRule): Lines {
   if (rule === 'text') return [];
-  return rule === 'number' ? tag('data type="integer"') : tag('choice', ...rule.map((word) => tag('value', [word])));
+  const values = rule === 'number' ? [tag('data type="integer"')] : rule.map((word) => tag('value', [word]));
+  // The suite's tools write an empty value for a field that was left blank.
+  return tag('choice', ...values, tag('empty'));
 }
 
 function contentPattern({ attributes = {}, required = [], children = {}, ...rule }: ElementRule): Lines {

@@ -19,7 +19,7 @@ const FENCE = `<fence>
 
 const GOOD = clusterConf(
   `<cman transport="udpu" expected_votes="3"/><totem token="20000" rrp_mode="none"/>
-  <quorumd label="disk" tko="5" votes="1"><heuristic program="true"/><heuristic program=": &lt;x "/></quorumd>
+  <quorumd label="disk" tko="5" votes="1" min_score=""><heuristic program="true"/><heuristic program=": &lt;x "/></quorumd>
   <fence_daemon post_join_delay="60"/><dlm protocol="tcp"/><uidgid uid="7"/>
   <logging><logging_daemon name="fenced" debug="on"/></logging>
   <fencedevices><fencedevice name="pdu" agent="fence_apc" passwd="pä ss" login=""/></fencedevices>
