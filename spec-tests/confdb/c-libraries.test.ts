@@ -102,6 +102,8 @@ describe('libconfdb and libevs', function () {
     expect(lines).to.include.members([
       ...[
         'cluster/name=shop',
+        'cluster/cman/nodename=n1',
+        'totem/interface/member/memberaddr=127.0.0.1',
         'cluster/fencedevices/fencedevice/passwd=s&é',
         'cluster/fencedevices/fencedevice/name=b',
       ],

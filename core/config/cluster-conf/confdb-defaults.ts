@@ -8,7 +8,7 @@ import { JOIN_SCHEME } from '../sources/join.js';
 export const LIBCCS_KEYS = { 'libccs.next_handle': 0 };
 
 /** The keys that Corosync 1 and cman always had, from the settings that replace them. */
-export function confdbDefaults({ totem, localNode, quorum, entries, file }: ClusterConfig): ConfdbDefaults {
+export function confdbDefaults({ totem, nodes, localNode, quorum, entries, file }: ClusterConfig): ConfdbDefaults {
   const valueOf = (key: string) => entries.find(({ path }) => path === key)?.value;
   const links = totem.links?.map(({ link }) => link) ?? [0];
   const members = entries.filter(({ path }) => MEMBER_KEY.test(path));
@@ -22,8 +22,13 @@ export function confdbDefaults({ totem, localNode, quorum, entries, file }: Clus
     ...Object.fromEntries(members.map(({ path, value }) => [`${path}.memberaddr`, `${value}`])),
   };
   if (quorum.provider !== 'quorum_cman' && valueOf(CLUSTER_DOCUMENT_KEY) === undefined) return { keys };
+  // For udpu, cman lists the nodes as members.
+  const listed = (totem.transport === 'udpu' ? nodes : []).map(
+    ({ ring0Address }, at) => [`totem.interface.0.member.${at}.memberaddr`, ring0Address] as const,
+  );
   return {
-    keys: { ...keys, ...LIBCCS_KEYS },
+    keys: { ...Object.fromEntries(listed), ...keys, ...LIBCCS_KEYS },
+    local: { cman: { nodename: localNode.name ?? localNode.ring0Address } },
     environment: ['cman_private', variablesFor(file, totem.clusterName), []],
   };
 }

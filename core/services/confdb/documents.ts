@@ -7,8 +7,13 @@ import { CONFIGURED_VALUE_LIMIT } from '../cmap/configuration.js';
 import type { Icmap } from '../cmap/icmap.js';
 import type { Tree, TreeObject } from './tree.js';
 
+/** Attributes by the name of their element, which is a child of the root. */
+export type LocalAttributes = Readonly<Record<string, ClusterElement[1]>>;
+
 /** Keeps the subtree `NAME` equal to the JSON in the cmap key `NAME.document`, in both directions. */
 export class Documents {
+  /** The documents in cmap lack them, because those are the same on all nodes. */
+  local: LocalAttributes = {};
   private isStoring = false;
 
   constructor(
@@ -20,7 +25,8 @@ export class Documents {
   load(key: string): void {
     if (this.isStoring) return;
     const value = this.map.get(key);
-    this.show(key.slice(0, key.indexOf('.')), value && attempt(() => parseClusterDocument(textOf(value))));
+    const written = value && attempt(() => parseClusterDocument(textOf(value)));
+    this.show(key.slice(0, key.indexOf('.')), written && withLocal(written, this.local));
   }
 
   /** Changes only what differs, so that handles survive a reload, and trackers see the changes. */
@@ -74,6 +80,10 @@ export function withoutPassword(object: TreeObject, key: string, value: CmapValu
   if (!isStored(object.document!)) return key.endsWith('PWD') ? stringValue(MASK) : value;
   const isResource = /\.rm(\[\d+\])?\../.test(object.prefix);
   return stringValue(maskedAttribute(decodedName(object.segment), isResource, decodedName(key), textOf(value)));
+}
+
+function withLocal([name, attributes, children]: ClusterElement, local: LocalAttributes): ClusterElement {
+  return [name, attributes, children.map(([child, own, inner]) => [child, { ...own, ...local[child] }, inner])];
 }
 
 function elementOf({ segment, keys, children }: TreeObject): ClusterElement {

@@ -3,7 +3,7 @@ import { isDocumentKey } from '../../base/passwords.js';
 import type { Steps } from '../../base/turns.js';
 import { ValueType, numberValue, sameValue, stringValue, type CmapValue } from '../../protocol/cmap.js';
 import type { Icmap, KeyMap } from '../cmap/icmap.js';
-import type { Documents } from './documents.js';
+import type { Documents, LocalAttributes } from './documents.js';
 import { splitPath, type ReadValue, type Tree } from './tree.js';
 
 /** The content that programs of Corosync 1 expect in the tree, although cmap does not have it. */
@@ -12,6 +12,7 @@ export interface ConfdbDefaults {
   readonly keys: Readonly<Record<string, string | number>>;
   /** An object with the environment variables that select the daemon's configuration. */
   readonly environment?: ClusterElement;
+  readonly local?: LocalAttributes;
 }
 
 /** Corosync 1 had the members and the ring's statistics here, where monitoring scripts look for them. */
@@ -34,6 +35,7 @@ export class Sources {
 
   *start(statistics: KeyMap | undefined, defaults: () => ConfdbDefaults): Steps {
     const { map } = this;
+    this.documents.local = defaults().local ?? {};
     this.subscriptions.push(
       map.follow('', ({ key }) => this.refresh(key)),
       map.followSupplied((key) => this.refresh(key)),
