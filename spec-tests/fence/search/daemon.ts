@@ -33,6 +33,11 @@ export class Daemon {
     this.node.host.service('rgmanager')?.engine.acceptMissedChanges?.();
   }
 
+  /** `chorale accept-loss amf_store`, under the same condition. Only whole daemons have that store. */
+  acceptLossOfApplications(): void {
+    this.node.host.service('amf_store')?.durability?.acceptLoss(() => undefined);
+  }
+
   stateOf(nodeId: number): FenceState {
     return this.fencing.stateOf(nodeId);
   }

@@ -26,7 +26,7 @@ export async function settle(world: World, checker: Checker): Promise<void> {
     const server = serverOf(world);
     const isOwed = server === undefined && world.hosts.some((host) => canTakeWork(world, checker, host));
     if (isOwed) owedMs += POLL_MS;
-    for (const host of world.hosts) if (isOwed && host.isQuorate) host.daemon!.acceptLoss();
+    for (const host of world.hosts) if (isOwed && host.isQuorate) acceptLosses(world, host);
     if (owedMs >= RETURN_MS) return checker.violate(Property.WORK_RETURNS, world.describe());
     const before = state;
     state = world.describe();
@@ -54,6 +54,13 @@ export async function recover(world: World, checker: Checker): Promise<void> {
       host.takesCommands && host.isQuorate && host.isPortOpen && host.daemon!.mayStartWork;
     wholeMs = serverOf(world) !== undefined && world.hosts.every(isReady) ? wholeMs + POLL_MS : 0;
   }
+}
+
+function acceptLosses({ setting, hosts }: World, { daemon, ring }: Host): void {
+  daemon!.acceptLoss();
+  // With a quorum device, the absent node may have changed the stored applications alone. A majority always has the latest ones.
+  if (setting.rule === 'ffsplit' && ring.length < hosts.length && daemon!.mayStartWork)
+    daemon!.acceptLossOfApplications();
 }
 
 function hasVictim({ daemon }: Host, { hosts }: World): boolean {
