@@ -19,8 +19,6 @@ import { ACK_BYTES, endOf } from './tunnel.js';
 const MAX_QUEUED_BYTES = 512 << 20;
 /** A connection's requests wait while it has this much behind group messages. A session sends less ahead, so its renewals go on. */
 const MAX_HELD_WEIGHT = 4 << 20;
-/** A timer depends on no message, and has to expire on time. */
-const UNORDERED_SERVICE = 'tmr';
 
 /** The connections of one satellite's programs. */
 interface Tunnelled {
@@ -148,8 +146,7 @@ export class TunnelEnds {
       satellite: link.nodeId,
       ...(json !== undefined && { grant: parseGrant(json) }),
     };
-    const inOrder = (pass: () => void): void =>
-      service === UNORDERED_SERVICE ? pass() : this.order.send(link.nodeId, pass);
+    const inOrder = (pass: () => void): void => this.order.send(link.nodeId, pass);
     const write = (entry: TunnelEntry): void => {
       queue.add(entry);
       if (output.weight < MAX_HELD_WEIGHT && output.weight + weightOf(entry) >= MAX_HELD_WEIGHT)
