@@ -39,6 +39,8 @@ import { SharedPhase } from './shared-phase.js';
  * without the service only takes part in that phase's barrier and ignores its messages.
  */
 export class PluginHost {
+  /** @internal Throws to refuse a plugin before its requirements are checked. */
+  checkNewPlugin: ((plugin: Plugin) => void) | undefined;
   /** @internal Throws to refuse a service whose engine has just been created. */
   checkNewService: ((service: HostedService) => void) | undefined;
   private hasStoppedWorkloads = false;
@@ -176,6 +178,7 @@ export class PluginHost {
 
   /** Unloads services and loads plugins in one atomic step (see `load`). The dependents of a replaced service are re-created. */
   exchange(names: readonly string[], added: readonly LoadRequest[], why = 'was unloaded'): void {
+    for (const { plugin } of added) this.checkNewPlugin?.(plugin);
     const { gone, order } = this.plan(names, added);
     for (const instance of gone) this.remove(instance, `service ${instance.service.name} ${why}`);
     const made: PluginInstance[] = [];

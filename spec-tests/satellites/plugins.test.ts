@@ -27,8 +27,10 @@ describe("users' plugins on two daemons and a satellite", function () {
   after(() => cluster.close());
 
   it('have no private copy on the satellite', async () => {
-    const { code, stderr } = await run(CHORALE, ['--socket', path, 'plugin', 'load', 'chorale/lck']);
-    expect([code, stderr.includes('would be a private copy')], stderr).to.deep.equal([1, true]);
+    for (const plugin of ['chorale/lck', join(import.meta.dirname, '../../dist/examples/orders/orders.js')]) {
+      const { code, stderr } = await run(CHORALE, ['--socket', path, 'plugin', 'load', plugin]);
+      expect([code, stderr.includes('would be a private copy')], stderr).to.deep.equal([1, true]);
+    }
     await rejects(connect('lck', { path }), /NOT_SUPPORTED.*from its parent/);
     expect(await addTag(cluster, SATELLITE, { tag: 'b' })).to.deep.equal(['a', 'b']);
   });

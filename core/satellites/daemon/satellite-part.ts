@@ -3,6 +3,7 @@ import { readOwnKey } from '../../config/satellite-keys.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import { NodeStreams } from '../../platform/node-streams.js';
 import { systemCipher } from '../../platform/system-cipher.js';
+import { DEFINITION } from '../../protocol/sessions.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
 import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
 import { monPlugin } from '../../services/mon/index.js';
@@ -20,12 +21,18 @@ import { withSatellites } from './satellite-view.js';
 /** A satellite is alone on its own ring, so an engine that uses the ring would have a state of its own there. */
 function refuseClusterServices(host: PluginHost): void {
   const builtIn = new Set(host.services.map(({ plugin }) => plugin));
-  host.checkNewService = ({ plugin, name, functions, synchronizes }) => {
-    if (builtIn.has(plugin) || (functions === 0 && !synchronizes)) return;
+  const refuse = (name: string): never => {
     throw new Error(
       `service ${name} uses the ring, so on a satellite it would be a private copy: load the plugin on the ring nodes, ` +
         "which serve this satellite's programs",
     );
+  };
+  // A defined service would otherwise be refused for a missing capability, with the advice to provide that.
+  host.checkNewPlugin = (plugin) => {
+    if (DEFINITION in plugin) refuse(plugin.service.name);
+  };
+  host.checkNewService = ({ plugin, name, functions, synchronizes }) => {
+    if (!builtIn.has(plugin) && (functions > 0 || synchronizes)) refuse(name);
   };
 }
 
