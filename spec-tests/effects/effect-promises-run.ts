@@ -88,6 +88,27 @@ async function plannedWork(world: EffectWorld): Promise<void> {
     'done',
   ]);
   world.expect('planned work repeats no run', [Object.keys(await world.outcomes()).length, attempts.length], [60, 60]);
+  await stopWithoutQuorum(world);
+}
+
+/** A node without runs stops, although the only other member needs it. */
+async function stopWithoutQuorum(world: EffectWorld): Promise<void> {
+  const { cluster, attempts } = world;
+  await world.deploy({ work: { concurrency: 1, run: ({ key, wait }) => wait(key === 'long' ? 4000 : 1) } }, 2);
+  await cluster.leave(3);
+  await cluster.formed(1, 2);
+  const before = attempts.length;
+  await world.start('work', 'long', 'next');
+  await cluster.until(() => attempts.length > before, 'a run');
+  const idle = 3 - attempts.at(-1)!.node;
+  await cluster.settled(cluster.node(idle).host.prepareStop());
+  await cluster.leave(idle);
+  await cluster.run(500);
+  cluster.start(idle);
+  await cluster.formed(1, 2);
+  await world.connect(1);
+  await world.outcomes();
+  world.expect('planned work repeats no run', attempts.length - before, 2);
 }
 
 async function badNodes(world: EffectWorld): Promise<void> {

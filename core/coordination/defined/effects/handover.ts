@@ -1,5 +1,6 @@
 import type { Timer } from '../../../base/clock.js';
 import type { ServiceEngine } from '../../../host/service-engine.js';
+import { DURABLE } from '../../../replication/durable/mode.js';
 import type { DefinedEngine } from '../engine.js';
 import type { LocalCode } from '../local-code.js';
 import type { Code } from '../thread.js';
@@ -8,8 +9,8 @@ import type { EffectMember } from './member.js';
 const POLL_MS = 25;
 /** Beyond its timeout, a run needs the start and the end of its thread, and a commit. */
 const MARGIN_MS = 15_000;
-/** It is below the time for which `chorale service deploy` waits for one step. */
-const MAX_MIGRATION_WAIT_MS = 120_000;
+/** For the runs of all members. It is below the time for which `chorale service deploy` waits for one step. */
+const MAX_PAUSE_MS = 120_000;
 
 /** Lets this node's runs end before a drain, a stop, a reload or a migration. */
 export class Handover {
@@ -17,7 +18,7 @@ export class Handover {
   private isDrained = false;
   /** Since when a deployment with a higher version waits for the runs. */
   private migrationWaitsSince: number | undefined;
-  private migrationExpectedSince: number | undefined;
+  private interruptionExpectedSince: number | undefined;
   private readonly waiting: (() => void)[] = [];
   private readonly timer: Timer;
 
@@ -31,37 +32,32 @@ export class Handover {
   /** Whether this node must not start effects. */
   get holdsEffects(): boolean {
     if (this.isDrained || this.isStopping || this.migrationWaitsSince !== undefined) return true;
-    if (this.expectsMigration) return true;
+    if (this.expectsInterruption) return true;
     const { isDeployed, installed, local, current } = this.host;
     return isDeployed && installed.version > current.header.version && local.servesIn(current) === undefined;
   }
 
   /**
-   * A service from files migrates as soon as its last outdated nodes return with the new version. So while those stop, no member starts
-   * a run, and they wait for the runs of all members. The time is limited, because they may stay away.
+   * While a stop is about to interrupt the service, no member starts a run, and the nodes that stop wait for the runs of all members.
+   * The time is limited, because an outdated node may stay away.
    */
-  get expectsMigration(): boolean {
-    const { outdatedNodes } = this;
-    const { context, effectRuns } = this.host;
-    const stops = (node: number): boolean =>
-      node === context.nodeId ? this.isStopping : effectRuns.hasAnnouncedStop(node);
-    if (outdatedNodes.length === 0 || !outdatedNodes.every(stops)) {
-      this.migrationExpectedSince = undefined;
+  get expectsInterruption(): boolean {
+    if (!this.isInterruptedBy(this.isStopping)) {
+      this.interruptionExpectedSince = undefined;
       return false;
     }
-    const now = context.clock.now();
-    return now - (this.migrationExpectedSince ??= now) < MAX_MIGRATION_WAIT_MS;
+    const now = this.host.context.clock.now();
+    return now - (this.interruptionExpectedSince ??= now) < MAX_PAUSE_MS;
   }
 
   get step(): string | undefined {
     const count = this.openRuns;
-    if (count === 0)
-      return this.awaitsOthers ? 'the effects on other nodes have to end before the migration' : undefined;
+    if (count === 0) return this.awaitsOthers ? 'the effects on other nodes have to end first' : undefined;
     return `${count === 1 ? '1 effect is' : `${count} effects are`} still running`;
   }
 
   get timeoutMs(): number {
-    const forOthers = this.host.code.effects && this.outdatedNodes.length > 0 ? MAX_MIGRATION_WAIT_MS : 0;
+    const forOthers = this.host.code.effects && this.isInterruptedBy(true) ? MAX_PAUSE_MS : 0;
     return Math.max(forOthers, this.openRuns === 0 ? 0 : this.member.longestTimeoutMs + MARGIN_MS);
   }
 
@@ -88,7 +84,21 @@ export class Handover {
   admits(code: Code): boolean {
     const now = this.host.context.clock.now();
     const waits = code.version > this.host.installed.version && this.member.heldCount > 0;
-    return !waits || now - (this.migrationWaitsSince ??= now) >= MAX_MIGRATION_WAIT_MS;
+    return !waits || now - (this.migrationWaitsSince ??= now) >= MAX_PAUSE_MS;
+  }
+
+  /**
+   * Whether the announced stops interrupt the service. One from files migrates as soon as its last outdated nodes return with the new
+   * version. And members that are too few to go on would abort their runs.
+   */
+  private isInterruptedBy(ownStop: boolean): boolean {
+    const { context, effectRuns } = this.host;
+    const stops = (node: number): boolean => (node === context.nodeId ? ownStop : effectRuns.hasAnnouncedStop(node));
+    const { outdatedNodes } = this;
+    if (outdatedNodes.length > 0 && outdatedNodes.every(stops)) return true;
+    const nodes = effectRuns.nodes.filter(stops);
+    if (nodes.length === 0 || nodes.length === effectRuns.nodes.length) return false;
+    return this.host[DURABLE]!.replica.checkDeparture({ nodes, kind: 'stop' }).obstacle !== undefined;
   }
 
   /** The nodes for which the migration of a service from files waits. */
@@ -99,7 +109,7 @@ export class Handover {
   }
 
   private get awaitsOthers(): boolean {
-    if (!this.isStopping || !this.expectsMigration || this.host.servingState === 'unavailable') return false;
+    if (!this.isStopping || !this.expectsInterruption || this.host.servingState === 'unavailable') return false;
     return [...this.host.effectRuns.reports.values()].some(
       ({ runs, ability }) => runs.length + ability!.effects.length > 0,
     );

@@ -176,7 +176,7 @@ export class EffectMember {
     this.pool.closeUnused();
     if (wantsSurvey || JSON.stringify(report) !== this.lastReport) this.sendReport({ wantsSurvey });
     // A reload that corrects the settings does not call the engine, nor does the end of a wait.
-    if (report.ability!.problem !== '' || this.runs.handover.expectsMigration) this.proceed();
+    if (report.ability!.problem !== '' || this.runs.handover.expectsInterruption) this.proceed();
   }
 
   private sendReport(more: Partial<Report>): void {

@@ -217,6 +217,13 @@ export const effectMutations: readonly Mutation[] = [
   ),
   inScenario(
     'planned work repeats no run',
+    'end-with-the-last-vote',
+    'defined/effects/handover.ts',
+    '.obstacle !== undefined',
+    '.obstacle === null',
+  ),
+  inScenario(
+    'planned work repeats no run',
     'lose-their-stamp',
     'defined/transaction.ts',
     '{ history: historyOf(converted) }',
