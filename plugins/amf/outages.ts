@@ -76,10 +76,10 @@ export function unavailabilityOf(units: readonly Unit[]): string {
       return 'waits for chorale amf repaired';
     return 'is not ready or has no room';
   };
-  const hosts = new Map<string, string[]>();
-  for (const unit of units) hosts.set(stateOf(unit), [...(hosts.get(stateOf(unit)) ?? []), hostOf(unit)]);
+  const hosts = new Map<string, Set<string>>();
+  for (const unit of units) hosts.set(stateOf(unit), (hosts.get(stateOf(unit)) ?? new Set<string>()).add(hostOf(unit)));
   const states = [...hosts].map(
-    ([state, names]) => `${names.length > 1 ? 'each of ' : ''}${names.join(', ')} ${state}`,
+    ([state, names]) => `${names.size > 1 ? 'each of ' : ''}${[...names].join(', ')} ${state}`,
   );
   return states.join(', and ') || 'it has no node';
 }
