@@ -47,6 +47,7 @@ export const EPISODES = [
   'lossBehindMessage',
   'proposerAhead',
   'lagAfterBurst',
+  'emptyReceiver',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -402,6 +403,22 @@ class Episode extends ClusterRun {
     if (this.handled < length) this.violate(CAUSAL, 'a change of the map has overtaken one of the journal');
   }
 
+  /** The receiver has lost its disk, and gets a message before it knows the history of any log. */
+  async emptyReceiver(): Promise<void> {
+    const { cluster, world } = this;
+    cluster.crash(3);
+    cluster.disk(3).volume.clear();
+    await this.change();
+    cluster.start(3);
+    const releases = ['coordination', 'journal'].map((name) => this.withhold(name, [Fn.PART]));
+    await world.sleep(LONG_MS);
+    await this.addReceiver();
+    await this.change();
+    await this.takes('a message', 0, this.message());
+    void world.sleep(SLACK_MS).then(() => releases.forEach((release) => release()));
+    await this.expectChanges();
+  }
+
   /** Returns the number of the journal's entries. */
   private async changeUnseen(): Promise<number> {
     const { client, journal } = this.sender;
@@ -467,12 +484,17 @@ class Episode extends ClusterRun {
 
   private async prepare(): Promise<void> {
     this.sender = await this.world.programOn(1);
-    this.receiver = await this.world.programOn(3);
-    this.receiver.cpg.listen(({ kind }) => void (kind === 'message' && this.heard?.()));
-    for (const { cpg } of [this.sender, this.receiver]) await cpg.join('group');
+    await this.sender.cpg.join('group');
+    await this.addReceiver();
     for (let round = 0; round < 3; round++) await this.change().then(() => this.world.sleep(100));
     // The first writer leads, so the receiver opens its session only now.
     await this.receiver.client.map.set('attached', true);
+  }
+
+  private async addReceiver(): Promise<void> {
+    this.receiver = await this.world.programOn(3);
+    this.receiver.cpg.listen(({ kind }) => void (kind === 'message' && this.heard?.()));
+    await this.receiver.cpg.join('group');
   }
 
   private async change(): Promise<void> {

@@ -52,6 +52,8 @@ export class CausalLog {
   private readonly missing: MissingEntries;
   /** A wait for this log has reached its limit, so only its readers wait for it until it has the overtaken entries. */
   private isLagging = false;
+  /** The overtaken positions that belong to none of this node's logs. One may be this log's, once it knows its history. */
+  private readonly unclaimed = new Map<number, LogPosition>();
   private cached: Stamp | undefined;
   private cachedChanges = 0;
   private isClosed = false;
@@ -70,6 +72,7 @@ export class CausalLog {
     readonly runsPluginHandlers: boolean,
   ) {
     this.missing = new MissingEntries(order.waits, () => owner.standing() === 'unavailable');
+    order.unidentified.add(this);
   }
 
   /** The stamp of this node, without this log. It stays the same object while it is unchanged. */
@@ -95,7 +98,9 @@ export class CausalLog {
   }
 
   availabilityChanged(): void {
-    if (this.owner.standing() === 'unavailable') this.missing.becameUnavailable();
+    const standing = this.owner.standing();
+    if (standing === 'unavailable') this.missing.becameUnavailable();
+    if (standing === 'current') this.claim();
   }
 
   /** Returns a function that has `attempt` repeated until it returns true. */
@@ -156,6 +161,13 @@ export class CausalLog {
     if (isUsed) this.show(position);
     else this.visible = undefined;
     this.complete(position);
+    if (isUsed) this.claim();
+  }
+
+  /** Something has overtaken a position with an unknown key, which may turn out to be this log's. */
+  mayLack(key: number, position: LogPosition): void {
+    if (isBeyond(position, this.unclaimed.get(key))) this.unclaimed.set(key, position);
+    this.missing.isUndecided = true;
   }
 
   /** The current message reaches the clients in later turns. Entries that follow it wait until the result is called. */
@@ -214,7 +226,9 @@ export class CausalLog {
 
   close(): void {
     this.isClosed = true;
+    this.order.unidentified.delete(this);
     this.setKey(undefined);
+    this.missing.close();
     this.setCopies(undefined);
     this.dependencies.clear();
   }
@@ -223,6 +237,15 @@ export class CausalLog {
     if (this.isDeferring()) return 'busy';
     if (this.owner.isInTransit(position)) return 'in transit';
     return !this.isBlocked && this.owner.committed() >= position.index ? 'busy' : 'missing';
+  }
+
+  /** The key is final now, so it tells whether one of the unclaimed positions is this log's. */
+  private claim(): void {
+    if (!this.order.unidentified.delete(this)) return;
+    const position = this.key === undefined ? undefined : this.unclaimed.get(this.key);
+    this.unclaimed.clear();
+    if (position !== undefined && isBeyond(position, this.completed)) this.missing.overtake(position);
+    this.missing.decide();
   }
 
   private setKey(key: number | undefined): void {

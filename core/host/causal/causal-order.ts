@@ -44,6 +44,8 @@ export class CausalOrder {
   readonly own = new OwnMessages((count) => this.sendCount(count));
   /** This node's logs, by key. */
   readonly logs = new Map<number, CausalLog>();
+  /** The logs that have neither a used state nor an epoch yet. Their keys are unknown, or may still change. */
+  readonly unidentified = new Set<CausalLog>();
   readonly copies = new Map<CausalLog, CopySource>();
   /** The latest positions that this node has applied or heard of, and the number of their changes. */
   readonly seen = new Map<number, LogPosition>();
@@ -137,8 +139,12 @@ export class CausalOrder {
   /** Whether one of this node's logs has yet to reach its position, and is worth waiting for. */
   mustWait(positions: LogPositions, start: WaitStart | undefined, except?: number): boolean {
     let mustWait = false;
-    for (const [key, position] of positions)
-      if (key !== except && this.logs.get(key)?.delays(position, start) === true) mustWait = true;
+    for (const [key, position] of positions) {
+      if (key === except) continue;
+      const log = this.logs.get(key);
+      if (log === undefined) for (const other of this.unidentified) other.mayLack(key, position);
+      else if (log.delays(position, start)) mustWait = true;
+    }
     return mustWait;
   }
 

@@ -18,13 +18,18 @@ interface Room extends ReadRoom {
   readonly listeners: (() => void)[];
 }
 
+const NO_POSITION: LogPosition = { epoch: 0, index: 0 };
+
 /** The entries of one log whose effects this node's clients may have seen, although the node has not applied them. */
 export class MissingEntries {
   /** The last entry that a message or another log has overtaken. */
   overtaken: LogPosition | undefined;
+  /** It is not known yet whether entries were overtaken, so all reads wait for `decide`. */
+  isUndecided = false;
   /** The end of the log that an epoch has adopted. Those entries have no stamps, so any of them may have been overtaken. */
   private adopted: LogPosition | undefined;
   private readonly rooms = new Fifo<Room>();
+  private undecided: Room | undefined;
 
   constructor(
     private readonly waits: Waits,
@@ -32,23 +37,25 @@ export class MissingEntries {
   ) {}
 
   get room(): ReadRoom | undefined {
-    const { overtaken, adopted, rooms, isUnavailable } = this;
-    const position = adopted !== undefined && isBeyond(adopted, overtaken) ? adopted : overtaken;
+    if (this.isUndecided) return (this.undecided ??= this.newRoom(NO_POSITION));
+    const { needed: position, rooms } = this;
     if (position === undefined) return undefined;
     const last = rooms.length > 0 ? rooms.at(rooms.length - 1) : undefined;
     if (!isBeyond(position, last?.position)) return last;
-    const room: Room = {
-      position,
-      retries: [],
-      listeners: [],
-      get isOutOfReach() {
-        return isUnavailable();
-      },
-      whenRoom: (retry) => void room.retries.push(retry),
-      whenApplied: (listener) => void room.listeners.push(listener),
-    };
+    const room = this.newRoom(position);
     rooms.push(room);
     return room;
+  }
+
+  /** The missing entries are known now, so the reads that have waited for that wait only for them. */
+  decide(): void {
+    const { undecided: room, needed } = this;
+    this.isUndecided = false;
+    this.undecided = undefined;
+    if (room === undefined) return;
+    if (needed === undefined) return this.open(room);
+    room.position = needed;
+    this.rooms.push(room);
   }
 
   overtake(position: LogPosition): void {
@@ -68,7 +75,8 @@ export class MissingEntries {
 
   /** The adopted entries may never be committed, and a stale read must work without quorum. So only the overtaken ones still count. */
   becameUnavailable(): void {
-    const { overtaken } = this;
+    const { overtaken, undecided } = this;
+    if (undecided !== undefined) this.retry(undecided);
     if (overtaken === undefined) return this.clear();
     this.adopted = undefined;
     for (const room of this.rooms.toArray()) {
@@ -83,6 +91,31 @@ export class MissingEntries {
       if (callsListeners) this.open(room);
       else this.retry(room);
     }
+  }
+
+  close(): void {
+    this.isUndecided = false;
+    if (this.undecided !== undefined) this.retry(this.undecided);
+  }
+
+  private get needed(): LogPosition | undefined {
+    const { overtaken, adopted } = this;
+    return adopted !== undefined && isBeyond(adopted, overtaken) ? adopted : overtaken;
+  }
+
+  private newRoom(position: LogPosition): Room {
+    const { isUnavailable } = this;
+    const room: Room = {
+      position,
+      retries: [],
+      listeners: [],
+      get isOutOfReach() {
+        return isUnavailable();
+      },
+      whenRoom: (retry) => void room.retries.push(retry),
+      whenApplied: (listener) => void room.listeners.push(listener),
+    };
+    return room;
   }
 
   private open(room: Room): void {

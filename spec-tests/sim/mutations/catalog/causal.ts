@@ -131,6 +131,7 @@ export const causalMutations: readonly Mutation[] = [
     'this.missing.overtake(position);',
     '',
   ),
+  episode('reads-an-empty-copy', 'reads wait on a node without a state', ORDER, 'other.mayLack(key, position);', ';'),
   episode('holds-beyond-the-ring', 'a message stays in its configuration', ORDER, 'this.held.deliverAll();', ''),
   episode('learns-no-commit', 'a stamp commits its entries', ORDER, '    this.commit(positions);', ''),
   episode(
