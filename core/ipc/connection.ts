@@ -16,6 +16,7 @@ export interface ConnectionHost {
   /** A request of any connection is being handled. */
   handling: boolean;
   readonly pool: BacklogPool;
+  readonly multicasters: { serveProcess(pid: number): void };
   /** Requests handled per client and round. */
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
@@ -295,7 +296,9 @@ export class Connection implements ClientChannel {
     this.counts.requests += carrier.merged || 1;
     this.backlog.throttle.requested(length);
     this.applyThrottle();
-    this.offer(length);
+    // Over sockets, all connections read into one buffer.
+    if (carrier.shared && this.port?.hasBulk !== true) this.host.multicasters.serveProcess(this.credentials.pid);
+    if (this.open) this.offer(length);
     return true;
   }
 

@@ -19,6 +19,7 @@ import { makeDirectory, removeDirectory, removeLeftovers } from './directories.j
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../protocol/libqb/handshake.js';
 import type { Cpus } from '../platform/cpus.js';
 import { Handshakes, type ConnectionRequest } from './handshakes.js';
+import { Multicasters } from './multicasters.js';
 import { RecentClients } from './recent-clients.js';
 import { RateControl } from './rate-control.js';
 import { ShmCarrier } from './shm-carrier.js';
@@ -84,6 +85,7 @@ export class LibqbServer implements ConnectionHost {
   readonly pool: BacklogPool;
   /** Counts connections. The log names each `refused` client; a `dropped` one was disconnected for misbehaving. */
   readonly counters = { accepted: 0, closed: 0, refused: 0, dropped: 0 };
+  readonly multicasters = new Multicasters((connection) => this.serve(connection));
   private readonly scratch = requestBuffer(new Uint8Array(MAX_CLIENT_MESSAGE_BYTES));
   private readonly native = loadNative();
   private readonly poller: NativeIpcPoller;
@@ -372,6 +374,7 @@ export class LibqbServer implements ConnectionHost {
     this.connections.set(connection, { directory, sockets });
     for (const one of sockets) this.bySocket.set(one, connection);
     this.counters.accepted++;
+    if (port.hasBulk === true) this.multicasters.add(connection);
     connection.attach(port, carrier);
   }
 
@@ -405,6 +408,7 @@ export class LibqbServer implements ConnectionHost {
     this.backlogs.delete(connection);
     this.ready.delete(connection);
     this.recent.forget(connection);
+    this.multicasters.delete(connection);
     this.counters.closed++;
     for (const socket of entry.sockets) this.bySocket.delete(socket);
     connection.close();

@@ -50,6 +50,11 @@ export class Wakeups {
     if (peer.socketBytes >= this.time.maxBatch) this.flush();
   }
 
+  /** The next message to this peer must not be signalled before those that other peers have got since its last one. */
+  keepOrder(peer: PeerWakeup): void {
+    if (peer.listed && this.listed[this.count - 1] !== peer) this.flush();
+  }
+
   /** Performs all pending wake-ups now. */
   readonly flush = (): void => {
     this.armed = false;

@@ -13,6 +13,7 @@ export class TestService implements ClientService {
   readonly alwaysOpen = false;
   readonly clients: Client[] = [];
   readonly multicasts: number[] = [];
+  hasBulk = false;
   connected = 0;
   disconnected = 0;
   /** Runs before a request is looked at. */

@@ -281,6 +281,18 @@ describe("libqb's server", function () {
     expect(fixture.cpg.multicasts).to.deep.equal(Array.from({ length: 300 }, (_, i) => i));
   });
 
+  it("handles a process's multicasts before its later request to another service", async () => {
+    fixture.cpg.hasBulk = true;
+    const [sender, caller] = [await connect(), await connect('votequorum')];
+    const counts: number[] = [];
+    fixture.services[1]!.beforeRequest = () => counts.push(fixture.cpg.multicasts.length);
+    caller.send(Request.ECHO, u32s(0));
+    for (let number = 0; number < 100; number++) sender.send(Request.MULTICAST, u32s(number));
+    caller.send(Request.ECHO, u32s(1));
+    await caller.until('both requests', () => counts.length === 2);
+    expect(counts[1]).to.equal(100);
+  });
+
   it('lets a kept multicast go when the ring has got room during synchronization, after it', async () => {
     const client = await connect();
     fixture.ring.room = false;
