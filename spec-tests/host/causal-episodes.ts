@@ -48,6 +48,10 @@ export const EPISODES = [
   'proposerAhead',
   'lagAfterBurst',
   'emptyReceiver',
+  'returningWatch',
+  'returningDefinedWatch',
+  'restartedWatch',
+  'interruptedReturn',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -417,6 +421,61 @@ class Episode extends ClusterRun {
     await this.takes('a message', 0, this.message());
     void world.sleep(SLACK_MS).then(() => releases.forEach((release) => release()));
     await this.expectChanges();
+  }
+
+  /** The receiver is back from a partition, and gets a publication while it catches up. */
+  async returningWatch(): Promise<void> {
+    const seen = await this.follow(this.receiver.client.map.watch('price'));
+    const release = await this.returnLate('coordination', (price) => this.sender.client.map.set('price', price));
+    release();
+    await this.expectSeen(seen, '0,1,2,told 2');
+  }
+
+  async returningDefinedWatch(): Promise<void> {
+    const seen = await this.follow(this.receiver.client.service(register).get.watch());
+    const release = await this.returnLate('register', (price) => this.sender.client.service(register).set(`${price}`));
+    release();
+    await this.expectSeen(seen, '0,2,told 2');
+  }
+
+  /** The receiver's daemon starts without its disk, and the watch's next value comes with a snapshot. */
+  async restartedWatch(): Promise<void> {
+    const { cluster, sender, world } = this;
+    const seen = await this.follow(this.receiver.client.map.watch('price'));
+    cluster.crash(3);
+    cluster.disk(3).volume.clear();
+    await sender.client.map.set('price', 1);
+    for (const node of [1, 2]) await new Promise((resolve) => world.replica(node)['copy'].machine.save(resolve));
+    cluster.start(3);
+    const release = this.withhold('coordination', [Fn.PART]);
+    await world.sleep(LONG_MS);
+    await sender.client.topic('prices').publish(1);
+    await world.sleep(SLACK_MS).then(release);
+    await this.expectSeen(seen, '0,1,told 1');
+  }
+
+  /** Topics need no quorum, so a publication waits only while the watch can catch up. */
+  async interruptedReturn(): Promise<void> {
+    const seen = await this.follow(this.receiver.client.map.watch('price'));
+    await this.returnLate('coordination', (price) => this.sender.client.map.set('price', price));
+    this.part([3]);
+    await this.world.sleep(LONG_MS);
+    await this.expectSeen(seen, '0,told 2');
+  }
+
+  /** The receiver misses the price 1, and its catch-up waits for the result. The price 2 is set and published meanwhile. */
+  private async returnLate(service: string, set: (price: number) => Promise<unknown>): Promise<() => void> {
+    const { world } = this;
+    this.part([3]);
+    await world.sleep(LONG_MS);
+    await set(1);
+    const release = this.withhold(service, [Fn.PART]);
+    this.part([]);
+    await world.sleep(LONG_MS);
+    await set(2);
+    await this.sender.client.topic('prices').publish(2);
+    await world.sleep(SLACK_MS);
+    return release;
   }
 
   /** Returns the number of the journal's entries. */

@@ -72,6 +72,8 @@ export class SessionClient {
   localNodeId = 0;
   isConnected = false;
   isAvailable = false;
+  /** @internal The node is available, or will be when it has caught up. */
+  makesProgress = false;
   /** The reason why calls cannot complete at present. */
   trouble = '';
   /** @internal */
@@ -86,7 +88,7 @@ export class SessionClient {
   private readonly calls = { read: new CallQueue(), query: new CallQueue(), broadcast: new CallQueue() };
   private readonly pending: PendingCalls;
   private readonly retryTimer: Timer;
-  private readonly listeners = new Map<SessionEvent, Set<(reason: string) => void>>();
+  private readonly listeners = new Map<SessionEvent | 'stalled', Set<(reason: string) => void>>();
   private readonly notices = new Map<number, (body: Uint8Array) => void>();
   readonly #others = new Map<string, SessionClient>();
   /** The client that this one was derived from, by `clientOf`. They share the pin. */
@@ -96,6 +98,8 @@ export class SessionClient {
   #deniedSince: number | undefined;
   /** See `NodeState.expectsServices`. */
   #expectsServices: string | undefined;
+  /** The node's latest report, which may still wait in `output`. */
+  #isReportedAvailable = false;
   private lastNumber = 0;
   private waits = 0;
   private isFlushDue = false;
@@ -244,6 +248,11 @@ export class SessionClient {
     return () => void listeners.delete(listener);
   }
 
+  /** @internal Calls the listener whenever `makesProgress` becomes false. */
+  onStalled(listener: () => void): void {
+    this.listeners.set('stalled', (this.listeners.get('stalled') ?? new Set()).add(listener));
+  }
+
   /** Keeps the process alive, as a pending call does, until the returned function is called. */
   keepAlive(): () => void {
     let isHeld = true;
@@ -380,8 +389,9 @@ export class SessionClient {
 
   private lost(reason: string): void {
     const wasConnected = this.isConnected;
-    this.isConnected = false;
+    this.isConnected = this.#isReportedAvailable = false;
     this.unavailable(reason);
+    this.#setProgress(false);
     if (!wasConnected) return;
     for (const call of this.pending.calls) {
       const isOnce = call.options.perConnection === true || call.operation.kind === 'broadcast';
@@ -401,13 +411,29 @@ export class SessionClient {
 
   #kindOf({ kind, id, body }: OutputEntry): OutputKind {
     if (kind === EntryKind.NOTICE) {
-      const isLoss = id === Notices.state.id ? !viewed(Notices.state.body, body).available : id === Notices.detached.id;
-      return isLoss ? 'loss' : (this.output.gate?.kindOfNotice(id) ?? 'result');
+      if (id === Notices.state.id) return this.#kindOfState(viewed(Notices.state.body, body));
+      // The client has counted itself as detached since the node became unavailable.
+      if (id === Notices.detached.id) return this.#isReportedAvailable ? 'loss' : 'unordered';
+      return this.output.gate?.kindOfNotice(id) ?? 'result';
     }
     if (kind !== EntryKind.CALL_RESULT) return 'result';
     const options = (this.calls.read.find(id) ?? this.calls.query.find(id))?.options;
     if (options === undefined) return 'neutral';
     return options.isUrgent === true || options.isUnordered === true ? 'unordered' : 'result';
+  }
+
+  /** A message may be waiting for a watch that needs the node's return, so the news of that return must not wait behind it. */
+  #kindOfState({ available, isReturning = false }: NodeState): OutputKind {
+    const wasAvailable = this.#isReportedAvailable;
+    this.#isReportedAvailable = available;
+    if (wasAvailable) return available ? 'result' : 'loss';
+    return available || isReturning ? 'unordered' : 'loss';
+  }
+
+  #setProgress(makesProgress: boolean): void {
+    const hasStalled = this.makesProgress && !makesProgress;
+    this.makesProgress = makesProgress;
+    if (hasStalled) this.emit('stalled');
   }
 
   #take(entry: OutputEntry): void {
@@ -428,7 +454,8 @@ export class SessionClient {
     return objection === undefined;
   }
 
-  private onState({ available, reason, resend, nodeId, satellite, unsupported, expectsServices }: NodeState): void {
+  private onState(state: NodeState): void {
+    const { available, reason, resend, nodeId, satellite, unsupported, expectsServices, isReturning = false } = state;
     this.#expectsServices = expectsServices;
     const [wasConnected, wasAvailable] = [this.isConnected, this.isAvailable];
     this.nodeId = nodeId;
@@ -438,6 +465,7 @@ export class SessionClient {
     this.connector.established();
     if (available) this.isAvailable = true;
     else this.unavailable(reason);
+    this.#setProgress(available || isReturning);
     this.trouble = reason;
     if (this.support !== 'seen') this.support = available ? 'seen' : unsupported ? 'lacking' : 'unknown';
     if (!wasConnected) this.emit('connected');
@@ -479,7 +507,7 @@ export class SessionClient {
     this.emit('detached', reason);
   }
 
-  private emit(event: SessionEvent, reason = ''): void {
+  private emit(event: SessionEvent | 'stalled', reason = ''): void {
     for (const listener of [...(this.listeners.get(event) ?? [])]) listener(reason);
   }
 }

@@ -68,6 +68,11 @@ export class WatchOrder implements MessageGate {
       this.incomplete.clear();
     });
     link.on('unavailable', () => this.unanswered.forEach((giveUp) => giveUp()));
+    link.onStalled(() => link.output.review());
+    // The client sends its polls again, so the earlier questions no longer follow them.
+    link.on('available', () => {
+      for (const cursor of this.cursors) if (cursor.polledAfter !== undefined) cursor.polledAfter = this.questions;
+    });
     link.on('connected', () => void (this.services.size > 0 && this.ask()));
     link.on('closed', () => link.output.review());
   }
@@ -87,7 +92,7 @@ export class WatchOrder implements MessageGate {
     this.admitted = undefined;
     if (service === undefined || this.services.has(service)) return cursor;
     this.services.add(service);
-    link.on('unavailable', () => this.link.output.review());
+    link.onStalled(() => this.link.output.review());
     void this.ask();
     return cursor;
   }
@@ -158,11 +163,11 @@ export class WatchOrder implements MessageGate {
   admits(): boolean {
     const progress = this.messages.at(0);
     // Topics need no quorum, so they do not wait for a watch that does.
-    if (progress === undefined || progress === this.admitted || !this.link.isAvailable || this.link.isClosed)
+    if (progress === undefined || progress === this.admitted || !this.link.makesProgress || this.link.isClosed)
       return true;
     let isAdmitted = true;
     for (const cursor of this.cursors) {
-      if (!cursor.isAwaited || !cursor.link.isAvailable || cursor.through >= positionIn(progress, cursor.service))
+      if (!cursor.isAwaited || !cursor.link.makesProgress || cursor.through >= positionIn(progress, cursor.service))
         continue;
       isAdmitted = false;
       cursor.refresh?.();

@@ -28,7 +28,7 @@ export class ProgressReports {
   beforeMessage(connection: Connection): void {
     const { host } = this;
     const last = this.reports.get(connection);
-    const room = host.available && host.causal?.isOvertaken ? host.readRoom : undefined;
+    const room = host.causal?.isOvertaken && !host.readRoom?.isOutOfReach ? host.readRoom : undefined;
     if (last === undefined || last.room !== room || !this.isCurrent(last.progress)) this.notify(connection, last, room);
   }
 

@@ -89,7 +89,7 @@ export class CausalLog {
   }
 
   get isOvertaken(): boolean {
-    return this.missing.overtaken !== undefined;
+    return this.missing.overtaken !== undefined || this.missing.isUndecided;
   }
 
   /** The last entry that this node's clients have reason to expect. */
@@ -155,11 +155,12 @@ export class CausalLog {
     this.show(position);
   }
 
-  /** The state is that after `position`. Nobody depends on a log that is not used. */
-  applied(history: number, position: LogPosition, isUsed: boolean): void {
+  /** The state is that after `position`, once `install` has run. Nobody depends on a log that is not used. */
+  applied(history: number, position: LogPosition, isUsed: boolean, install?: () => void): void {
     this.setKey(this.service ^ history);
     if (isUsed) this.show(position);
     else this.visible = undefined;
+    install?.();
     this.complete(position);
     if (isUsed) this.claim();
   }

@@ -226,8 +226,7 @@ export class StateMachine<S> implements CurrentEntry {
     this.replaced = true;
     if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.generation);
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
-    this.reportPosition();
-    this.service.replace(state, this.start);
+    this.reportPosition(() => this.service.replace(state, this.start));
     for (const done of waiting) this.capture(done);
     for (const run of this.afterEntry.splice(0)) run();
   }
@@ -327,8 +326,10 @@ export class StateMachine<S> implements CurrentEntry {
     return !isBlocked && this.applied < this.committed && this.continues();
   }
 
-  private reportPosition(): void {
-    if (this.start !== undefined) this.causal?.applied(this.start.history.id, this.position, this.isUsed);
+  /** @param install replaces the state. Its effects follow the position, and the readers that wait for the position follow it */
+  private reportPosition(install?: () => void): void {
+    if (this.start === undefined || this.causal === undefined) install?.();
+    else this.causal.applied(this.start.history.id, this.position, this.isUsed, install);
   }
 
   private continues(): boolean {

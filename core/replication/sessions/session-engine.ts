@@ -366,12 +366,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
   }
 
   private sendState(end: ClientEnd, resend = false, available = this.mayServe): void {
-    const { text, reason } = this.availability;
+    const { state, text, reason } = this.availability;
     const obstacle = available ? this[SESSIONS].delegate?.obstacle : undefined;
     const cluster = this[DURABLE]!.replica.identity;
     end.notify(Notices.state, {
       ...(cluster && { cluster }),
       ...(this.#expectsServices !== undefined && { expectsServices: this.#expectsServices }),
+      ...(!available && state !== 'unavailable' && { isReturning: true }),
       available,
       resend,
       nodeId: this.nodeId,

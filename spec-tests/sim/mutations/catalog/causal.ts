@@ -132,6 +132,13 @@ export const causalMutations: readonly Mutation[] = [
     '',
   ),
   episode('reads-an-empty-copy', 'reads wait on a node without a state', ORDER, 'other.mayLack(key, position);', ';'),
+  episode(
+    'passes-returning-watches',
+    'a publication waits for a watch whose node catches up',
+    'replication/sessions/session-engine.ts',
+    '{ isReturning: true }',
+    '{}',
+  ),
   episode('holds-beyond-the-ring', 'a message stays in its configuration', ORDER, 'this.held.deliverAll();', ''),
   episode('learns-no-commit', 'a stamp commits its entries', ORDER, '    this.commit(positions);', ''),
   episode(
