@@ -245,12 +245,18 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   setRoundRobin(priority: number): void;
   /** Whether processes that this thread starts have ordinary priority, or its own. */
   setChildrenOrdinary(ordinary: boolean): void;
+  /**
+   * The value of that setting. The addon of a running 0.6.0 lacks it.
+   *
+   * @internal
+   */
+  areChildrenOrdinary?(): boolean;
   /** Nice value, -20 (first) to 19, for every thread of the process. */
   setNice(value: number): void;
   /**
    * For the main thread, after it has raised the process's priority and before it starts workers. V8's and libuv's threads return
-   * to ordinary priority, and borrow the main thread's while its event loop may be waiting for them. Returns false if the main
-   * thread has ordinary priority too.
+   * to ordinary priority, and borrow the main thread's while its event loop may be waiting for them. Later threads and
+   * processes start at ordinary priority. Returns false if the main thread has ordinary priority too.
    *
    * @internal
    */

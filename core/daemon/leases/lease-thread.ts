@@ -3,7 +3,9 @@ import { isMainThread, type Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/errors.js';
 import type { LeaseBinding } from '../../base/leases.js';
 import type { Logger } from '../../base/logger.js';
+import { optionalNative } from '../../platform/native.js';
 import { nodeClock } from '../../platform/node-clock.js';
+import { atOwnPriority } from '../../platform/ordinary-priority.js';
 import { startThread } from '../../platform/start-thread.js';
 import { Cell } from '../../totem/failure/lease-table.js';
 import type { LeaseNetwork } from './lease-sockets.js';
@@ -63,7 +65,8 @@ export class LeaseThread implements LeaseBinding {
   private start(): void {
     try {
       const workerData = { nodeId: this.nodeId, fd: this.cells.fd };
-      this.worker = startThread(MAIN, { workerData, resourceLimits: MEMORY, name: 'leases' });
+      const options = { workerData, resourceLimits: MEMORY, name: 'leases' };
+      this.worker = atOwnPriority(optionalNative(), () => startThread(MAIN, options));
       this.worker.on('message', (message: string | number) =>
         typeof message === 'string' ? this.log.log('warning', message) : this.suspect?.(message),
       );

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "../binding.h"
+#include "priority_guard.h"
 #include "../ipc/mapping.h"
 
 namespace chorale {
@@ -96,7 +97,10 @@ void TrimHeap() {
     return nullptr;
   };
   pthread_t thread;
-  if (pthread_create(&thread, nullptr, trim, nullptr) == 0) pthread_detach(thread);
+  if (pthread_create(&thread, nullptr, trim, nullptr) != 0) return;
+  // It holds the allocator's locks.
+  SharePriorityWith(thread);
+  pthread_detach(thread);
 #endif
 }
 

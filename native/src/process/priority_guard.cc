@@ -142,6 +142,8 @@ class PriorityGuard {
       }
       ordinary.Apply(thread);
     });
+    // From now on a thread or a process has the priority only if it is given to it, whoever starts it.
+    if (Scheduling ring; ring.Read(main_)) ring.Apply(main_);
     thread_->Begin();
   }
 
@@ -306,12 +308,8 @@ bool LowerBackgroundThreads(Napi::Env env) {
 
 void SharePriorityWith(uv_thread_t thread) {
   pthread_setname_np(thread, kJobThreadName);
-  // A thread may not have inherited the priority: see SetChildrenOrdinary.
-  if (Scheduling own; ownLoop != nullptr && own.Read(ownLoop->thread)) {
-    sched_param parameters{};
-    parameters.sched_priority = static_cast<int>(own.priority);
-    pthread_setschedparam(thread, static_cast<int>(own.policy), &parameters);
-  }
+  const pid_t id = IdOf(thread);
+  if (Scheduling own; id > 0 && ownLoop != nullptr && own.Read(ownLoop->thread)) own.Apply(id);
 }
 
 int WaitForEvents(uv_loop_t* loop, epoll_event* events, int capacity, int timeoutMs) {

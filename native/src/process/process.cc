@@ -20,6 +20,7 @@
 
 #include "../binding.h"
 #include "../owned_fd.h"
+#include "priority_guard.h"
 #include "threads.h"
 
 namespace chorale {
@@ -50,6 +51,8 @@ void SetChildrenOrdinary(bool ordinary) {
   if (policy < 0 || sched_getparam(0, &parameters) != 0) return;
   sched_setscheduler(0, ordinary ? policy | SCHED_RESET_ON_FORK : policy, &parameters);
 }
+
+bool AreChildrenOrdinary() { return (sched_getscheduler(0) & SCHED_RESET_ON_FORK) != 0; }
 
 void SetNice(Napi::Env env, int nice) {
   ThreadList(env).ForEach([&](pid_t thread) {
@@ -109,10 +112,12 @@ Napi::Value LockPidFile(Napi::Env env, const std::string& path) {
 }
 
 void EndWithin(int64_t milliseconds, int exitCode) {
-  std::thread([milliseconds, exitCode] {
+  std::thread thread([milliseconds, exitCode] {
     std::this_thread::sleep_for(std::chrono::milliseconds(milliseconds));
     _exit(exitCode);
-  }).detach();
+  });
+  SharePriorityWith(thread.native_handle());
+  thread.detach();
 }
 
 void BecomeSubreaper(Napi::Env env) {
@@ -161,6 +166,7 @@ Napi::Value SocketPeer(Napi::Env env, int fd) {
 static const Exports kProcessExports([](Napi::Object exports) {
   Export<RoundRobinRange>(exports, "roundRobinRange");
   Export<SetChildrenOrdinary>(exports, "setChildrenOrdinary");
+  Export<AreChildrenOrdinary>(exports, "areChildrenOrdinary");
   Export<SetRoundRobin>(exports, "setRoundRobin");
   Export<SetNice>(exports, "setNice");
   Export<SendDatagram>(exports, "sendDatagram");

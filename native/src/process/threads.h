@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -27,6 +28,12 @@ inline int64_t CpuTimeOf(pid_t thread) {
   const auto clock = static_cast<clockid_t>(~static_cast<uint32_t>(thread) << 3 | 6);
   timespec time{};
   return clock_gettime(clock, &time) == 0 ? time.tv_sec * 1'000'000'000 + time.tv_nsec : -1;
+}
+
+/** The kernel's id of a thread, or -1 if it has ended. glibc has a function for that only from 2.42 on. */
+inline pid_t IdOf(pthread_t thread) {
+  clockid_t clock;
+  return pthread_getcpuclockid(thread, &clock) == 0 ? ~(clock >> 3) : -1;
 }
 
 /** The argument of sched_setattr(2), which glibc declares only from 2.41 on. */

@@ -31,6 +31,10 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('idle')).to.equal(3);
   });
 
+  it("passes to the addon's later threads, but to no worker or process that a plugin starts", async () => {
+    expect(await run('later')).to.deep.equal({ job: -5, child: 0 });
+  });
+
   it("is lent to V8 while the event loop is overloaded, but not to libuv's pool", async () => {
     expect(await run('overloaded', { UV_THREADPOOL_SIZE: '7' })).to.deep.equal({ ordinary: 7 });
   });

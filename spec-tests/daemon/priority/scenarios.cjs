@@ -1,5 +1,5 @@
 // `scenarios.cjs ADDON NAME` raises this process like a daemon, runs one scenario, and prints its result as JSON.
-const { spawn } = require('node:child_process');
+const { execFileSync, spawn } = require('node:child_process');
 const { pbkdf2 } = require('node:crypto');
 const { once } = require('node:events');
 const { readFileSync, readdirSync, readlinkSync } = require('node:fs');
@@ -14,6 +14,7 @@ const RING = 10;
 const threads = () => readdirSync('/proc/self/task');
 const read = (thread, file) => readFileSync(`/proc/self/task/${thread}/${file}`, 'utf8');
 const priorityOf = (thread) => Number(read(thread, 'stat').split(') ')[1].split(' ')[37]);
+const niceOf = (stat) => Number(stat.split(') ')[1].split(' ')[16]);
 const ownThread = () => readlinkSync('/proc/thread-self').split('/').at(-1);
 const raised = () => threads().filter((thread) => priorityOf(thread) > 0);
 
@@ -22,12 +23,7 @@ async function until(condition) {
   while (!condition());
 }
 
-function startWorker(role, cell) {
-  native.setChildrenOrdinary(true);
-  const worker = new Worker(__filename, { argv: [addon, role], workerData: cell });
-  native.setChildrenOrdinary(false);
-  return worker;
-}
+const startWorker = (role, cell) => new Worker(__filename, { argv: [addon, role], workerData: cell });
 
 /** Stands for a lock whose holder cannot go on at ordinary priority. Returns the priority that the holder got. */
 function waitForHolder(cell) {
@@ -99,6 +95,21 @@ const scenarios = {
     await ended;
     return turns;
   },
+  /** The ring has the nice value -5 instead. Waits until a later worker has 0, and returns the values of a job thread and a child. */
+  async later() {
+    const before = threads();
+    const sampler = new native.CallSampler();
+    const job = niceOf(
+      read(
+        threads().find((thread) => !before.includes(thread)),
+        'stat',
+      ),
+    );
+    sampler.close();
+    const [worker] = await once(startWorker('holder', newCell()), 'message');
+    await until(() => niceOf(read(worker, 'stat')) === 0);
+    return { job, child: niceOf(execFileSync('cat', ['/proc/self/stat'], { encoding: 'utf8' })) };
+  },
   async blocked() {
     const cell = newCell();
     const [holder] = await once(startWorker('holder', cell), 'message');
@@ -120,7 +131,8 @@ async function main() {
   // libuv has not started its pool yet.
   const threadsOfNode = threads();
   const sampler = new native.CallSampler();
-  native.setRoundRobin(RING);
+  if (name === 'later') native.setNice(-5);
+  else native.setRoundRobin(RING);
   native.lowerBackgroundThreads();
   const result = await scenarios[name](threadsOfNode);
   sampler.close();
