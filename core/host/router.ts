@@ -98,6 +98,8 @@ export class Router {
   private readonly shared = new Map<number, MessageTarget>();
   /** The services are being synchronized; the host sets it. */
   synchronizing = false;
+  /** @internal Counts the configuration changes; the host does that. */
+  configurations = 0;
   /** The services of each member; the host sets it. */
   servicesOf: NonNullable<ServiceRing['servicesOf']> = () => undefined;
   /** @internal The same as a map that never changes. */
@@ -297,7 +299,7 @@ class RoutedRing implements ServiceRing {
   /** Reusable part lists, indexed by the number of parts. The first entry of each is the header. */
   private readonly lists: Uint8Array[][] = [];
   /** An object, because `MemoryMode` sends through a ring that has this one as its prototype. */
-  private readonly lastAttempt = { wasRefused: false };
+  private readonly lastAttempt = { wasRefused: false, configuration: 0 };
 
   constructor(
     private readonly router: Router,
@@ -349,10 +351,20 @@ class RoutedRing implements ServiceRing {
     return gate.synchronizes !== true || (this.lastAttempt.wasRefused && router.sendingService() !== this.service);
   }
 
+  /** A plugin that has filled that queue also yields if it retries from a handler or a timer. */
+  private get isHeldBack(): boolean {
+    const { lastAttempt } = this;
+    return lastAttempt.wasRefused && lastAttempt.configuration === this.router.configurations && this.yieldsToSync;
+  }
+
+  private noteAttempt(isTaken: boolean): boolean {
+    this.lastAttempt.wasRefused = !isTaken;
+    if (!isTaken) this.lastAttempt.configuration = this.router.configurations;
+    return isTaken;
+  }
+
   canMulticast(length: number): boolean {
-    if (!this.gate.open) return false;
-    this.lastAttempt.wasRefused = !this.router.canMulticast(length);
-    return !this.lastAttempt.wasRefused;
+    return this.gate.open && !this.isHeldBack && this.noteAttempt(this.router.canMulticast(length));
   }
 
   get position(): Position {
@@ -415,6 +427,7 @@ class RoutedRing implements ServiceRing {
     if (name !== undefined) ringExtension(this, 'proxySend');
     parts = toByteParts(parts, 'a message');
     const { causal, lastSender, synchronizing, ring } = this.router;
+    if (synchronizing && this.isHeldBack) return false;
     if ((lastSender !== this || causal.stampBytes > 0) && !synchronizing && this.needsOwnFrames?.() === true)
       ring.endFrame?.();
     const isMessage = log?.owner.functions.has(fn) !== true;
@@ -434,8 +447,7 @@ class RoutedRing implements ServiceRing {
         ? this.group.multicast(list, guarantee)
         : this.proxy?.multicastAs(name, list, guarantee) === true;
     for (let i = 1; i < list.length; i++) list[i] = nothing;
-    this.lastAttempt.wasRefused = !taken;
-    if (!taken) return false;
+    if (!this.noteAttempt(taken)) return false;
     tx[fn]!++;
     this.router.lastSender = this;
     causal.own.onSent(isMessage);

@@ -62,6 +62,7 @@ export class ServiceHost {
     ring.onConfiguration((configuration) => {
       this.router.causal.configurationChanged(configuration);
       this.router.synchronizing = true;
+      this.router.configurations++;
       this.plugins.configurationChanged(configuration);
       for (const listener of this.configurationListeners) listener(configuration);
     });

@@ -23,22 +23,30 @@ class Flood {
   sent = 0;
   private readonly body = Buffer.alloc(16_000);
 
-  constructor(readonly ring: PluginContext['ring']) {}
+  constructor(
+    readonly ring: PluginContext['ring'],
+    private readonly refillsAtDelivery: boolean,
+  ) {}
 
   readonly send = (): void => {
+    this.fill();
+    this.ring.whenRoom(this.send);
+  };
+
+  private fill(): void {
     // Large messages fill the queue at little cost, and small ones take the rest.
     for (const bytes of [this.body.length, 500, 4]) {
       while (this.ring.multicast(0, [this.body.subarray(0, bytes)])) this.body.writeUInt32LE(++this.sent);
     }
-    this.ring.whenRoom(this.send);
-  };
+  }
 
   readonly receive = (message: MessageView): void => {
     if (message.u32(16) !== this.delivered++) this.outOfOrder++;
+    if (this.refillsAtDelivery && this.sent > 0) this.fill();
   };
 }
 
-async function floodThroughJoin(hooks: Pick<ServiceEngine, 'sync'>) {
+async function floodThroughJoin(hooks: Pick<ServiceEngine, 'sync'>, refillsAtDelivery = false) {
   const floods = new Map<number, Flood>();
   const plugin = definePlugin({
     name: 'flood',
@@ -46,7 +54,7 @@ async function floodThroughJoin(hooks: Pick<ServiceEngine, 'sync'>) {
     sdk: 1,
     service: SERVICE,
     create: ({ ring }): ServiceEngine => {
-      const flood = new Flood(ring);
+      const flood = new Flood(ring, refillsAtDelivery);
       floods.set(ring.nodeId, flood);
       return { ...SERVICE, ...ENGINE, messages: [flood.receive], ...hooks };
     },
@@ -81,4 +89,11 @@ describe('an engine that floods from whenRoom through a membership change', () =
       expect(await floodThroughJoin({ sync })).to.include({ isStalled: false });
     });
   }
+});
+
+describe('an engine that also refills the send queue at each delivery', () => {
+  it('lets the services synchronize', async () => {
+    expect(await floodThroughJoin({}, true)).to.include({ isStalled: false });
+    expect(await floodThroughJoin({ sync: { ...SERVICE, ...HOOKS } }, true)).to.include({ isStalled: false });
+  });
 });
