@@ -75,7 +75,8 @@ export class Connector implements RingLinks {
 
   private settingsWith(gateways: readonly GatewayPeer[]) {
     const { minTokenMs, hasRelay } = this.settings;
-    const parameters = backboneParameters(Math.max(this.rotation.announcedMs, this.findings.rotationMs), minTokenMs);
+    const rotationMs = Math.max(this.rotation.announcedMs, this.findings.rotationMs);
+    const parameters = backboneParameters(rotationMs, minTokenMs, gateways.length);
     return { gateways, parameters, hasRelay };
   }
 

@@ -21,6 +21,10 @@ const SERVED_HELLO_MS = 30_000;
 const MEMBER_LEAD_MS = 2000;
 /** Changes are evaluated together, and a node is probed out of turn at most this often. */
 const SOON_MS = 20;
+/** A review reads all neighbours, so a large cluster collects its changes for longer, at most until the next tick. */
+const SOON_MS_EACH = 2;
+/** A member with more gateways in doubt probes each only once. An overload makes all members doubt them together. */
+const MAX_URGENT = 16;
 /** A gateway announces that it reaches those that have replied within this time. */
 const REACHED_MS = 4000;
 
@@ -80,6 +84,8 @@ export class Discovery {
   private readonly unauthenticated = new UnauthenticatedSenders();
   /** When each address that belongs to no neighbour was last probed. */
   private readonly tried = new Map<string, number>();
+  /** The last of the open seeds and lost gateways that was tried in turn. */
+  private silentTurn = { at: -Infinity, index: 0 };
   private readonly ticking: Timer;
   private readonly reviewing: Timer;
   private role: OwnRole = { isGateway: false, isConnected: false, rotationMs: 0 };
@@ -105,6 +111,7 @@ export class Discovery {
     this.settings = settings;
     this.openSeeds = undefined;
     this.settledUntil = -Infinity;
+    this.asMember.searchAgain(this.bindings.clock.now());
     this.ticking.start(0);
   }
 
@@ -193,7 +200,10 @@ export class Discovery {
     const { confirmed, isConnected } = this.asGateway;
     const isTrusted = isNew && neighbour.isAccepted;
     const request = isTrusted && isConnected ? probe.summaryRequest : undefined;
-    if (request !== undefined) neighbour.askedAt = now;
+    if (request !== undefined) {
+      neighbour.askedAt = now;
+      this.asGateway.confirmByReplies();
+    }
     const isWanted = (one: Neighbour): boolean =>
       request === undefined || !confirmed.has(one) || request.unknown.includes(one.fingerprint);
     const names = request !== undefined || (isTrusted && !probe.isBrief && from === neighbour.address);
@@ -235,7 +245,8 @@ export class Discovery {
       this.bindings.multicast(this.datagram(Kind.HELLO, {}));
     }
     for (const [address, at] of this.tried) if (now - at > SLOW_MS) this.tried.delete(address);
-    this.tryAddresses(this.openSeeds ?? seeds, this.findings.rings.length === 0 ? TICK_MS : SLOW_MS, now);
+    if (!this.asMember.isSearching(now)) this.tryNextSilent(now);
+    else this.tryAddresses(this.openSeeds ?? seeds, this.findings.rings.length === 0 ? TICK_MS : SLOW_MS, now);
     if (this.role.isGateway) this.tryAddresses(this.silentMembers(now), SLOW_MS, now);
     // The probes of gateways that were elected together would otherwise keep meeting in the queue of a slow line.
     this.ticking.start(TICK_MS - this.bindings.entropy.below(TICK_MS / 10), TICK_MS / 4);
@@ -245,6 +256,15 @@ export class Discovery {
     } else this.review();
     const due = this.role.isGateway ? [this.asGateway.confirmed.next()] : this.asMember.due(now);
     for (const one of due) if (one !== undefined && one.probedAt < now) this.probe(one, now);
+  }
+
+  private tryNextSilent(now: number): void {
+    if (now - this.silentTurn.at < SLOW_MS - TICK_MS / 2) return;
+    const lost = this.watched.filter((one) => one.isLost(now)).map(({ address }) => address);
+    const silent = [...new Set([...(this.openSeeds ?? this.settings.seeds), ...lost])];
+    if (silent.length === 0) return;
+    this.silentTurn = { at: now, index: (this.silentTurn.index + 1) % silent.length };
+    this.tryAddresses([silent[this.silentTurn.index]!], SLOW_MS, now);
   }
 
   /** A member that asks for summaries knows this gateway. If its `ring` sections differ, it is probed for the warning. */
@@ -279,7 +299,7 @@ export class Discovery {
   }
 
   private reviewSoon(): void {
-    if (!this.reviewing.running) this.reviewing.start(SOON_MS);
+    if (!this.reviewing.running) this.reviewing.start(Math.max(SOON_MS, SOON_MS_EACH * this.neighbours.size));
   }
 
   private review(): void {
@@ -304,15 +324,18 @@ export class Discovery {
     this.bindings.hearMulticast(!isServed);
     this.reviewSeeds(now);
 
-    if (role.isGateway)
-      asGateway.announces([ring, isEstablished, role.rotationMs, { ...this.paths, stalledMs: 0 }], now);
+    if (role.isGateway) {
+      const { reached = [], limit, relayed } = this.paths ?? {};
+      const facts = [ring, isEstablished, limit, relayed];
+      asGateway.announces({ nodeId, reached, rotationMs: role.rotationMs, facts }, findings.rotationMs, now);
+    }
     const isConfirmed = now - asMember.confirmed.at < DOUBT_MS;
     const mayWait = (one: Neighbour): boolean =>
       (isConfirmed && asMember.confirmed.has(one)) || asGateway.mayWait(one, now);
     this.watched = neighbours.watched(own, now).filter((one) => !mayWait(one));
     this.probeWatched(now);
     const isSteady = (one: Neighbour): boolean =>
-      mayWait(one) || (one.isOfOwnRing && this.gateways.includes(one)) || now - one.seenAt >= ALIVE_MS;
+      mayWait(one) || (one.isOfOwnRing && this.gateways.includes(one)) || one.isLost(now);
     const isSettled = isServed && isConfirmed && findings.refused.length === 0 && all.every(isSteady);
     // The findings have the round trips, of which a member measures one at each turn.
     this.settledUntil = isSettled ? now + Math.max(1, asMember.confirmed.members.length) * SLOW_MS : -Infinity;
@@ -332,8 +355,11 @@ export class Discovery {
   }
 
   private probeWatched(now: number): void {
+    const isSearching = this.asMember.isSearching(now);
     for (const one of this.watched) {
-      const isQuick = one.isInDoubt(now) ? now - one.seenAt < ALIVE_MS : this.role.isGateway && one.last.isGateway;
+      if (one.isLost(now) && !isSearching) continue;
+      const isUrgent = this.role.isGateway || one.isOfOwnRing || this.watched.length <= MAX_URGENT;
+      const isQuick = one.isInDoubt(now) ? isUrgent && !one.isLost(now) : this.role.isGateway && one.last.isGateway;
       if (now - one.probedAt >= (isQuick ? TICK_MS : SLOW_MS) - TICK_MS / 2) this.probe(one, now);
     }
   }
@@ -369,7 +395,7 @@ export class Discovery {
     this.send(address, Kind.PROBE, {
       toIncarnation: last.incarnation,
       isBrief: this.asMember.isServed(now),
-      ...(asksSummary && { summaryRequest: this.asMember.request }),
+      ...(asksSummary && { summaryRequest: this.asMember.request(now) }),
     });
     if (proposed !== undefined) this.send(proposed, Kind.PROBE, {});
   }

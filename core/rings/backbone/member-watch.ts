@@ -6,6 +6,8 @@ import { MAX_NAMED, type Neighbour } from './neighbour.js';
 
 /** Evidence of this age is renewed at each tick. That leaves time for another probe before the gateways are in doubt. */
 const RENEW_MS = 4500;
+/** After this time without news, what has not answered is out of reach. That allows for two probes of each gateway of 32 rings. */
+const SEARCH_MS = 12_000;
 
 /**
  * How a node that is no gateway watches the gateways of other rings. It takes one for alive while a gateway of its own ring confirms it,
@@ -24,10 +26,11 @@ export class MemberWatch {
   private listedAt = -Infinity;
   private inTurn: Neighbour | undefined;
   private answeredAt = -Infinity;
+  private newsAt = -Infinity;
 
-  get request(): SummaryRequest {
+  request(now: number): SummaryRequest {
     // Some of the unknown gateways may stay out of this node's reach, so each request begins with others.
-    const unknown = this.unknown.splice(0, MAX_NAMED);
+    const unknown = this.unknown.splice(0, this.isSearching(now) ? MAX_NAMED : 1);
     this.unknown.push(...unknown);
     return { digest: this.digest, unknown };
   }
@@ -35,6 +38,15 @@ export class MemberWatch {
   /** A gateway of the own ring is connected to other rings, and tells this node about them. */
   isServed(now: number): boolean {
     return this.source !== undefined && !this.source.isInDoubt(now);
+  }
+
+  /** Otherwise the node tries silent addresses only in turns, because a firewall may keep it from all other rings for ever. */
+  isSearching(now: number): boolean {
+    return !this.isServed(now) || now - this.newsAt < SEARCH_MS;
+  }
+
+  searchAgain(now: number): void {
+    this.newsAt = now;
   }
 
   /** Handles the reply to a probe of `askedAt`. Returns whether it has any news. */
@@ -57,13 +69,15 @@ export class MemberWatch {
     confirmed.set(this.isServed(now) ? known.filter(isReached) : []);
     const missing = new Set([...this.unknown.filter((one) => listed.has(one)), ...listed]);
     for (const { fingerprint } of known) missing.delete(fingerprint);
+    if (missing.size !== this.unknown.length) this.searchAgain(now);
     this.unknown = [...missing];
   }
 
   /** The neighbours to probe at a tick. */
   due(now: number): Neighbour[] {
     if (!this.isServed(now)) return [];
-    const due = now - this.listedAt >= RENEW_MS || this.unknown.length > 0 ? [this.source!] : [];
+    const needsAddresses = this.unknown.length > 0 && this.isSearching(now);
+    const due = now - this.listedAt >= RENEW_MS || needsAddresses ? [this.source!] : [];
     if (now - this.answeredAt < RENEW_MS) return due;
     if (this.inTurn === undefined || !this.confirmed.has(this.inTurn)) this.inTurn = this.confirmed.next();
     return this.inTurn === undefined ? due : [...due, this.inTurn];
@@ -76,6 +90,7 @@ export class MemberWatch {
     const { digest, fingerprints, ageMs, observations } = summary;
     const hasNewList = digest !== this.digest && fingerprints.length > 0;
     if (hasNewList) {
+      this.searchAgain(askedAt);
       this.digest = digest;
       this.listed = new Set(fingerprints);
       this.confirmed.set(this.confirmed.members.filter(({ fingerprint }) => this.listed.has(fingerprint)));

@@ -95,6 +95,11 @@ export class Neighbour implements Applicant {
     return now - Math.max(this.repliedAt, this.confirmation.at) < ALIVE_MS;
   }
 
+  /** It has not even been heard for as long as a reply counts. */
+  isLost(now: number): boolean {
+    return now - this.seenAt >= ALIVE_MS;
+  }
+
   isInDoubt(now: number): boolean {
     return now - Math.max(this.repliedAt, this.confirmation.at) >= DOUBT_MS;
   }

@@ -16,6 +16,10 @@ export class Neighbours {
     return [...this.byIncarnation.values()];
   }
 
+  get size(): number {
+    return this.byIncarnation.size;
+  }
+
   get(incarnation: number): Neighbour | undefined {
     return this.byIncarnation.get(incarnation);
   }

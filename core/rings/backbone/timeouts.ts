@@ -23,6 +23,8 @@ const MAX_WORK_MS = 200;
 const RETRANSMITS_PER_TIMEOUT = 12;
 /** The other gateways of two rings. */
 const FEW_PEERS = 3;
+/** Each gateway repeats its JOIN to all others, so the interval grows with their number. Busy hosts would otherwise drown in them. */
+const JOIN_MS_EACH = 8;
 
 /**
  * The rotation that a gateway announces. A stalled gateway must not lengthen the timeouts that are meant to detect it, so this is the
@@ -62,7 +64,7 @@ function stepOf(rotationMs: number): number {
  * The backbone's Totem parameters. Each gateway passes the longest estimate that it has heard, and it is rounded up in steps, so that
  * all use nearly the same values.
  */
-export function backboneParameters(rotationMs: number, minTokenMs: number): RingParameters {
+export function backboneParameters(rotationMs: number, minTokenMs: number, peers = 0): RingParameters {
   const rotation = stepOf(rotationMs);
   const tokenMs = Math.ceil(Math.max(minTokenMs, TOKEN_ROTATIONS * rotation));
   const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, tokenMs / RETRANSMITS_PER_TIMEOUT));
@@ -74,7 +76,9 @@ export function backboneParameters(rotationMs: number, minTokenMs: number): Ring
     tokenMs,
     tokenRetransmitMs,
     holdMs: Math.floor(0.75 * (tokenRetransmitMs - rotation)),
-    joinMs: Math.ceil(Math.max(DEFAULT_RING_PARAMETERS.joinMs, rotation / 2)),
+    joinMs: Math.ceil(
+      Math.max(DEFAULT_RING_PARAMETERS.joinMs, rotation / 2, Math.min(JOIN_MS_EACH * peers, tokenMs / 10)),
+    ),
     // A third more than the token timeout covers a gateway that is one step ahead.
     consensusMs: Math.ceil((4 / 3) * tokenMs),
     mergeMs: Math.ceil(Math.max(DEFAULT_RING_PARAMETERS.mergeMs, rotation)),

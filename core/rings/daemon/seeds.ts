@@ -40,6 +40,7 @@ export class Seeds {
   /** One name at a time, because lookups share their threads with disk writes. */
   private async resolve(names: readonly string[]): Promise<void> {
     for (const name of names) {
+      const before = this.resolved.get(name)?.toSorted().join();
       try {
         const found = await lookup(name, { all: true, family: this.family });
         this.resolved.set(
@@ -51,7 +52,8 @@ export class Seeds {
         this.failures.set(name, messageOf(error));
       }
       if (names !== this.names) return;
-      this.changed();
+      // A change makes discovery probe all seeds.
+      if (this.resolved.get(name)?.toSorted().join() !== before) this.changed();
     }
     this.timer = setTimeout(() => void this.resolve(names), this.problems.length > 0 ? RETRY_MS : REFRESH_MS).unref();
   }

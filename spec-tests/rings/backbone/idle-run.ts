@@ -69,6 +69,16 @@ export function idleCost(sites: number, hasMulticast: boolean, seed = 1): IdleCo
   };
 }
 
+/** The announcements that the first member sends to other rings in `IDLE_SECONDS`. */
+export function distantProbes(wan: Wan): number {
+  const own = wan.nodes.slice(0, NODES_EACH).map(({ nodeId }) => addressOf(nodeId));
+  const member = addressOf(membersOf(wan)[0]!.nodeId);
+  let count = 0;
+  wan.announcements.onSend = (_bytes, from, to) => void (count += Number(from === member && !own.includes(to)));
+  wan.run(IDLE_SECONDS);
+  return count;
+}
+
 export function growthOf(ofTwo: IdleCost, cost: IdleCost, sites: number): Violations {
   // A member reviews all gateways once after it has probed each, and that may fall into the measurement.
   const limits = { ...ofTwo, reviewed: Math.max(ofTwo.reviewed, 2 * sites) };

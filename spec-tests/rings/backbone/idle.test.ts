@@ -1,7 +1,7 @@
 // @simulation
 import { expect } from 'chai';
 import { keyOf, settingsOf } from './announcement-network.js';
-import { idleRings, membersOf, runIdleRings, runSilentRings } from './idle-run.js';
+import { distantProbes, idleRings, membersOf, runIdleRings, runSilentRings } from './idle-run.js';
 import { addressOf, type Wan } from './wan.js';
 
 describe('a node that is no gateway', function () {
@@ -16,6 +16,21 @@ describe('a node that is no gateway', function () {
     it(`has the same idle cost in five rings as in two, with ${means}`, () => {
       expect(runIdleRings(seed).violations).to.deep.equal([]);
     });
+
+  it('probes in turns if it has no route to the other rings, and finds them all when it gets one', () => {
+    wan = idleRings(5, { seeds: [1, 4, 7, 10, 13] });
+    const { nodeId, connector } = membersOf(wan)[0]!;
+    const repair = wan.cut(
+      [nodeId],
+      wan.nodes.slice(3).map((node) => node.nodeId),
+    );
+    wan.run(25);
+    // A turn of 5 s has a seed or a lost gateway, and an address from each of its own gateways.
+    expect(distantProbes(wan)).to.be.at.most(21);
+    repair();
+    wan.run(10);
+    expect(connector.findings.rings).to.have.length(4);
+  });
 
   it('stops counting the rings that it or its gateways have lost', () => {
     expect(runSilentRings(2)).to.deep.equal([]);
