@@ -76,7 +76,7 @@ export interface ProgramState {
   /**
    * - `running`: the first state, which is not reported. It returns when the program has been restarted from outside.
    * - `none`: the start has left no process, or only a brief job that has succeeded. Nothing follows.
-   * - `ended`: the last process has ended, or one of several has failed. It may have been either the program or a job.
+   * - `ended`: the last process has ended, or one has failed while others run. It may have been either the program or a job.
    * - `missing`: the program has ended, and may be restarting.
    * - `dead`: it has not returned. This is repeated every few seconds for as long as it is true.
    */

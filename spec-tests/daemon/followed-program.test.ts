@@ -15,6 +15,9 @@ import { eventually } from '../support/wait.js';
 
 const LISTENS = 'socket S, 2, 1, 0; bind S, pack("SnC4x8", 2, 0, 127, 0, 0, 1); listen S, 1;';
 const HAS_CHILD = 'pipe R, W; if (!fork) { close W; <R>; sleep 1; exit 0 }';
+const HAS_LOGGER = 'pipe R, W; fork or do { $0 = "logger"; close W; sleep 60; exit }; close W; <R>;';
+/** It listens when the next command begins. */
+const OTHER_SERVER = `perl -e '${LISTENS} fork and exit; sleep 60';`;
 
 describe('the verdict on the processes that a start has left', function () {
   this.timeout(60_000);
@@ -86,11 +89,21 @@ describe('the verdict on the processes that a start has left', function () {
       );
     });
 
-  it('misses a server beside another process', async () => {
-    await start('sleep 60 &', LISTENS);
-    await end('SIGKILL', false);
-    expect([await stateAt(1), await stateAt(100)]).to.deep.equal(['missing', 'missing']);
-  });
+  for (const [title, prefix, setup, signal, states] of [
+    ['a server that fails beside a logger', 'sleep 60 &', LISTENS, 'SIGUSR1', 'missing dead'],
+    ['a server that succeeds beside a logger', 'sleep 60 &', LISTENS, 'SIGTERM', 'missing missing'],
+    ['a server that fails below a wrapper', 'wrap() { "$@"; sleep 60; }; wrap', LISTENS, 'SIGUSR1', 'missing missing'],
+    ['a server that fails beside another', OTHER_SERVER, LISTENS, 'SIGUSR1', 'ended ended'],
+    ['a job that fails beside a server', OTHER_SERVER, '', 'SIGUSR1', 'running running'],
+    ['a program that fails, and leaves its logger', '', HAS_LOGGER, 'SIGUSR1', 'ended ended'],
+    ['a server that fails, and leaves a child with its port', '', LISTENS + HAS_LOGGER, 'SIGUSR1', 'ended ended'],
+  ] as const)
+    it(`is "${states}" for ${title}`, async () => {
+      await start(prefix, setup);
+      await end(signal, false);
+      if (signal !== 'SIGTERM' && !prefix.includes('wrap')) await eventually('its report', () => tree.hasFailed(pid));
+      expect([await stateAt(3), await stateAt(100)].join(' ')).to.equal(states);
+    });
 
   for (const [how, signal, expected] of [
     ['is killed', 'SIGKILL', 'ended'],

@@ -42,6 +42,8 @@ export class FollowedProgram {
   private scanAt = 0;
   /** The program runs while one of these does. */
   private main: ProcessEntry[] = [];
+  /** The same when it last had a process. */
+  private lastMain: ProcessEntry[] = [];
   /** A process has had a listening socket or a pid file. The others, such as a logger, then do not keep the program alive. */
   private isServer = false;
   private wasReplaced = false;
@@ -90,16 +92,21 @@ export class FollowedProgram {
     const [horizon = 0] = this.horizons;
     if (state.kind === 'running') await this.remember(scan);
     this.kind = state.kind;
-    if (state.kind === 'running') state = (await this.reviewSiblings(scan, now, horizon)) ?? state;
+    if (state.kind === 'running') state = (await this.reviewSiblings(own, scan, now, horizon)) ?? state;
     this.scanAt = nextScanAt(now, Math.min((now - this.changedAt) / 2, MAX_PAUSE_MS[state.kind]));
     return state;
   }
 
-  private async reviewSiblings(scan: ProcessScan, now: number, horizon: number): Promise<ProgramState | undefined> {
-    if (this.isServer || this.wasReplaced) return void this.siblings.clear();
+  private async reviewSiblings(
+    own: readonly ProcessEntry[],
+    scan: ProcessScan,
+    now: number,
+    horizon: number,
+  ): Promise<ProgramState | undefined> {
+    if (this.wasReplaced) return void this.siblings.clear();
     // Later orphans are the program's own jobs, which may fail.
-    if (now - this.startedAt < JOB_MS.detached && this.main.length > 1) await this.siblings.add(this.main, scan);
-    const name = await this.siblings.review(scan, horizon);
+    if (now - this.startedAt < JOB_MS.detached) await this.siblings.add(topmostOf(own.slice(0, MAX_PROCESSES)), scan);
+    const name = await this.siblings.review(scan, horizon, this.isServer);
     return name === undefined ? undefined : { kind: 'ended', text: `its process ${JSON.stringify(name)} has failed` };
   }
 
@@ -113,12 +120,13 @@ export class FollowedProgram {
       if (pidFile !== undefined || (await scan.listens(one))) servers.push(one);
     }
     this.isServer ||= servers.length > 0;
-    return this.isServer ? servers : own.filter(({ parent }) => !own.some(({ pid }) => pid === parent));
+    return this.isServer ? servers : topmostOf(own);
   }
 
   private async remember(scan: ProcessScan): Promise<void> {
     const latest = scan.all.reduce((time, { startTime }) => Math.max(time, startTime), 0);
     this.horizons = [...this.horizons.slice(-1), latest];
+    this.lastMain = this.main;
     for (const one of this.main) {
       const line = commandLineOf(await scan.wordsOf(one));
       if (line !== '' && this.commandLines.size < MAX_PROCESSES) this.commandLines.add(line);
@@ -148,8 +156,12 @@ export class FollowedProgram {
   }
 
   private judge(hasProcesses: boolean, now: number): ProgramState {
-    // A remaining process may be a wrapper that restarts the server.
-    if (hasProcesses) return { kind: 'missing', text: 'its main process has ended' };
+    if (hasProcesses) {
+      const text = 'its main process has ended';
+      // A remaining process may be a wrapper that restarts the server. The subreaper learns of a failure only if there is none.
+      const hasFailed = this.lastMain.some(({ pid }) => this.tree.hasFailed(pid));
+      return hasFailed ? this.awaitRestart(text, false, now) : { kind: 'missing', text };
+    }
     const {
       exitCode,
       signal,
@@ -166,11 +178,18 @@ export class FollowedProgram {
     // A process that no scan has seen may be a timer that the start script has killed itself.
     this.wasProgram ??= this.isServer || (wasKilled && this.horizons.length > 0) || ageMs >= PROGRAM_MS[session];
     if (!this.wasProgram) return { kind: exitCode === 0 && ageMs < JOB_MS[session] ? 'none' : 'ended', text };
-    const hasCrashed = wasKilled && !STOP_SIGNALS.includes(signal);
+    return this.awaitRestart(text, wasKilled && !STOP_SIGNALS.includes(signal), now);
+  }
+
+  private awaitRestart(text: string, hasCrashed: boolean, now: number): ProgramState {
     const busyUntil = Math.min(Math.max(this.changedAt, this.scriptSeenAt), this.changedAt + RESTART_MS.script);
     const isDead = now >= busyUntil + RESTART_MS[hasCrashed ? 'crashed' : 'stopped'];
     return isDead ? { kind: 'dead', text, hasCrashed } : { kind: 'missing', text };
   }
+}
+
+function topmostOf(processes: readonly ProcessEntry[]): ProcessEntry[] {
+  return processes.filter(({ parent }) => !processes.some(({ pid }) => pid === parent));
 }
 
 /** The result is a multiple of a power of two, so that programs of different ages share their scans. */

@@ -9,11 +9,15 @@ interface Sibling {
   /** It stays true for a replacement from outside, whose exit status no subreaper learns. */
   hasFailed: boolean;
   isMissing: boolean;
+  pidFile?: string | undefined;
+  /** It has had a listening socket or a pid file. */
+  isServer?: boolean;
 }
 
 /**
- * The processes that one start has left side by side, such as a worker and its logger. Without a port or a pid file, nothing tells which
- * of them is the program. So the failure of any one puts the program in doubt, until a process with the same command line replaces it.
+ * The topmost processes that one start has left, such as a worker and its logger. Another of them, or a child, may outlive the program,
+ * and nothing tells which is which. So the failure of any one puts the program in doubt, until a process with the same command line or
+ * pid file replaces it.
  */
 export class SiblingProcesses {
   private readonly siblings = new Map<string, Sibling>();
@@ -47,27 +51,38 @@ export class SiblingProcesses {
     return [...this.siblings.values()].some(({ entry }) => entry.identity === identity);
   }
 
-  /** Returns the name of a process that has failed, and has no replacement. A replacement's start time is at least `horizon`. */
-  async review(scan: ProcessScan, horizon: number): Promise<string | undefined> {
+  /**
+   * Returns the name of a process that has failed, and has no replacement. A replacement's start time is at least `horizon`.
+   * `hasServer`: the start has left a server, so a process without a listening socket or a pid file was a job or a logger.
+   */
+  async review(scan: ProcessScan, horizon: number, hasServer: boolean): Promise<string | undefined> {
     const ended = [...this.siblings.values()].filter(({ entry }) => !isAlive(entry));
-    for (const sibling of ended) sibling.hasFailed ||= this.hasFailed(sibling.pid);
+    for (const sibling of this.siblings.values()) {
+      if (ended.includes(sibling)) sibling.hasFailed ||= this.hasFailed(sibling.pid);
+      else if (hasServer && !sibling.isServer) {
+        sibling.pidFile = await scan.pidFileOf(sibling.entry);
+        sibling.isServer = sibling.pidFile !== undefined || (await scan.listens(sibling.entry));
+      }
+    }
     // The failed ones choose first, because a parent that has daemonized and succeeded has the same command line.
     for (const sibling of ended.sort((a, b) => Number(b.hasFailed) - Number(a.hasFailed))) {
       const replacement = await this.replacementOf(sibling, scan, horizon);
       sibling.entry = replacement ?? sibling.entry;
       sibling.isMissing = sibling.hasFailed && replacement === undefined;
     }
-    return ended.find(({ isMissing }) => isMissing)?.entry.name;
+    return ended.find(({ isMissing, isServer }) => isMissing && (isServer || !hasServer))?.entry.name;
   }
 
   private async replacementOf(
-    { entry, commandLine }: Sibling,
+    { entry, commandLine, pidFile }: Sibling,
     scan: ProcessScan,
     horizon: number,
   ): Promise<ProcessEntry | undefined> {
     for (const one of scan.all) {
       // A start may have left several workers with the same command line.
-      const isNew = one.startTime > entry.startTime && one.startTime >= horizon && !this.includes(one);
+      if (one.startTime <= entry.startTime || this.includes(one)) continue;
+      if (pidFile !== undefined && (await scan.pidFileOf(one)) === pidFile) return one;
+      const isNew = one.startTime >= horizon;
       if (isNew && (await this.commandLineOf(scan, one)) === commandLine && (await scan.isLocal(one))) return one;
     }
     return undefined;
