@@ -13,6 +13,12 @@ export const SUPERVISION = defineConditions({
     notes:
       'It lasts for a minute after a first [failure](failover/applications.md#repeated-failures), and ten after another.',
   },
+  'workload-process-ended': {
+    severity: 'warning',
+    text: '{name} may not be running on {node}: {cause}',
+    remedy: 'restart it, and give it a check',
+    notes: 'It lasts until [the program](resources.md#programs-in-the-background) is back, or is recovered.',
+  },
   'workload-cannot-start': {
     severity: 'warning',
     text: '{name} could not start on {node}: {cause}; correct that, and move it there',

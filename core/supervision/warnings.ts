@@ -14,6 +14,8 @@ export interface Supervised {
   readonly manager: string;
   readonly name: string;
   readonly isFrozen: boolean;
+  /** The nodes on which it counts as started, although a process of it has ended. */
+  readonly ended?: readonly { readonly node: string; readonly cause: string }[];
   /** The nodes that may run it. */
   readonly nodes: readonly {
     readonly node: string;
@@ -26,8 +28,10 @@ export interface Supervised {
 /** @internal The warnings of workloads other than an outage. */
 export function supervisionWarnings(workloads: readonly Supervised[], ages: FailureAges): Condition[] {
   const warnings: Condition[] = [];
-  for (const { manager, name, isFrozen, nodes } of workloads) {
+  for (const { manager, name, isFrozen, nodes, ended = [] } of workloads) {
     if (isFrozen) warnings.push(SUPERVISION.raise('workload-frozen', { name, manager }));
+    for (const { node, cause } of isFrozen ? [] : ended)
+      warnings.push(SUPERVISION.raise('workload-process-ended', { name, node, cause: cause.replaceAll(';', ',') }));
     for (const { node, fault, deadLink } of nodes) {
       if (deadLink !== undefined)
         warnings.push(SUPERVISION.raise('workload-no-carrier', { name, node, link: deadLink }));

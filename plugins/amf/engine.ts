@@ -200,7 +200,7 @@ export class AmfEngine extends ReplicatedEngine<AmfState> {
   }
 
   get workloadWarnings(): Condition[] {
-    return [...this.lostNodes.stopFailures.warnings, ...this.supervision.warnings];
+    return [...this.lostNodes.stopFailures.warnings, ...this.supervision.warningsIn(this.circumstances)];
   }
 
   /** The lost nodes that keep their assignments until they are fenced. */

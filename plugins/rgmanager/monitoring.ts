@@ -59,8 +59,8 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
         1,
       ]),
     ),
-    perService('service_up', '1 while the service runs', ({ state }) =>
-      Number(state === 'started' || state === 'migrating'),
+    perService('service_up', '1 while the service runs', ({ state, doubt }) =>
+      Number((state === 'started' || state === 'migrating') && doubt !== 'process ended'),
     ),
     perService('service_frozen', '1 while the service is frozen', ({ frozen }) => Number(frozen)),
     perService('service_partial', '1 while a non-critical part of the service is stopped', ({ partial }) =>

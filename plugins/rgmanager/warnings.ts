@@ -55,10 +55,15 @@ export function conditionsOf(cluster: Cluster, view: LocalView): Condition[] {
 export function degradationsOf(cluster: Cluster, ages: FailureAges): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const service of supervisedOf(cluster)) {
-    const [warning] = supervisionWarnings([{ ...service, isFrozen: false }], ages);
+    const [warning] = supervisionWarnings([{ ...service, isFrozen: false, ended: [] }], ages);
     if (warning !== undefined) texts[service.name] = warning.text;
   }
   return texts;
+}
+
+function endedOf(cluster: Cluster, { state, owner, policy }: Cluster['records'][number]) {
+  const doubt = state === 'started' ? cluster.state.nodes[owner]?.presence?.doubts?.[policy.name] : undefined;
+  return doubt?.hasEnded && cluster.isPresent(owner) ? [{ node: cluster.nameOf(owner), cause: doubt.text }] : [];
 }
 
 function supervisedOf(cluster: Cluster): Supervised[] {
@@ -68,6 +73,7 @@ function supervisedOf(cluster: Cluster): Supervised[] {
     manager: 'rgmanager',
     name: record.policy.name,
     isFrozen: cluster.has(record, 'frozen'),
+    ended: endedOf(cluster, record),
     nodes: cluster.state.policy.nodes
       .filter(({ nodeId }) => cluster.isPresent(nodeId) && placement.isPermitted(record, nodeId))
       .map(({ nodeId, name }) => ({

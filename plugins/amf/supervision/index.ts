@@ -14,7 +14,7 @@ import { isInterruptedBy } from '../reconfiguration.js';
 import type { Replica } from '../replica.js';
 import { UnitCarriers } from './carrier.js';
 import { ApplicationHistory, shortNameOf } from './history.js';
-import { summaryOf, supervisedOf } from './summary.js';
+import { endedOf, summaryOf, supervisedOf } from './summary.js';
 
 /** Connects the engine to the policy that AMF shares with the resource manager: carrier, failures, freeze and history. */
 export class Supervision {
@@ -55,8 +55,10 @@ export class Supervision {
     });
   }
 
-  get warnings(): Condition[] {
-    return supervisionWarnings(this.replica.state().model?.cluster.applications.map(supervisedOf) ?? [], this.ages);
+  warningsIn(circumstances: Circumstances): Condition[] {
+    const applications = this.replica.state().model?.cluster.applications ?? [];
+    const supervised = applications.map((one) => ({ ...supervisedOf(one), ended: endedOf(one, circumstances) }));
+    return supervisionWarnings(supervised, this.ages);
   }
 
   summaryOf(application: Application, circumstances: Circumstances): ApplicationSummary {

@@ -19,6 +19,13 @@ export function supervisedOf(application: Application): Supervised {
   };
 }
 
+export function endedOf(application: Application, circumstances: Circumstances): NonNullable<Supervised['ended']> {
+  const units = new Set(application.instances.flatMap((one) => runningUnitsOf(one, circumstances)));
+  return [...units].flatMap((unit) =>
+    doubtsAbout([unit]).flatMap(({ hasEnded, text }) => (hasEnded ? { node: hostOf(unit), cause: text } : [])),
+  );
+}
+
 export function summaryOf(
   application: Application,
   circumstances: Circumstances,

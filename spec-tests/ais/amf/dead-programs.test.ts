@@ -38,7 +38,11 @@ describe('AMF: the end of the last process of a start', function () {
       for (const state of states) machine.report(state!);
       await lab.run(2000);
       expect(machine.calls.filter((call) => call.startsWith('start'))).to.have.length(starts);
-      const workload = (lab.world.cluster.node(2).host.service('amf')!.engine as AmfEngine).workloads[0]!;
+      const engine = lab.world.cluster.node(2).host.service('amf')!.engine as AmfEngine;
+      const workload = engine.workloads[0]!;
+      expect(engine.workloadWarnings.some(({ code }) => code === 'workload-process-ended')).to.equal(
+        shown === DEGRADED,
+      );
       expect(workload.state).to.equal(shown);
       // A recovery leaves a warning.
       expect(workload.summarize!().state).to.equal(starts > 1 ? 'degraded' : shown.split(' ')[0]);
