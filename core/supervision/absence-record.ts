@@ -1,14 +1,23 @@
+import type { Clock } from '../base/clock.js';
 import { attempt } from '../base/errors.js';
 import type { Store } from '../base/store.js';
 import type { LiveVoting } from '../base/voting.js';
+
+/** After a planned stop of a peer, a quorum device votes for the new ring within this time. */
+const VOTE_MS = 500;
 
 /** A part of the plugin's context. */
 interface Context {
   readonly nodeId: number;
   readonly store: Store;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly ring: { readonly synchronizing: boolean };
   readonly cluster?:
     | {
-        rules(): { readonly voting?: (() => LiveVoting | undefined) | undefined };
+        rules(): {
+          readonly voting?: (() => LiveVoting | undefined) | undefined;
+          readonly tieBreaker?: { readonly device?: { readonly isForThisRing: boolean } };
+        };
         readonly markExit?: ((key: string) => void) | undefined;
       }
     | undefined;
@@ -32,6 +41,7 @@ export class AbsenceRecord {
   private readonly markKey: string;
   private standing: Standing | undefined;
   private isWatching = false;
+  private awaitsDeviceSince = Infinity;
 
   constructor(private readonly context: Context) {
     this.key = `node${context.nodeId}.absence`;
@@ -45,7 +55,8 @@ export class AbsenceRecord {
       const bytes = store.load(this.key);
       if (bytes === undefined) return undefined;
       const text = new TextDecoder().decode(bytes);
-      return text === 'watched\n' ? Boolean(store.load(this.markKey)?.length) : text !== 'present\n';
+      // Only an empty mark shows that a process was watching the daemon, and has not seen it end.
+      return text === 'watched\n' ? store.load(this.markKey)?.length !== 0 : text !== 'present\n';
     } catch {
       return true;
     }
@@ -57,17 +68,27 @@ export class AbsenceRecord {
 
   /** This node has all changes. `hasPeers`: other nodes would go on if its daemon died now. */
   markPresent(hasPeers: boolean): void {
-    const { cluster } = this.context;
+    const { cluster, clock } = this.context;
+    this.awaitsDeviceSince = this.awaitsDevice ? Math.min(this.awaitsDeviceSince, clock.now()) : Infinity;
+    if (this.standing !== 'present' && clock.now() >= this.awaitsDeviceSince + VOTE_MS) return this.markAbsent();
     if (hasPeers && !this.isWatching && cluster?.markExit !== undefined && this.mayRestartAlone) {
       this.isWatching = true;
       cluster.markExit(this.markKey);
     }
+    // The other side may be running even if this ring has no peer.
+    if (this.awaitsDeviceSince < Infinity && !hasPeers) return;
     this.save(hasPeers && this.isWatching ? 'watched' : 'present');
   }
 
   /** The engine stops, and no other node goes on. An earlier absence still counts. */
   markLast(): void {
     if (this.standing === 'watched') this.save('present');
+  }
+
+  /** The node is quorate only by the device's vote for an earlier ring. Its peers may have got the vote, and may be fencing it. */
+  private get awaitsDevice(): boolean {
+    const { ring, cluster } = this.context;
+    return ring.synchronizing && cluster?.rules().tieBreaker?.device?.isForThisRing === false;
   }
 
   /** Two majorities have a node in common, so only the other quorum rules need the process that sets the exit mark. */

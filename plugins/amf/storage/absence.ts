@@ -49,7 +49,7 @@ export class Absence {
     // Nodes that stop together end each other's quorum, although none of them goes on.
     const isStopping = context.cluster?.runningMembers?.()?.includes(context.nodeId) === false;
     if (this.phase !== 'member' || isStopping) return;
-    if (context.cluster?.markExit !== undefined) this.timer.start(RULES_MS);
+    if (context.cluster?.markExit !== undefined) this.timer.start(context.ring.synchronizing ? POLL_MS : RULES_MS);
     if (context.quorum.quorate) this.record.markPresent(this.othersStay);
     else this.record.markAbsent();
   }

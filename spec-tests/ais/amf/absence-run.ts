@@ -40,6 +40,8 @@ export const ABSENCES = [
   ['two_node', 'stops with its peer'],
   ['majority', 'stops', 'return'],
   ['device', 'is killed', 'return'],
+  ['device', 'is switched off while it waits for the vote', 'return'],
+  ['device', 'is killed, and has no exit mark', 'return'],
 ] as const;
 
 function fileOf(nodeIds: readonly number[], volume: string): string {
@@ -130,14 +132,23 @@ class AbsenceRun extends ClusterRun {
       await lab.run(START_MS, () => !lab.world.up.has(2));
       device!.unreachable.clear();
       this.cluster.partition();
-    } else if (ending === 'is killed') lab.kill(2);
+    } else if (ending === 'is switched off while it waits for the vote') {
+      device!.unreachable.add(2);
+      this.part([2]);
+      await lab.run(START_MS, () => device!.membersSeenBy(2)?.length === 1);
+      await lab.run(800);
+      this.powerOff(2);
+      device!.unreachable.clear();
+      this.cluster.partition();
+    } else if (ending.startsWith('is killed')) lab.kill(2);
     else {
       if (ending === 'stops with its peer') void this.hostOf(1).prepareStop();
       await lab.shutDown(2);
     }
     this.powerOff(2);
     if (ending === 'restarts before a power cut of all') await this.start(2);
-    await lab.run(ending === 'is killed' ? START_MS : 10_000);
+    if (ending.endsWith('no exit mark')) this.cluster.disk(2)['entries'].delete('amf_store.node2.exit');
+    await lab.run(/^is (killed|switched)/.test(ending) ? START_MS : 10_000);
   }
 
   private async change(): Promise<void> {
