@@ -43,6 +43,8 @@ export class SimMachine implements SimulatedMachine {
   private powerLosses = 0;
   private lastPid = FIRST_PID;
   private readonly spawned = new Set<SimulatedProcess>();
+  /** @internal Called when a program is requested, which is a moment before it runs. */
+  onSpawn: ((process: SimulatedProcess) => void) | undefined;
   /** The keys of the state directory that the running daemon has given to `ClusterView.markExit`. */
   private readonly exitMarks = new Set<string>();
   private readonly programs = new Map<string, (process: SimulatedProcess) => void>();
@@ -102,6 +104,7 @@ export class SimMachine implements SimulatedMachine {
     const process = new SimulatedProcess(++this.lastPid, command, emit);
     for (const earlier of this.spawned) if (!earlier.isTreeRunning) this.spawned.delete(earlier);
     this.spawned.add(process);
+    this.onSpawn?.(process);
     this.after(LAUNCH_MS, () => {
       if (!process.running) return;
       if (run === undefined) return process.end({ kind: 'ended', failure: `spawn ${command.program} ENOENT` });

@@ -85,11 +85,11 @@ export class Checker implements Observer {
     this.power.performing(action);
   }
 
-  attempting(victim: Host, by: Host): void {
+  attempting(victim: Host, by: Host, hadQuorum: boolean): void {
     const { setting, now } = this.world;
     const text = `n${by.id} begins to fence n${victim.id}`;
     for (const { daemon } of this.world.hosts) daemon?.acknowledged.delete(victim.id);
-    if (!by.isQuorate) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
+    if (!hadQuorum) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (setting.rule !== 'majority' || setting.method === 'fabric' || by.isBesideRelease) return;
     const isGoing = ({ daemon, switchedOff }: Host): boolean =>
       daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity);

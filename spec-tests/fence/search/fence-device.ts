@@ -17,7 +17,22 @@ const FABRIC_ACTIONS = '<action name="on" automatic="1"/>';
 
 /** The power switch or the fabric switch, with its agent. */
 export class FenceDevice {
+  /** The processes that a quorate daemon has requested. It can lose quorum before they run. */
+  private readonly withQuorum = new WeakSet<SimulatedProcess>();
+  /** The hosts that it has reported as on. */
+  private readonly proven = new Set<Host>();
+
   constructor(private readonly world: World) {}
+
+  requested(host: Host, process: SimulatedProcess): void {
+    if (host.isQuorate) this.withQuorum.add(process);
+  }
+
+  /** A port that is off, and has never been reported as on, may be that of another machine. Only the operator can tell. */
+  canFence(from: Host, target: Host): boolean {
+    const isOn = switchesOf(this.world.setting).every((device) => this.isOn(device, target));
+    return this.works(from, target) && (isOn || this.proven.has(target));
+  }
 
   /** A host that is cut off reaches no device, and its management controller is cut off with it. */
   works(from: Host, target: Host | undefined): boolean {
@@ -50,7 +65,7 @@ export class FenceDevice {
       });
     };
     if (target && ip === 'switch' && (action === 'off' || action === 'reboot'))
-      this.world.observer.attempting(target, host);
+      this.world.observer.attempting(target, host, this.withQuorum.has(agent));
     if (action === 'metadata') after(1, () => this.describe(agent));
     else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
   }
@@ -77,13 +92,17 @@ export class FenceDevice {
     if (!this.works(from, target)) return FAILED;
     if (action === 'monitor') return 0;
     if (target === undefined) return FAILED;
-    if (action === 'status')
-      return (isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device)) ? 0 : STATUS_OFF;
+    if (action === 'status' && this.isOn(device, target)) this.proven.add(target);
+    if (action === 'status') return this.isOn(device, target) ? 0 : STATUS_OFF;
     world.note(`n${from.id} sends "${action}" for n${target.id}`);
     if (action === 'on' && !isFabric) world.observer.switchingOn(target, from);
     if (action === 'on') this.switchOn(device, target);
     else this.switchOff(device, from, target, witnesses);
     return 0;
+  }
+
+  private isOn(device: string, target: Host): boolean {
+    return this.isFabric ? target.isPortOpen : target.hasPower && !target.offOutlets.has(device);
   }
 
   private switchOn(device: string, target: Host): void {

@@ -33,6 +33,13 @@ export const VARIANTS = ['init', 'clean_start', 'voter', 'whole'] as const;
 export type Action = (typeof ACTIONS)[number];
 export type ProductAction = (typeof PRODUCT_ACTIONS)[number];
 
+interface ReleasedNodes {
+  readonly commit: string;
+  readonly nodes: readonly number[];
+  /** They must keep the promises about the hosts' power too, although releases up to 0.6.0 do not. */
+  readonly isPowerChecked?: boolean;
+}
+
 export interface Setting {
   readonly rule: (typeof RULES)[number];
   readonly size: number;
@@ -44,7 +51,7 @@ export interface Setting {
   readonly hasLeases: boolean;
   readonly variant?: (typeof VARIANTS)[number] | undefined;
   /** These nodes run the plugins of a release until their upgrade. */
-  readonly released?: { readonly commit: string; readonly nodes: readonly number[] } | undefined;
+  readonly released?: ReleasedNodes | undefined;
 }
 
 export interface Step {
@@ -71,8 +78,8 @@ export function nodesOf({ size }: Pick<Setting, 'size'>): number[] {
 }
 
 /** The same cluster with the plugins of a release on all nodes. */
-export function onRelease(setting: Setting, commit: string): Setting {
-  return { ...setting, released: { commit, nodes: nodesOf(setting) } };
+export function onRelease(setting: Setting, commit: string, isPowerChecked = false): Setting {
+  return { ...setting, released: { commit, nodes: nodesOf(setting), isPowerChecked } };
 }
 
 export function formatSetting({

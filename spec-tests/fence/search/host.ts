@@ -37,6 +37,7 @@ export abstract class Host {
     readonly machine: SimMachine,
   ) {
     this.resource = new Resource(world, this);
+    machine.onSpawn = (process) => world.fenceDevice.requested(this, process);
     machine.install('/usr/sbin/fence_switch', (agent) => world.fenceDevice.serve(this, agent));
     machine.control = {
       reset: () => {

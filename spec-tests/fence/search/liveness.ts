@@ -96,5 +96,5 @@ function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, h
   if (setting.method === 'fabric' && (!fenceDevice.works(host, host) || host.needsRestart)) return false;
   const needsFencing = (other: Host): boolean =>
     ring.includes(other) ? other.resource.failsToStop : !checker.knowsStop(ring, other);
-  return hosts.filter(needsFencing).every((other) => fenceDevice.works(host, other));
+  return hosts.filter(needsFencing).every((other) => fenceDevice.canFence(host, other));
 }

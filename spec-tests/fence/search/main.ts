@@ -52,7 +52,10 @@ async function run(histories: readonly History[], options: Options): Promise<voi
 
 async function* given(histories: readonly History[], { release, log }: Options): AsyncIterable<Outcome> {
   for (const { setting, steps } of histories)
-    yield await replay({ setting: release === undefined ? setting : onRelease(setting, release), steps }, printer(log));
+    yield await replay(
+      { setting: release === undefined ? setting : onRelease(setting, release, true), steps },
+      printer(log),
+    );
 }
 
 async function* random({ from, count, only, release, mixed, whole, log }: Options): AsyncIterable<Outcome> {
@@ -60,7 +63,7 @@ async function* random({ from, count, only, release, mixed, whole, log }: Option
     const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? MIXED_RELEASES : []);
     if (only?.test(formatSetting(setting)) === false) continue;
     if (whole) yield await exploreWhole(setting, printer(log));
-    else yield await (release === undefined ? explore(setting) : exploreRelease(setting, release));
+    else yield await (release === undefined ? explore(setting) : exploreRelease(setting, release, true));
   }
 }
 

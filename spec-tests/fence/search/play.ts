@@ -36,8 +36,8 @@ export function explore(setting: Setting): Promise<Outcome> {
 }
 
 /** The same on nodes that all stay on a release, to show that the search finds its known faults. */
-export function exploreRelease(setting: Setting, commit: string): Promise<Outcome> {
-  return play(onRelease(setting, commit), (world) => new StepGenerator(world).faults());
+export function exploreRelease(setting: Setting, commit: string, isPowerChecked = false): Promise<Outcome> {
+  return play(onRelease(setting, commit, isPowerChecked), (world) => new StepGenerator(world).faults());
 }
 
 export async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>, log?: Log): Promise<Outcome> {

@@ -44,6 +44,15 @@ export const POWER_HISTORIES = {
 export const REGRESSIONS: readonly Regression[] = [
   ...Object.entries(POWER_HISTORIES).map(([name, history]) => ({ name, history })),
   {
+    name: 'the work waits for the operator if a victim is off, and its device has never answered before',
+    history: 'ffsplit 4 reboot amf 20 20009: break 4 9846, cut 3 10000, kill 4 54, stop 2 10000, wipe 4 8840',
+  },
+  {
+    name: 'a node may lose quorum while its agent is being launched',
+    history:
+      'ffsplit 4 reboot amf 20 779: power 1 14115, drain 2 242, start 1 274, hang 3 234, split 3 64, ack 3 4, ack 3 2044, stop 2 50, kill 1 1141, heal 3 1329',
+  },
+  {
     name: 'one node of such a pair starts alone after a power cut of both, also after an earlier fencing',
     history: 'cman_pair 2 reboot rgmanager 20 1: hang 2 settle, power 1 5, power 2 5, start 1 settle',
     owner: 1,

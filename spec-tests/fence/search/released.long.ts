@@ -6,7 +6,7 @@ import { settingOf } from './generator.js';
 import { formatHistory, formatSetting, onRelease, parseHistory } from './history.js';
 import { exploreRelease, replay } from './play.js';
 import { Property } from './properties.js';
-import { FAULTY_RELEASE, MIXED_REGRESSIONS, REGRESSIONS } from './regressions.js';
+import { FAULTY_RELEASE, MIXED_REGRESSIONS, POWER_HISTORIES, REGRESSIONS } from './regressions.js';
 
 const MAX_SEED = 20_000;
 
@@ -54,6 +54,24 @@ describe(`fence: the search, with the plugins of ${FAULTY_RELEASE}`, function ()
   for (const { name, history } of MIXED_REGRESSIONS) {
     it(`passes on a mixed ring: ${name}`, async () => {
       expect((await replay(parseHistory(history))).violation).to.equal(undefined);
+    });
+  }
+});
+
+describe('fence: the search, with the plugins of 0.6.0', function () {
+  const commit = 'f1d3a497';
+  this.timeout(600_000);
+  needsReleases(commit);
+
+  for (const [name, property] of [
+    ['two pauses in a backup cut no power', Property.RIDES_OUT],
+    ['a reboot that costs quorum ends with the node on', Property.ENDS_ON],
+    ['a pair without wait_for_all does not fence in a loop', Property.TWO_CUTS],
+  ] as const) {
+    it(`fails on all nodes: ${name}`, async () => {
+      const { setting, steps } = parseHistory(POWER_HISTORIES[name]);
+      const { violation } = await replay({ setting: onRelease(setting, commit, true), steps });
+      expect(violation?.property).to.equal(property);
     });
   }
 });

@@ -19,7 +19,7 @@ export interface Observer {
   /** A step is about to be performed. */
   performing(action: Action): void;
   /** The first agent of a method starts. */
-  attempting(victim: Host, by: Host): void;
+  attempting(victim: Host, by: Host, hadQuorum: boolean): void;
   // These come just before their effect.
   fencing(victim: Host, by: Host): void;
   switchingOn(victim: Host, by: Host): void;
