@@ -42,6 +42,7 @@ export const ABSENCES = [
   ['device', 'is killed', 'return'],
   ['device', 'is switched off while it waits for the vote', 'return'],
   ['device', 'is killed, and has no exit mark', 'return'],
+  ['majority', 'is cut off', 'return'],
 ] as const;
 
 function fileOf(nodeIds: readonly number[], volume: string): string {
@@ -127,10 +128,10 @@ class AbsenceRun extends ClusterRun {
     const { lab, device } = this;
     const [, ending] = this.absence;
     if (ending === 'is cut off') {
-      device!.unreachable.add(2);
+      device?.unreachable.add(2);
       this.part([2]);
       await lab.run(START_MS, () => !lab.world.up.has(2));
-      device!.unreachable.clear();
+      device?.unreachable.clear();
       this.cluster.partition();
     } else if (ending === 'is switched off while it waits for the vote') {
       device!.unreachable.add(2);

@@ -134,7 +134,7 @@ export class Checker implements Observer {
     if (victim.hasPower && this.world.setting.method !== 'fabric') this.power.cutting(victim, by);
     if (this.knowsStop(by.ring, victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
     if (daemon === undefined) return;
-    if (this.isHealthy(victim)) this.power.fencingHealthy(victim, by);
+    if (this.isHealthy(victim, this.world.setting.released?.isPowerChecked)) this.power.fencingHealthy(victim, by);
     const isReachable = this.hasLasted(this.reachableSince, pairOf(victim, by), REJOIN_MS);
     if (isReachable && this.isHealthy(victim)) this.violate(Property.NO_HEALTHY_VICTIM, text);
     // A power cycle that began with quorum runs to its end.
@@ -181,9 +181,9 @@ export class Checker implements Observer {
     if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);
   }
 
-  private isHealthy({ resource, isBesideRelease, daemon }: Host): boolean {
+  private isHealthy({ resource, isBesideRelease, daemon }: Host, blamesRelease = false): boolean {
     // A release fences a node that returns from a partition without a restart.
-    const isOwedToRelease = this.separated.has(daemon!) && isBesideRelease;
+    const isOwedToRelease = this.separated.has(daemon!) && isBesideRelease && !blamesRelease;
     return !resource.failsToStop && !isOwedToRelease && !daemon!.isRequested;
   }
 
