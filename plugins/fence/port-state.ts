@@ -10,6 +10,8 @@ interface Doubt {
   readonly hasLostQuorum?: boolean;
   /** The domain has recorded a fencing of the node since then. */
   readonly wasFenced?: boolean;
+  /** The last status since that record was `on`. An error does not refute that, so the node's work may still write. */
+  readonly wasFoundOpen?: boolean;
 }
 
 /**
@@ -23,7 +25,7 @@ type Opening = 'done' | 'due' | 'added';
 
 /**
  * The knowledge of a node about its own fabric ports. The node takes work only if `opening` is `done`. `after` has a function for
- * each event; `close` leads to `fenced` if the domain has recorded a fencing, and otherwise to `closed`.
+ * each event; `close` leads to `fenced` if the domain has recorded a fencing that no status contradicts, and otherwise to `closed`.
  *
  * | from | event | to |
  * | --- | --- | --- |
@@ -88,8 +90,9 @@ function hasStayedOpen({ kind, doubt }: PortState): boolean {
   return (kind === 'open' || kind === 'checking') && doubt.change !== 'broken';
 }
 
-function close({ doubt }: PortState, kind: 'closed' | 'fenced' = doubt.wasFenced ? 'fenced' : 'closed'): StatusOutcome {
-  return { next: { kind, opening: 'due', doubt: { ...doubt, change: undefined } }, effect: 'resign' };
+function close({ doubt }: PortState, wasFoundOpen = doubt.wasFoundOpen === true): StatusOutcome {
+  const kind = doubt.wasFenced && !wasFoundOpen ? 'fenced' : 'closed';
+  return { next: { kind, opening: 'due', doubt: { ...doubt, change: undefined, wasFoundOpen } }, effect: 'resign' };
 }
 
 function gravestOf(earlier: Continuity | undefined, later: Continuity): Continuity {
@@ -134,7 +137,7 @@ export const after = {
   /** The domain has recorded a fencing of this node. A merge can bring back an old record, so only the next status closes the port. */
   fencing(state: PortState): PortState {
     if (state.kind === 'none') return state;
-    const doubt = { ...state.doubt, wasFenced: true };
+    const doubt = { ...state.doubt, wasFenced: true, wasFoundOpen: false };
     return state.opening === 'added' ? { ...state, opening: 'due', doubt } : { ...state, doubt };
   },
 
@@ -147,9 +150,9 @@ export const after = {
         return { next: open(opening) };
       case 'on':
         // The managers may have written off the work of a fenced node, so that work stops even with an open port.
-        return doubt.wasFenced && node.isActive ? close(state, 'closed') : { next: open(opening) };
+        return doubt.wasFenced && node.isActive ? close(state, true) : { next: open(opening) };
       case 'off':
-        return close(state);
+        return close(state, false);
       case 'error':
         // Nobody had a reason to close the port, so the error changes nothing. A pending `on` will test the device anyway.
         if (hasStayedOpen(state))
