@@ -128,8 +128,8 @@ export const causalMutations: readonly Mutation[] = [
     'reads-an-overtaken-copy',
     'reads wait where a message could not',
     LOG,
-    'this.missing.overtake(position);',
-    '',
+    'this.missing.overtake(position);\n    return false;',
+    'return false;',
   ),
   episode('reads-an-empty-copy', 'reads wait on a node without a state', ORDER, 'other.mayLack(key, position);', ';'),
   episode(
