@@ -14,6 +14,7 @@
 
 #include "../job_thread.h"
 #include "../loop_handles.h"
+#include "spare_cpu.h"
 #include "threads.h"
 
 namespace chorale {
@@ -122,7 +123,7 @@ std::vector<pid_t> PoolThreads(uv_loop_t* loop) {
   return barrier.arrived;
 }
 
-/** Keeps V8's and libuv's threads at ordinary priority, and lends the main thread's while a guarded loop may be waiting for them. */
+/** Keeps V8's and libuv's threads at ordinary priority or below, and lends the main thread's while a guarded loop may be waiting for them. */
 class PriorityGuard {
  public:
   /** If it throws, V8's threads keep their priority. The guard lives as long as the process. */
@@ -132,15 +133,14 @@ class PriorityGuard {
     // A process can inherit a priority that it may not set. It could then lower its threads, but never raise them again.
     if (Scheduling ring; pool.empty() || !(ring.Read(main_) && Scheduling().Apply(pool[0]) && ring.Apply(pool[0])))
       throw SystemError(env, pool.empty() ? EBUSY : errno, "sched_setattr", "of a thread in libuv's pool");
+    // A thread can leave SCHED_IDLE only with the right to lower its nice value.
+    mayUseIdlePolicy_ = Scheduling::WithNice(-1).Apply(pool[0]);
     thread_.emplace(env, "to guard the event loop's priority", [this] { Run(); });
     threads_.ForEach([&](pid_t thread) {
       if (thread == main_ || threads_.HasName(thread, kJobThreadName)) return;
-      Scheduling ordinary;
-      if (std::find(pool.begin(), pool.end(), thread) == pool.end()) {
-        v8Threads_.push_back(thread);
-        ordinary.sliceNs = kBackgroundSlice;
-      }
-      ordinary.Apply(thread);
+      const bool isOfV8 = std::find(pool.begin(), pool.end(), thread) == pool.end();
+      if (isOfV8) v8Threads_.push_back(thread);
+      (isOfV8 ? OwnOfV8() : Scheduling()).Apply(thread);
     });
     // From now on a thread or a process has the priority only if it is given to it, whoever starts it.
     if (Scheduling ring; ring.Read(main_)) ring.Apply(main_);
@@ -234,7 +234,7 @@ class PriorityGuard {
       for (const pid_t thread : v8Threads_) Lend(thread, below);
       if (isBlocked) threads_.ForEach([&](pid_t thread) { Lend(thread, below); });
     }
-    return isAtWork || needsV8 || now < alertUntil_;
+    return isAtWork || needsV8 || now < alertUntil_ || spareCpu_.isWaiting();
   }
 
   void SampleV8(int64_t now) {
@@ -243,7 +243,25 @@ class PriorityGuard {
     if (cpuTime / kMillisecond != v8CpuTime_ / kMillisecond) alertUntil_ = now + kAlertTime;
     debt_ = std::clamp(debt_ - (cpuTime - v8CpuTime_), -kMaxDebt, kMaxDebt);
     if (debt_ > kToleratedDebt && !IsV8Runnable()) debt_ = 0;
+    if (mayUseIdlePolicy_) SetV8Idle(spareCpu_.Review(now, cpuTime - v8CpuTime_, [this] { return IsV8Runnable(); }));
     v8CpuTime_ = cpuTime;
+  }
+
+  /** The scheduling of a thread of V8 that has no loan. */
+  Scheduling OwnOfV8() const {
+    Scheduling own;
+    own.policy = isV8Idle_ ? SCHED_IDLE : SCHED_OTHER;
+    own.sliceNs = kBackgroundSlice;
+    return own;
+  }
+
+  void SetV8Idle(bool isIdle) {
+    if (std::exchange(isV8Idle_, isIdle) == isIdle) return;
+    for (const pid_t thread : v8Threads_) {
+      const auto loan = std::find_if(loans_.begin(), loans_.end(), [&](const Loan& one) { return one.thread == thread; });
+      if (loan == loans_.end()) OwnOfV8().Apply(thread);
+      else loan->own = OwnOfV8();
+    }
   }
 
   bool IsV8Runnable() const {
@@ -273,6 +291,7 @@ class PriorityGuard {
   const ThreadList threads_;
   const pid_t main_ = OwnThread();
   std::vector<pid_t> v8Threads_;
+  bool mayUseIdlePolicy_ = false;
   std::optional<JobThread> thread_;
   std::atomic<bool> isV8Starved_{false};
 
@@ -280,6 +299,8 @@ class PriorityGuard {
   std::list<GuardedLoop> loops_;
   std::vector<Loan> loans_;
   int64_t v8CpuTime_ = 0, alertUntil_ = 0, debt_ = 0;
+  SpareCpuPolicy spareCpu_;
+  bool isV8Idle_ = false;
 };
 
 std::atomic<PriorityGuard*> priorityGuard{nullptr};

@@ -46,6 +46,12 @@ struct Scheduling {
   uint32_t priority = 0;
   uint64_t sliceNs = 0, deadlineNs = 0, periodNs = 0;
 
+  static Scheduling WithNice(int32_t nice) {
+    Scheduling scheduling;
+    scheduling.nice = nice;
+    return scheduling;
+  }
+
   bool Read(pid_t thread) { return syscall(SYS_sched_getattr, thread, this, sizeof *this, 0) == 0; }
 
   /** The threads and processes that `thread` starts do not inherit a raised priority. */

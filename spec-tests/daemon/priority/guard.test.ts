@@ -47,6 +47,15 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('flooded', {}, ON_ONE_CPU)).to.be.below(150);
   });
 
+  it('leaves V8 only spare CPU time while that has work', async () => {
+    expect(await run('spare')).to.deep.equal([]);
+  });
+
+  it('returns V8 to ordinary priority when the host has no spare CPU time', async () => {
+    // Without work, V8's threads would return after 1000 ms.
+    expect(await run('starved', {}, ON_ONE_CPU)).to.be.below(600);
+  });
+
   it('is lent to a worker while the event loop is blocked', async () => {
     expect(await run('blocked')).to.equal(9);
   });

@@ -10,11 +10,13 @@ const { Worker, isMainThread, parentPort, workerData } = require('node:worker_th
 const [addon, name] = process.argv.slice(2);
 const native = require(addon);
 const RING = 10;
+const SCHED_IDLE = 5;
 
 const threads = () => readdirSync('/proc/self/task');
 const read = (thread, file) => readFileSync(`/proc/self/task/${thread}/${file}`, 'utf8');
 const priorityOf = (thread) => Number(read(thread, 'stat').split(') ')[1].split(' ')[37]);
 const niceOf = (stat) => Number(stat.split(') ')[1].split(' ')[16]);
+const policyOf = (thread) => Number(read(thread, 'stat').split(') ')[1].split(' ')[38]);
 const ownThread = () => readlinkSync('/proc/thread-self').split('/').at(-1);
 const raised = () => threads().filter((thread) => priorityOf(thread) > 0);
 
@@ -34,6 +36,12 @@ function waitForHolder(cell) {
 /** Each of these empty modules needs one of V8's threads. */
 async function compileModules() {
   for (let i = 0; i < 10; i++) await WebAssembly.compile(Buffer.from('\0asm\x01\0\0\0'));
+}
+
+const withIdlePolicy = () => threads().filter((thread) => policyOf(thread) === SCHED_IDLE);
+
+async function compileUntilIdlePolicy() {
+  while (withIdlePolicy().length === 0) await Promise.all([compileModules(), delay(20)]);
 }
 
 const newCell = () => new Int32Array(new SharedArrayBuffer(4));
@@ -94,6 +102,27 @@ const scenarios = {
     rival.kill();
     await ended;
     return turns;
+  },
+  /** Waits until V8's threads enter SCHED_IDLE with work, and leave it without. Returns the other threads that had it. */
+  async spare(threadsOfNode) {
+    await compileUntilIdlePolicy();
+    const others = withIdlePolicy().filter((thread) => !threadsOfNode.includes(thread) || thread === ownThread());
+    await until(() => withIdlePolicy().length === 0);
+    return others;
+  },
+  /** V8 has work as SCHED_IDLE, and then the only CPU becomes busy. Returns the milliseconds until V8 has ordinary priority again. */
+  async starved() {
+    await compileUntilIdlePolicy();
+    const rival = spawn('timeout', ['3', 'chrt', '--rr', '1', 'sh', '-c', 'echo; while :; do :; done']);
+    const ended = once(rival, 'close');
+    await once(rival.stdout, 'data');
+    const began = performance.now();
+    void compileModules();
+    await until(() => withIdlePolicy().length === 0);
+    const waited = performance.now() - began;
+    rival.kill();
+    await ended;
+    return waited;
   },
   /** The ring has the nice value -5 instead. Waits until a later worker has 0, and returns the values of a job thread and a child. */
   async later() {
