@@ -3,6 +3,9 @@ import type { HostLink } from './host-link.js';
 import type { KnetLink } from './options.js';
 import { Traffic } from './traffic.js';
 
+/** A longer UDP payload may exceed the MTU that every network supports. */
+const SHORT_BYTES = 528;
+
 /** One of this node's links, and all hosts that may be reached over it. */
 export class Link {
   /** Indexed as in the socket. */
@@ -10,6 +13,7 @@ export class Link {
   /** The number of hosts that receive broadcasts over this link. */
   recipients = 0;
   readonly toAll = new Traffic();
+  private hasSentLongPacket = false;
 
   constructor(
     public options: KnetLink,
@@ -18,6 +22,17 @@ export class Link {
 
   get number(): number {
     return this.options.link;
+  }
+
+  /** Call it for each data packet, with its size on the wire. */
+  sent(bytes: number): void {
+    if (bytes > SHORT_BYTES) this.hasSentLongPacket = true;
+  }
+
+  /** Has the hosts' path MTUs verified if a packet since the previous call has depended on them. */
+  reviewPacketSizes(): void {
+    if (this.hasSentLongPacket) for (const { path } of this.hosts) path.sentLongPacket();
+    this.hasSentLongPacket = false;
   }
 
   /** Gives the socket the hosts' addresses, and marks the broadcast recipients. */

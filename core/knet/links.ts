@@ -115,6 +115,7 @@ export class Links {
     this.idleUntil = Infinity;
     for (const link of this.own) {
       const interfaceMtu = mtu === 0 ? link.socket.interfaceMtu() : 0;
+      link.reviewPacketSizes();
       for (const one of link.hosts) {
         this.readRefusals(one);
         if (one.health.tick(now)) {

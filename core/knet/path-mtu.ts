@@ -3,10 +3,12 @@ const TRIES = 8;
 /** Attempts per probe, because a packet may be lost for other reasons than its size. */
 const MAX_ROUNDS = 2;
 /**
- * The interval for verifying the current size, and the delay of the first new search after one that found less than the interface's
- * MTU.
+ * The interval for verifying the current size while long packets are sent, and the delay of the first new search after one that found
+ * less than the interface's MTU.
  */
 const CHECK_MS = 1000;
+/** Short packets pass on any path. Probes at the shorter interval would be half of all packets of an idle node. */
+const IDLE_CHECK_MS = 10_000;
 const MAX_IP_BYTES = 65_535;
 
 /**
@@ -22,6 +24,7 @@ export class PathMtu {
   private probed: readonly number[] = [];
   private probedAt = -Infinity;
   private rounds = 0;
+  private checkMs = IDLE_CHECK_MS;
   private searchAt = -Infinity;
   /** The delay until the next search, because a reduced MTU may be temporary. */
   private againMs = CHECK_MS;
@@ -47,6 +50,11 @@ export class PathMtu {
   /** Whether more than a routine first probe of the current size is outstanding. */
   get isUncertain(): boolean {
     return this.rounds > 0 || this.tooLong - 1 > this.size;
+  }
+
+  /** A packet above the minimum MTU has been sent, so the current size must be verified soon. */
+  sentLongPacket(): void {
+    this.checkMs = CHECK_MS;
   }
 
   /** A packet of this size got through. */
@@ -85,7 +93,7 @@ export class PathMtu {
         Array.from({ length: count }, (_, i) => this.size + Math.ceil((room * (i + 1)) / count)),
       );
     }
-    return this.size > this.minSize && now - this.probedAt >= CHECK_MS ? this.probe(now, [this.size]) : [];
+    return this.size > this.minSize && now - this.probedAt >= this.checkMs ? this.probe(now, [this.size]) : [];
   }
 
   private giveUp(): void {
@@ -107,6 +115,7 @@ export class PathMtu {
   private probe(now: number, sizes: readonly number[]): readonly number[] {
     this.probed = sizes;
     this.probedAt = now;
+    if (sizes.length === 1 && sizes[0] === this.size) this.checkMs = IDLE_CHECK_MS;
     return sizes;
   }
 }

@@ -14,6 +14,7 @@ import {
   type Probe,
 } from './packet.js';
 import type { RemoteHost } from './remote-host.js';
+import { encryptedBytes } from './sizes.js';
 import { mtuOf, type RelayStatus } from './status.js';
 
 /** The number of answering hosts that are tried as relays at once, as in memberlist. */
@@ -114,7 +115,10 @@ export class Relay {
     if (!this.isInForce || over.host.nodeId !== packet.host || to?.path.isOffered !== true) return false;
     if (packet.type === PacketType.PROBE)
       setProbePayload(frames.view, frames.offsetOf(frame), payloadTo(to, this.links));
-    for (const { link, index } of to.directLinks) link.socket.queue(0, frame, 0, length, index);
+    for (const { link, index } of to.directLinks) {
+      link.socket.queue(0, frame, 0, length, index);
+      link.sent(encryptedBytes(length, this.links.options.overhead));
+    }
     return true;
   }
 

@@ -347,15 +347,9 @@ export class KnetTransport implements Transport {
   }
 
   /** With a `target`, the host at `index` forwards the packets to it. */
-  private queueFragments(
-    { socket }: Link,
-    index: number,
-    traffic: Traffic,
-    frame: number,
-    length: number,
-    target = 0,
-  ): void {
+  private queueFragments(link: Link, index: number, traffic: Traffic, frame: number, length: number, target = 0): void {
     const { header } = this;
+    const { socket } = link;
     const { payload: fragmentBytes, options } = this.links;
     for (let offset = 0, fragment = 1; offset < length; offset += fragmentBytes, fragment++) {
       header.fragment = fragment;
@@ -368,6 +362,7 @@ export class KnetTransport implements Transport {
       socket.queue(DATA_HEADER_BYTES, frame, offset, bytes, index);
       const encrypted = encryptedBytes(DATA_HEADER_BYTES + bytes, options.overhead);
       traffic.add(1, encrypted);
+      link.sent(encrypted);
       this.handling.sealed.add(1, encrypted - DATA_HEADER_BYTES - bytes);
     }
   }

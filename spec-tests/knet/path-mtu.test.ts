@@ -9,6 +9,7 @@ const TICK = 200;
 function search(mtu: PathMtu, interfaceMtu: number, most: () => number, ms: number, from = 0, isLost = () => false) {
   let asked = 0;
   for (let now = from; now < from + ms; now += TICK) {
+    mtu.sentLongPacket();
     for (const size of mtu.due(now, interfaceMtu, 50, 30_000)) {
       asked++;
       if (size <= most() && !isLost()) mtu.answered(size);
@@ -68,6 +69,19 @@ describe('knet: the longest packet that comes through', () => {
     expect(search(mtu, 1500, () => most, 2000, 11_800).size).to.equal(1300);
     most = 1500;
     expect(search(mtu, 1500, () => most, 31_000, 13_800).size).to.equal(1500);
+  });
+
+  it('is verified every ten seconds while only short packets are sent, and at once after a long one', () => {
+    const mtu = new PathMtu(LEAST);
+    const probedAt: number[] = [];
+    for (let now = 0; now < 30_000; now += TICK) {
+      if (now === 23_000) mtu.sentLongPacket();
+      for (const size of mtu.due(now, 1500, 50, 30_000)) {
+        probedAt.push(now);
+        mtu.answered(size);
+      }
+    }
+    expect(probedAt).to.deep.equal([0, 10_000, 20_000, 23_000]);
   });
 
   it('costs one question a second once it is known', () => {

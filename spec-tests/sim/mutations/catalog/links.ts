@@ -37,7 +37,7 @@ export const linkMutations: readonly Mutation[] = [
     id: 'packet-size-not-checked-again',
     breaks: 'a way that has become narrower is noticed though heartbeats pass (path-mtu.ts)',
     file: 'core/knet/path-mtu.ts',
-    find: 'return this.size > this.minSize && now - this.probedAt >= CHECK_MS ? this.probe(now, [this.size]) : [];',
+    find: 'return this.size > this.minSize && now - this.probedAt >= this.checkMs ? this.probe(now, [this.size]) : [];',
     replace: 'return [];',
     properties: RING,
     options: ONE,
