@@ -7,7 +7,7 @@ import { ClusterRun, type ServiceRunResult } from './cluster-run.js';
 export const DiagnosisProperty = {
   NAMED: 'diagnosis: the cause is named',
   NO_OTHER: 'diagnosis: nothing healthy is named',
-  QUIET: 'diagnosis: a healthy ring sends no reports',
+  QUIET: 'diagnosis: a healthy ring sends no reports, and one that is only busy pauses them',
 } as const;
 
 export const DIAGNOSIS_EPISODES = ['broken', 'lossy', 'slow', 'harmless', 'distant'] as const;
@@ -100,6 +100,18 @@ class DiagnosisRun extends ClusterRun {
     this.running = nodeIds;
     await this.watch(2000);
     for (let i = 0; i < 15; i++) await this.pause(nodeIds, 900, 100);
+    await this.busy();
+  }
+
+  /** All nodes stall alike for long, and then one stalls much more. */
+  private async busy(): Promise<void> {
+    const { cluster, nodeIds, sick } = this;
+    await this.watch(70_000);
+    for (let i = 0; i < 100; i++) await this.pause(nodeIds, 200, 300);
+    if (cluster.node(1).health.nodes.length > 0) this.violate(DiagnosisProperty.QUIET, 'busy nodes still report');
+    this.truth = new RegExp(`^slow ${sick}$`);
+    for (let i = 0; i < 15; i++) await this.pause([sick], 900, 100);
+    if (this.knowing.size < nodeIds.length) this.violate(DiagnosisProperty.NAMED, `node ${sick} is slow unnoticed`);
   }
 
   private async pause(nodes: readonly number[], ms: number, thenMs: number): Promise<void> {

@@ -9,6 +9,7 @@ import {
 } from '../wire/health-report.js';
 import { isSlow, LOSSY, pathFaults, type PathFault } from './diagnosis.js';
 import type { FlapDamping } from './flap-damping.js';
+import { UsualDelay } from './usual-delay.js';
 
 /** A node reports at every tick, or in a larger cluster so that each receives about this many reports per tick. */
 const TICK_MS = 200;
@@ -23,6 +24,8 @@ const ASK_MS = 4000;
 const REST_MS = 10_000;
 /** A token or a timer that is this late shows a stall. */
 const LATE_MS = 50;
+/** Such a round trip explains a late token. The status shows it, and needs reports for that. */
+const DISTANT_MS = 40;
 /** Stalls are averaged over this time. The limits keep one pause or outage from making a node slow, or a path lossy. */
 const STALL_WINDOW_MS = 10_000;
 const MAX_STALL_MS = 1500;
@@ -47,6 +50,7 @@ interface Peer {
 export class HealthReports {
   /** This node is among them. */
   private readonly peers = new Map<number, Peer>();
+  private readonly usual = new UsualDelay();
   private readonly timer: Timer;
   private readonly startedAt: number;
   /** Undefined while the relay is not in force. */
@@ -92,7 +96,9 @@ export class HealthReports {
 
   tokenArrived(now: number): void {
     const { retransmitRequests, tokensLate, rotationMs } = this.ring.statistics;
-    const isLate = now - this.visitAt > this.ring.holdMs + 2 * LATE_MS || rotationMs > LATE_MS;
+    const overdueMs = now - this.visitAt - this.ring.holdMs;
+    const isLate =
+      (overdueMs > 2 * LATE_MS || rotationMs > LATE_MS) && this.usual.isSymptom(Math.max(overdueMs, rotationMs), now);
     const wasRetransmitted = tokensLate !== this.tokensLate && now > this.reportsUntil + REST_MS;
     if (isLate || wasRetransmitted || retransmitRequests !== this.requests) this.suspect(now);
     this.visitAt = now;
@@ -158,8 +164,11 @@ export class HealthReports {
     this.reviewPaths(reports, this.relays ? paths : []);
     const isLossy = peers.some(({ loss }) => loss > LOSSY / 3);
     const isBroken = Boolean(this.relays?.size) || paths.length > 0;
-    if (stallMs > 2 * LATE_MS || isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
+    const isFaulty = isLossy || isBroken || ring.phase !== 'operational';
+    if (isFaulty || (stallMs > 2 * LATE_MS && this.usual.isSymptom(stallMs, now))) this.suspect(now);
     const isActive = now < this.reportsUntil;
+    const hasCause = isFaulty || peers.some((one) => isSlow(one.report, reports) || one.roundTripMs >= DISTANT_MS);
+    this.usual.review(hasCause ? 'cause' : isActive ? 'no cause' : 'ended', now);
     // An incomplete ring keeps reporting slowly, because a missing node may hear it.
     if (ring.isWaiting) this.schedule(Math.min(TICK_MS, damping.leaseMs / REPORTS_PER_LEASE), now);
     else if (isActive) this.schedule(TICK_MS, now);
