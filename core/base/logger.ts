@@ -11,6 +11,8 @@ export interface Logger {
   enabled(severity: Severity): boolean;
   /** Logs one line. It never blocks. */
   log(severity: Severity, text: string): void;
+  /** @internal Logs a line of a defined service's own code, for which the development node has a lower threshold. */
+  logOfHandler?(severity: Severity, text: string): void;
   /** @internal Overrides this subsystem's `debug` setting until the log is next configured. */
   setDebug?(isOn: boolean): void;
 }

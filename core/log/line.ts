@@ -11,6 +11,8 @@ export interface LogLine {
   readonly text: string;
   /** syslog's facility number; other targets do not show it. */
   readonly facility: number;
+  /** The targets' thresholds do not apply. */
+  readonly isForAllTargets?: boolean;
 }
 
 /** The process that logs, as log files and syslog name it on every line. */

@@ -54,6 +54,7 @@ const DEBUG_RANK = rankOf('debug');
 /**
  * Starts logging with this configuration.
  * @param recent keeps the last lines, debug lines included, unless `logging.blackbox` is off
+ * @param handlerPriority every target also takes the lines of defined services' own code down to this severity
  * @throws ConfigError with exit code 7 if a log file cannot be opened
  */
 export function createLogging(
@@ -61,8 +62,9 @@ export function createLogging(
   identity: LogIdentity,
   sinks: SinkFactory = hostSinks(identity),
   recent?: RecentLines,
+  handlerPriority: Severity = 'emerg',
 ): Logging {
-  return new TargetedLogging(logging, identity, sinks, recent);
+  return new TargetedLogging(logging, identity, sinks, recent, rankOf(handlerPriority));
 }
 
 /** @internal While `isStarting`, a file that cannot be opened is no error, and is tried again. */
@@ -106,6 +108,7 @@ class TargetedLogging implements Logging {
     private readonly identity: LogIdentity,
     private readonly sinks: SinkFactory,
     private readonly recent: RecentLines | undefined,
+    private readonly handlerRank: number,
   ) {
     this.targets = this.openTargets(logging);
   }
@@ -119,6 +122,7 @@ class TargetedLogging implements Logging {
         (isOn) => {
           if (!this.closed) logger!.configure(this.routesOf(subsystem, { debug: isOn ? 'on' : 'off' }), this.kept);
         },
+        this.handlerRank,
       );
       logger.configure(this.closed ? [] : this.routesOf(subsystem), this.kept);
       this.loggers.set(subsystem, logger);
@@ -293,6 +297,7 @@ class SubsystemLogger implements Logger {
     private readonly subsystem: string,
     private readonly admits: (line: LogLine) => boolean,
     readonly setDebug: (isOn: boolean) => void,
+    private readonly handlerRank: number,
   ) {}
 
   configure(routes: readonly Route[], recent: RecentLines | undefined): void {
@@ -312,11 +317,18 @@ class SubsystemLogger implements Logger {
     if (rank >= DEBUG_RANK || this.admits(line)) this.write(line);
   }
 
+  logOfHandler(severity: Severity, text: string): void {
+    if (rankOf(severity) > this.handlerRank) return this.log(severity, text);
+    const line = { ...newLine(this.subsystem, rankOf(severity), text), isForAllTargets: true };
+    if (this.admits(line)) this.write(line);
+  }
+
   /** Writes a line, bypassing the repeat filter. */
   write(line: LogLine): void {
     this.recent?.push(line);
     for (const { target, rank, facility } of this.routes) {
-      if (line.rank <= rank) target.push(line.facility === facility ? line : { ...line, facility });
+      if (line.rank <= rank || line.isForAllTargets)
+        target.push(line.facility === facility ? line : { ...line, facility });
     }
   }
 }

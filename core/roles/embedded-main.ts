@@ -53,6 +53,8 @@ async function start(): Promise<Daemon> {
     identity,
     { stderr: () => sink, syslog: () => sink, file: () => sink },
     recent,
+    // The user of the development node wants to see what the handlers log, but not the node's routine.
+    settings.socketPath === undefined ? undefined : 'info',
   );
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);

@@ -11,7 +11,6 @@ import { thisHost } from '../config/host.js';
 import type { ClusterConfig } from '../config/model.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 import { Source, type Fault } from '../config/validation/faults.js';
-import { withoutRepeatedOverlap } from '../config/validation/quorum-faults.js';
 import type { Candidate } from '../config/validation/validator-process.js';
 import { claimantOf } from '../daemon/claimant.js';
 import { LocalMachine } from '../daemon/machine/local-machine.js';
@@ -61,7 +60,10 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
     faults.push(...fatal(Source.START, await tryNode(config, services, installed?.isRunning === false && hasAddress)));
   if (hasAddon && installed) faults.push(...fatal(Source.HOST, await checkOwnership(config)));
   if (installed?.isStartOnly) return faults;
-  return withoutRepeatedOverlap(config, [...faults, ...(await pluginFaults(candidate, imported))]);
+  const ofPlugins = await checkPlugins(candidate, imported);
+  // A service knows the consequences of an unsafe quorum rule, so its warning replaces the general one.
+  const isRepeated = ({ code }: Fault): boolean => ofPlugins.reportsOverlap && code === 'quorum-overlap';
+  return [...faults.filter((fault) => !isRepeated(fault)), ...ofPlugins.faults];
 }
 
 /** A service that the file only implies gives way to a listed plugin with its name or id, which is no fault of the file. */
@@ -91,12 +93,16 @@ class CandidateFiles extends StoredFiles {
   }
 }
 
-async function pluginFaults(candidate: Candidate, imported: ImportedServices): Promise<Fault[]> {
+async function checkPlugins(
+  candidate: Candidate,
+  imported: ImportedServices,
+): Promise<{ faults: Fault[]; reportsOverlap: boolean }> {
   const { config } = candidate;
   const files = new CandidateFiles(candidate);
   const values = new Map(config.entries.map(({ path, value }) => [path, value]));
   const keys = (prefix: string): string[] => [...values.keys()].filter((key) => key.startsWith(prefix));
   const faults: Fault[] = [];
+  let reportsOverlap = false;
   for (const { request } of imported) {
     const { plugin, settings = {} } = request;
     const source = `service ${plugin.service.name}`;
@@ -110,16 +116,18 @@ async function pluginFaults(candidate: Candidate, imported: ImportedServices): P
       report('hazard', plugin.check?.({ files, settings }));
       if (plugin.hostCheck === undefined) continue;
       const { default: check } = (await import(plugin.hostCheck.href)) as { default: HostCheck };
-      const { errors, hazards, warnings } = await check({ get: (key) => values.get(key), keys });
-      report('error', errors);
-      report('hazard', hazards);
-      report('warning', warnings);
+      const found = await check({ get: (key) => values.get(key), keys });
+      report('error', found.errors);
+      report('hazard', found.hazards);
+      report('warning', found.warnings);
+      reportsOverlap ||= found.reportsOverlap === true;
     } catch (error) {
       report('error', [`its check has failed: ${messageOf(error)}`]);
     }
   }
   const exposed = [...files.paths].flatMap(passwordWarnings);
-  return [...exposed.map((text): Fault => ({ severity: 'warning', source: Source.HOST, text })), ...faults];
+  const warnings = exposed.map((text): Fault => ({ severity: 'warning', source: Source.HOST, text }));
+  return { faults: [...warnings, ...faults], reportsOverlap };
 }
 
 /** `missingOnHost` reports a directory that is missing or inaccessible. */

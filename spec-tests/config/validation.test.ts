@@ -1,11 +1,10 @@
 import { expect } from 'chai';
 import { Source, isWarning, type Fault } from '../../core/config/validation/faults.js';
-import { quorumFaults, votingIn, withoutRepeatedOverlap } from '../../core/config/validation/quorum-faults.js';
+import { quorumFaults } from '../../core/config/validation/quorum-faults.js';
 import { decodeFaults } from '../../core/config/validation/validator-process.js';
 import { judgeEdit, judgePush } from '../../core/management/daemon/verdict.js';
 import { wrongTargets } from '../../plugins/fence/agents/plugs.js';
 import { readConfiguration } from '../../plugins/fence/configuration/source.js';
-import { quorumWarningsOf } from '../../plugins/fence/quorum-warnings.js';
 import { load } from './host.js';
 
 async function configOf(votes: readonly number[], quorum = '', rest = '') {
@@ -57,14 +56,6 @@ describe('the validator', () => {
       );
     });
   }
-
-  it('reports an unsafe rule once, with and without the fence service', async () => {
-    const config = await configOf([1, 1, 1, 1], 'auto_tie_breaker: 1');
-    const { text } = quorumWarningsOf(votingIn(config)!, [], () => undefined)[0]!;
-    const ofFence: Fault = { severity: 'warning', source: 'service fence', text };
-    expect(withoutRepeatedOverlap(config, quorumFaults(config))).to.have.length(1);
-    expect(withoutRepeatedOverlap(config, [...quorumFaults(config), ofFence])).to.deep.equal([ofFence]);
-  });
 
   it('finds fence methods that hit another node', async () => {
     const found = async (...lines: string[]): Promise<string> => {

@@ -72,7 +72,7 @@ const UNSAFE: [number, Quorum, string][] = [
 describe('fence: the check of the quorum rule', () => {
   for (const [votes, quorum] of SAFE) {
     it(`accepts ${JSON.stringify([votes, quorum])}`, () => {
-      expect(check(votes, quorum, 'fabric')).to.deep.equal({ hazards: [], warnings: [] });
+      expect(check(votes, quorum, 'fabric')).to.deep.equal({ hazards: [], warnings: [], reportsOverlap: false });
       expect(check(votes, quorum, 'watchdog').hazards).to.deep.equal([]);
     });
   }
@@ -83,6 +83,8 @@ describe('fence: the check of the quorum rule', () => {
       expect(check(nodes, quorum, 'both').hazards).to.deep.equal([]);
       expect(check(nodes, quorum, 'fabric').warnings.join()).to.contain(text);
       expect(check(nodes, quorum, 'power').warnings).to.have.length(nodes > 2 ? 1 : 0);
+      const reports = (['watchdog', 'fabric', 'power'] as const).map((one) => check(nodes, quorum, one).reportsOverlap);
+      expect(reports).to.deep.equal([true, true, nodes > 2]);
     });
   }
 

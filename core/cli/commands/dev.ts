@@ -23,8 +23,6 @@ import { restartService } from './plugin.js';
 
 /** Polling also notices a file that an editor replaces, or that a container shares with its host. */
 const POLL_MS = 250;
-/** A line of the node's log that is below a warning, and does not come from a handler's `log`. */
-const ROUTINE_LINE = /^(notice|info) +\[.*?\] (?![a-z][\w-]*(\.\S+)? on node \d+: )/;
 const GREETING_MS = 5000;
 
 interface DevOptions {
@@ -76,13 +74,13 @@ async function develop(
       await service.update().catch((error) => io.err(`service ${service.name} ${consequence}: ${messageOf(error)}`));
   };
   const interrupted = io.untilInterrupted();
-  const log = (line: string): void => void (ROUTINE_LINE.test(line) || io.err(line));
+  const log = (line: string): void => io.err(line);
   const names = services.map(({ name }) => name);
   const settings = Object.fromEntries(names.map((name) => [name, set]));
   const http =
     port === undefined ? undefined : { port, tokenFile: tokenFileBeside(path), services: ['coordination', ...names] };
   const node = await EmbeddedNode.start(
-    { ...options, settings, services: services.flatMap(({ place }) => place ?? []), log, logLevel: 'info' },
+    { ...options, settings, services: services.flatMap(({ place }) => place ?? []), log },
     path,
     http,
     services.flatMap(({ name, place }) => (place === undefined ? name : [])),

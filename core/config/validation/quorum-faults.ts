@@ -24,24 +24,13 @@ export function quorumFaults(config: ClusterConfig): Fault[] {
   const { setting, cause, remedy } = overlap;
   if (setting !== 'two_node') {
     const exception = voterCountOf(voting) === 2 ? ', unless the two nodes fence each other by power' : '';
-    return [fault('warning', setting, `is unsafe, because ${TWO_QUORUMS}: ${cause}; ${remedy}${exception}`)];
+    const text = `is unsafe, because ${TWO_QUORUMS}: ${cause}; ${remedy}${exception}`;
+    return [{ ...fault('warning', setting, text), code: 'quorum-overlap' }];
   }
   // two_node is meant to keep both nodes quorate, and relies on fencing, which may be Pacemaker's.
   if (voting.waitForAll !== false) return [];
   const text = 'without wait_for_all lets nodes that start in a partition form a second quorum';
   return [fault('warning', setting, `${text}: set "wait_for_all: 1", unless they fence the others first`)];
-}
-
-/** Drops the general warning of an unsafe rule if a service, which knows the consequences, reports the same cause. */
-export function withoutRepeatedOverlap(config: ClusterConfig, faults: Fault[]): Fault[] {
-  const voting = votingIn(config);
-  const overlap = voting && overlapOf(voting);
-  if (overlap === undefined) return faults;
-  const reports = faults.filter(({ text }) => text.includes(overlap.cause));
-  const general = reports.find(
-    ({ source, severity }) => source === `quorum.${overlap.setting}` && severity === 'warning',
-  );
-  return reports.length > 1 ? faults.filter((one) => one !== general) : faults;
 }
 
 /** The plain mistakes, for which a push needs `--force`. Working clusters use the other unsafe rules, so those only get a warning. */

@@ -285,7 +285,9 @@ export class DefinedEngine extends SessionEngine {
   }
 
   writeLine({ severity, handler, text }: HandlerLine): void {
-    this.log.log(severity, `${this.name}${handler && `.${handler}`} on node ${this.nodeId}: ${text}`);
+    const line = `${this.name}${handler && `.${handler}`} on node ${this.nodeId}: ${text}`;
+    if (this.log.logOfHandler === undefined) this.log.log(severity, line);
+    else this.log.logOfHandler(severity, line);
   }
 
   /** The simulator replaces it with a thread that fails. */

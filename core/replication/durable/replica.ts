@@ -545,7 +545,7 @@ export class Replica<S> implements Durability {
     if (this.entryCopies !== undefined) this.direct?.takeArrived();
     this.endRound();
     this.rounds.next();
-    // Those that a member may lack go ahead of the report, so that all have them when the election begins.
+    // The entries that a member may lack go ahead of the report, so that all members have them when the election begins.
     this.entryCopies?.sendBeforeReport((copy) => {
       this.outbox.send(Fn.COPY, copy);
       return true;

@@ -62,6 +62,7 @@ const hostCheck: HostCheck = async (keys) => {
     errors: [...found.errors],
     hazards: [...hazards, ...quorum.hazards],
     warnings: [...found.warnings, ...quorum.warnings, ...checkSettings(configuration)],
+    reportsOverlap: quorum.reportsOverlap,
   };
 };
 

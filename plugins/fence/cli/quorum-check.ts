@@ -6,16 +6,21 @@ import { unusedWatchdog } from '../warnings.js';
 
 type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 
+/** The warnings that name the cause of two quorums. */
+const OF_OVERLAP = ['fence-quorum-unsafe', 'fence-fabric-race'];
+
 /** Checks that the quorum rule of a file suits its fencing. Nothing is an error, because earlier releases start with such files. */
 export function checkQuorum(
   keys: Keys,
   { nodes, watchdogSeconds }: Pick<FenceConfiguration, 'nodes' | 'watchdogSeconds'>,
   metadataOf: MetadataLookup,
-): { hazards: string[]; warnings: string[] } {
+): { hazards: string[]; warnings: string[]; reportsOverlap: boolean } {
   const voting = configuredVoting(keys);
   const hazards: string[] = [];
-  const warnings = quorumWarningsOf(voting, nodes, metadataOf).map(({ text }) => text);
-  if (watchdogSeconds === 0) return { hazards, warnings };
+  const conditions = quorumWarningsOf(voting, nodes, metadataOf);
+  const warnings = conditions.map(({ text }) => text);
+  if (watchdogSeconds === 0)
+    return { hazards, warnings, reportsOverlap: conditions.some(({ code }) => OF_OVERLAP.includes(code)) };
   const overlap = overlapOf(voting);
   const needed = indispensableNodesOf(voting);
   const names = nodes.filter(({ nodeId }) => needed.includes(nodeId)).map(({ name }) => name);
@@ -26,5 +31,5 @@ export function checkQuorum(
     warnings.push(
       `if ${names.join(' or ')} fails, quorum is lost and the watchdog resets every survivor too: add a node or a quorum device`,
     );
-  return { hazards, warnings };
+  return { hazards, warnings, reportsOverlap: overlap !== undefined };
 }
