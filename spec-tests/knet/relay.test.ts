@@ -237,8 +237,13 @@ describe('knet: the relay', () => {
   it('is not needed to tell loss from an outage', () => {
     const net = new Transports(3, []);
     net.cut('1>2')();
-    net.fail({ kind: 'loss', probability: 0.3, to: [2] }, 20_000);
-    expect(net.path(1, 2).loss).to.equal(0);
-    expect(net.path(1, 3).loss).to.be.above(0);
+    net.fail({ kind: 'loss', probability: 0.3, to: [2] }, 0);
+    // A few losses in a row take the link down, which clears its figure. One reading would therefore depend on the seed.
+    const readings = Array.from({ length: 20 }, () => {
+      net.run(1000);
+      return { afterOutage: net.path(1, 2).loss, lossy: net.path(1, 3).loss };
+    });
+    expect(readings.filter(({ afterOutage }) => afterOutage !== 0)).to.deep.equal([]);
+    expect(readings.filter(({ lossy }) => lossy > 0)).to.have.length.above(4);
   });
 });
