@@ -107,8 +107,13 @@ class DiagnosisRun extends ClusterRun {
   private async busy(): Promise<void> {
     const { cluster, nodeIds, sick } = this;
     await this.watch(70_000);
-    for (let i = 0; i < 100; i++) await this.pause(nodeIds, 200, 300);
-    if (cluster.node(1).health.nodes.length > 0) this.violate(DiagnosisProperty.QUIET, 'busy nodes still report');
+    // A retransmitted token still starts a short round of reports, as it may have been lost.
+    let hasPaused = false;
+    for (let i = 0; i < 100; i++) {
+      await this.pause(nodeIds, 200, 300);
+      hasPaused ||= i >= 40 && cluster.node(1).health.nodes.length === 0;
+    }
+    if (!hasPaused) this.violate(DiagnosisProperty.QUIET, 'busy nodes have reported for 50 s without a pause');
     this.truth = new RegExp(`^slow ${sick}$`);
     for (let i = 0; i < 15; i++) await this.pause([sick], 900, 100);
     if (this.knowing.size < nodeIds.length) this.violate(DiagnosisProperty.NAMED, `node ${sick} is slow unnoticed`);

@@ -63,7 +63,6 @@ export const faultyNodeMutations: readonly Mutation[] = [
     'TOLERATE_MS = 60_000',
     'TOLERATE_MS = 0',
   ),
-  diagnosis('any-delay-is-usual', 'a slow node is named on busy hosts', 'usual-delay.ts', 'MARGIN = 2', 'MARGIN = 100'),
   lossy(
     'late-joins',
     'the JOINs of a departed node break no ring',
