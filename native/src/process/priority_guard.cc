@@ -39,10 +39,10 @@ constexpr int64_t kMaxPause = 4 * kMillisecond;
 constexpr int64_t kShortestSleep = 10'000;
 /**
  * A ring in a flood still rests while other nodes have the token, but runs several times faster once its code is compiled. So V8's
- * threads are owed four times the CPU time that the main loop uses beyond a fifth of a CPU, up to three quarters of a CPU.
- * A host with a free CPU pays that by itself.
+ * threads are owed four times the CPU time that the main loop uses beyond a fifth of a CPU, up to an eighth of a CPU.
+ * A host with a little spare time pays that by itself. A larger share would take the CPUs from the daemon's clients.
  */
-constexpr int64_t kLightLoadDivisor = 5, kDebtFactor = 4;
+constexpr int64_t kLightLoadDivisor = 5, kDebtFactor = 4, kMaxShareDivisor = 8;
 constexpr int64_t kToleratedDebt = 20 * kMillisecond, kMaxDebt = 40 * kMillisecond;
 constexpr size_t kMaxLoans = 2048;
 constexpr char kJobThreadName[] = "ring-job";
@@ -86,7 +86,7 @@ struct GuardedLoop {
   void Sample(int64_t now, const ThreadList& threads) {
     const int64_t length = now - std::exchange(sampledAt, now), tenth = length / 10;
     const int64_t idleBefore = std::exchange(idleTime, IdleTime()), cpuBefore = std::exchange(cpuTime, CpuTimeOf(thread));
-    owedTime = std::min(kDebtFactor * (cpuTime - cpuBefore - length / kLightLoadDivisor), length * 3 / 4);
+    owedTime = std::min(kDebtFactor * (cpuTime - cpuBefore - length / kLightLoadDivisor), length / kMaxShareDivisor);
     const bool hasRested = idleTime - idleBefore >= tenth;
     if (hasRested) restedAt = now;
     isAtWork = IdleTime() == idleTime;
