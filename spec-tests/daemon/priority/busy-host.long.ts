@@ -12,6 +12,7 @@ import { endOf } from '../../../core/platform/child-end.js';
 import { TestCluster, TestDaemon, type Running } from '../../cli/processes.js';
 import { needsReleases, releasedDaemon } from '../../released/builds.js';
 import { commitOf } from '../../released/releases.js';
+import { eventually } from '../../support/wait.js';
 
 /** The last release whose threads all had the ring's priority, so that none could starve. */
 const BASELINE = commitOf('0.6.0');
@@ -45,7 +46,8 @@ async function run(node: string, choraled: string): Promise<{ pauseMs: number; a
     await Promise.all(cluster.daemons.map((daemon) => daemon.isWith(cluster, NODES)));
     const { child, log } = cluster.daemons[0]!;
     expect(readScheduling(child.pid!).policy).to.equal('SCHED_RR');
-    expect(existsSync(join(cluster.stateDirectory(1), 'lease_1')), 'the ring has leases').to.equal(true);
+    // The nodes agree on leases, and store that, only after they have synchronized.
+    await eventually('the leases', () => existsSync(join(cluster.stateDirectory(1), 'lease_1')));
     const logged = cluster.daemons.map((daemon) => daemon.log.all.length);
     while (loops.length < BUSY_LOOPS) loops.push(spawn('sh', ['-c', 'while kill -0 $PPID; do :; done']));
     child.send('measure');
