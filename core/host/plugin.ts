@@ -90,9 +90,15 @@ export type HostCheck = (configuration: Pick<ConfigurationView, 'get' | 'keys'>)
   /** Settings that work, but can do harm. `choraled -t` warns of them. As with errors, a push needs `--force`. */
   readonly hazards?: readonly string[];
   readonly warnings: readonly string[];
-  /** @internal One of these says that both sides of a partition can be quorate, and so replaces the general warning of that. */
-  readonly reportsOverlap?: boolean;
 }>;
+
+/** The check of a bundled plugin. */
+export type BundledHostCheck = (...parameters: Parameters<HostCheck>) => Promise<
+  Awaited<ReturnType<HostCheck>> & {
+    /** A finding says that both sides of a partition can be quorate, and so replaces the general warning of that. */
+    readonly reportsOverlap?: boolean;
+  }
+>;
 
 /** Describes a plugin and its requirements. `definePlugin` validates it. */
 export interface PluginManifest<Client = unknown> {

@@ -22,7 +22,7 @@ import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.j
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { stateDirectoryError } from '../daemon/process/requirements.js';
 import { StartError } from '../host/errors.js';
-import type { HostCheck } from '../host/plugin.js';
+import type { BundledHostCheck } from '../host/plugin.js';
 import type { Logging } from '../log/logging.js';
 import { FileDisk } from '../platform/file-disk.js';
 import { ForeignState, ownershipOf } from '../state/ownership.js';
@@ -115,7 +115,7 @@ async function checkPlugins(
     try {
       report('hazard', plugin.check?.({ files, settings }));
       if (plugin.hostCheck === undefined) continue;
-      const { default: check } = (await import(plugin.hostCheck.href)) as { default: HostCheck };
+      const { default: check } = (await import(plugin.hostCheck.href)) as { default: BundledHostCheck };
       const found = await check({ get: (key) => values.get(key), keys });
       report('error', found.errors);
       report('hazard', found.hazards);

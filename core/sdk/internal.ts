@@ -43,3 +43,4 @@ export { RETRY_MEMORY_MS, StopFailureFencing, retryPauseMs } from '../supervisio
 export { TakeoverGate, clearanceOf } from '../supervision/takeover.js';
 export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
 export type { Supervised } from '../supervision/warnings.js';
+export type { BundledHostCheck } from '../host/plugin.js';

@@ -1,4 +1,4 @@
-// @minutes 25
+// @minutes 15
 // @needs root qemu-system-x86_64 busybox cpio
 // @busy
 import { expect } from 'chai';

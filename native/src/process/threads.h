@@ -61,7 +61,11 @@ struct Scheduling {
     return syscall(SYS_sched_setattr, thread, &copy, 0) == 0;
   }
 
-  bool IsAbove(const Scheduling& other) const { return priority > 0 ? priority > other.priority : other.priority == 0 && nice < other.nice; }
+  bool IsAbove(const Scheduling& other) const {
+    // A thread keeps its previous nice value in SCHED_IDLE, where that has no effect.
+    if (other.policy == SCHED_IDLE) return policy != SCHED_IDLE;
+    return priority > 0 ? priority > other.priority : other.priority == 0 && nice < other.nice;
+  }
 };
 
 /** The threads of this process. No method allocates memory, because a starved thread may hold the allocator's lock. */

@@ -1,4 +1,5 @@
-import { messageOf, type HostCheck } from 'chorale/sdk/cli';
+import { messageOf } from 'chorale/sdk/cli';
+import type { BundledHostCheck } from 'chorale/sdk/internal';
 import { withoutSecrets } from 'chorale/sdk/engine';
 import { actionOf, argumentsOf, inputOf, isVouched, secretsOf, switchesOff } from '../agents/arguments.js';
 import { OPENING_ACTIONS, isFabric, methodActionOf } from '../agents/fabric.js';
@@ -32,7 +33,7 @@ interface Findings {
 }
 
 /** Checks the fencing configuration, and each agent's parameters against its metadata and by `validate-all`. */
-const hostCheck: HostCheck = async (keys) => {
+const hostCheck: BundledHostCheck = async (keys) => {
   const configuration = readConfiguration(keys);
   const { nodes, devices, problems, watchdogSeconds } = configuration;
   const agents = new Map<string, AgentMetadata>();

@@ -56,6 +56,10 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('starved', {}, ON_ONE_CPU)).to.be.below(600);
   });
 
+  it('is lent to V8 again and again if it is only a nice value', async () => {
+    expect(await run('niceLoans')).to.deep.equal([true, true]);
+  });
+
   it('is lent to a worker while the event loop is blocked', async () => {
     expect(await run('blocked')).to.equal(9);
   });

@@ -124,6 +124,21 @@ const scenarios = {
     await ended;
     return waited;
   },
+  /** The ring has the nice value -5 instead. Returns, for two overloads, whether V8's threads have left SCHED_IDLE with that value. */
+  async niceLoans() {
+    await compileUntilIdlePolicy();
+    const [thread] = withIdlePolicy();
+    const isLent = () => policyOf(thread) !== SCHED_IDLE && niceOf(read(thread, 'stat')) === -5;
+    const results = [];
+    while (results.length < 2) {
+      await compileUntilIdlePolicy();
+      // After a second without work, V8's threads would leave SCHED_IDLE anyway.
+      let wasLent = false;
+      for (const end = Date.now() + 700; !wasLent && Date.now() < end;) wasLent = isLent();
+      results.push(wasLent);
+    }
+    return results;
+  },
   /** The ring has the nice value -5 instead. Waits until a later worker has 0, and returns the values of a job thread and a child. */
   async later() {
     const before = threads();
@@ -160,7 +175,7 @@ async function main() {
   // libuv has not started its pool yet.
   const threadsOfNode = threads();
   const sampler = new native.CallSampler();
-  if (name === 'later') native.setNice(-5);
+  if (name === 'later' || name === 'niceLoans') native.setNice(-5);
   else native.setRoundRobin(RING);
   native.lowerBackgroundThreads();
   const result = await scenarios[name](threadsOfNode);
