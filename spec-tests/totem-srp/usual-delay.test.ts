@@ -3,20 +3,20 @@ import { UsualDelay } from '../../core/totem/failure/usual-delay.js';
 
 /** Reports for 16 s without finding a cause. `delayAt` gives each second's delay, or 0. */
 function observed(delayAt: (second: number) => number): UsualDelay {
-  const usual = new UsualDelay();
+  const delay = new UsualDelay();
   for (let second = 0; second <= 16; second++) {
-    if (delayAt(second) > 0) usual.isSymptom(delayAt(second), 1000 * second);
-    usual.review('no cause', 1000 * second);
+    if (delayAt(second) > 0) delay.isSymptom(delayAt(second), 1000 * second);
+    delay.review('no cause', 1000 * second);
   }
-  return usual;
+  return delay;
 }
 
 describe('the usual delay of a ring', () => {
   it('is twice the observed one, for a minute', () => {
-    const usual = observed(() => 200);
-    expect(usual.isSymptom(400, 17_000)).to.equal(false);
-    expect(usual.isSymptom(401, 17_000)).to.equal(true);
-    expect(usual.isSymptom(200, 76_000)).to.equal(true);
+    const delay = observed(() => 200);
+    expect(delay.isSymptom(400, 17_000)).to.equal(false);
+    expect(delay.isSymptom(401, 17_000)).to.equal(true);
+    expect(delay.isSymptom(200, 76_000)).to.equal(true);
   });
 
   it('does not include a delay that has only just begun', () => {

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.js';
+import { DISTANT_MS } from '../../base/ring.js';
 import type { RingState } from '../srp/ring-state.js';
 import {
   encodeReport,
@@ -24,8 +25,6 @@ const ASK_MS = 4000;
 const REST_MS = 10_000;
 /** A token or a timer that is this late shows a stall. */
 const LATE_MS = 50;
-/** Such a round trip explains a late token. The status shows it, and needs reports for that. */
-const DISTANT_MS = 40;
 /** Stalls are averaged over this time. The limits keep one pause or outage from making a node slow, or a path lossy. */
 const STALL_WINDOW_MS = 10_000;
 const MAX_STALL_MS = 1500;
