@@ -17,9 +17,6 @@ export function sameRing(a: RingId, b: RingId): boolean {
   return a.representative === b.representative && a.seq === b.seq;
 }
 
-/** A member with such a round trip explains a late token. It may be meant to be far away, so the status shows it without a warning. */
-export const DISTANT_MS = 40;
-
 /** The delivery guarantee of a message. The numbers are sent in the MCAST header. */
 export const Guarantee = {
   /** Delivered in the total order, as soon as all earlier messages have been received. */

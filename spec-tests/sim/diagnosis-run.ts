@@ -7,7 +7,7 @@ import { ClusterRun, type ServiceRunResult } from './cluster-run.js';
 export const DiagnosisProperty = {
   NAMED: 'diagnosis: the cause is named',
   NO_OTHER: 'diagnosis: nothing healthy is named',
-  QUIET: 'diagnosis: a healthy ring sends no reports, and one that is only busy pauses them',
+  QUIET: 'diagnosis: a healthy ring sends no reports, and one that is only busy sends few',
 } as const;
 
 export const DIAGNOSIS_EPISODES = ['broken', 'lossy', 'slow', 'harmless', 'distant'] as const;
@@ -29,6 +29,7 @@ class DiagnosisRun extends ClusterRun {
   /** The findings that are true, and the nodes that have shown one. */
   private truth = /^$/;
   private readonly knowing = new Set<number>();
+  private onStep: (() => void) | undefined;
 
   constructor(seed: number) {
     super();
@@ -103,20 +104,30 @@ class DiagnosisRun extends ClusterRun {
     await this.busy();
   }
 
-  /** All nodes stall alike for long, and then one stalls much more. */
+  /** All nodes stall alike for long. Then one stalls much more, and later it loses packets. */
   private async busy(): Promise<void> {
     const { cluster, nodeIds, sick } = this;
     await this.watch(70_000);
-    // A retransmitted token still starts a short round of reports, as it may have been lost.
-    let hasPaused = false;
-    for (let i = 0; i < 100; i++) {
-      await this.pause(nodeIds, 200, 300);
-      hasPaused ||= i >= 40 && cluster.node(1).health.nodes.length === 0;
-    }
-    if (!hasPaused) this.violate(DiagnosisProperty.QUIET, 'busy nodes have reported for 50 s without a pause');
+    const stall = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < 2 * seconds; i++) await this.pause(nodeIds, 200, 300);
+    };
+    await stall(20);
+    // Each report changes the share of stalled time that the status shows for its sender.
+    const shares = new Set<number | undefined>();
+    this.onStep = () => shares.add(cluster.node(sick).health.nodes.find(({ nodeId }) => nodeId === sick)?.stalled);
+    await stall(30);
+    this.onStep = undefined;
+    if (shares.size > 45) this.violate(DiagnosisProperty.QUIET, `a busy node has sent ${shares.size} reports in 30 s`);
     this.truth = new RegExp(`^slow ${sick}$`);
     for (let i = 0; i < 15; i++) await this.pause([sick], 900, 100);
     if (this.knowing.size < nodeIds.length) this.violate(DiagnosisProperty.NAMED, `node ${sick} is slow unnoticed`);
+    await stall(30);
+    // A node that keeps stalling cannot measure a loss, but must not take it for a broken path.
+    this.truth = new RegExp(`^lossy . ${sick}$`);
+    const fault: NetworkFault = { kind: 'loss', probability: 0.3, to: [sick - 1] };
+    cluster.faults.begin(fault);
+    await stall(30);
+    cluster.faults.end(fault);
   }
 
   private async pause(nodes: readonly number[], ms: number, thenMs: number): Promise<void> {
@@ -135,6 +146,7 @@ class DiagnosisRun extends ClusterRun {
   private async watch(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= STEP_MS) {
       await this.cluster.run(STEP_MS);
+      this.onStep?.();
       for (const node of this.running) {
         const { paths, nodes } = this.cluster.node(node).health;
         const slow = nodes.filter(({ slow }) => slow).map(({ nodeId }) => `slow ${nodeId}`);

@@ -1,5 +1,4 @@
 import type { Timer } from '../../base/clock.js';
-import { DISTANT_MS } from '../../base/ring.js';
 import type { RingState } from '../srp/ring-state.js';
 import {
   encodeReport,
@@ -10,18 +9,21 @@ import {
 } from '../wire/health-report.js';
 import { isSlow, LOSSY, pathFaults, type PathFault } from './diagnosis.js';
 import type { FlapDamping } from './flap-damping.js';
-import { UsualDelay } from './usual-delay.js';
 
 /** A node reports at every tick, or in a larger cluster so that each receives about this many reports per tick. */
 const TICK_MS = 200;
 const REPORTS_PER_TICK = 4;
 /** Even a lossy path rarely loses this many reports in a row. */
 const SILENT_REPORTS = 15;
+/** The full rate lasts this long after the first symptom, and after each sign of a fault. */
+const FULL_RATE_MS = 10_000;
+/** At the low rate, a node sends this many reports in the time of SILENT_REPORTS. */
+const LOW_RATE_REPORTS = 4;
 /** A waiting node reports this many times per lease. */
 const REPORTS_PER_LEASE = 5;
 /** A node asks for reports for this long after a symptom. */
 const ASK_MS = 4000;
-/** Tokens are also retransmitted on a busy ring, so that is a symptom only after this long without reports. */
+/** After this long without reports, a symptom is a first one. Only then does a retransmitted token count, as a busy ring has them too. */
 const REST_MS = 10_000;
 /** A token or a timer that is this late shows a stall. */
 const LATE_MS = 50;
@@ -45,11 +47,13 @@ interface Peer {
 /**
  * Exchanges health reports with all configured nodes, members or not, while any of them suspects a fault. A healthy ring sends none.
  * They travel like the ring's messages, so they measure what the ring suffers, on every transport.
+ *
+ * Only a lost packet, a broken path or a change of the ring keeps the reports at their full rate. Mere delays get the low rate, because
+ * busy hosts would otherwise double their packets, and so prolong the delays.
  */
 export class HealthReports {
   /** This node is among them. */
   private readonly peers = new Map<number, Peer>();
-  private readonly usual = new UsualDelay();
   private readonly timer: Timer;
   private readonly startedAt: number;
   /** Undefined while the relay is not in force. */
@@ -62,6 +66,7 @@ export class HealthReports {
   private stalledAt = -Infinity;
   private asksUntil = -Infinity;
   private reportsUntil = -Infinity;
+  private fullRateUntil = -Infinity;
   /** As of the last token visit. */
   private visitAt = Infinity;
   private requests = 0;
@@ -96,10 +101,10 @@ export class HealthReports {
   tokenArrived(now: number): void {
     const { retransmitRequests, tokensLate, rotationMs } = this.ring.statistics;
     const overdueMs = now - this.visitAt - this.ring.holdMs;
-    const isLate =
-      (overdueMs > 2 * LATE_MS || rotationMs > LATE_MS) && this.usual.isSymptom(Math.max(overdueMs, rotationMs), now);
+    const isLate = overdueMs > 2 * LATE_MS || rotationMs > LATE_MS;
     const wasRetransmitted = tokensLate !== this.tokensLate && now > this.reportsUntil + REST_MS;
-    if (isLate || wasRetransmitted || retransmitRequests !== this.requests) this.suspect(now);
+    if (retransmitRequests !== this.requests) this.suspect(now);
+    else if (isLate || wasRetransmitted) this.ask(now);
     this.visitAt = now;
     this.requests = retransmitRequests;
     this.tokensLate = tokensLate;
@@ -110,9 +115,10 @@ export class HealthReports {
     if (relays?.size) this.suspect(this.ring.clock.now());
   }
 
+  /** Reacts to a sign of a fault. */
   suspect(now: number): void {
-    this.asksUntil = now + ASK_MS;
-    this.reportFor(ASK_MS, now);
+    this.fullRateUntil = now + FULL_RATE_MS;
+    this.ask(now);
   }
 
   received(report: HealthReport): void {
@@ -122,6 +128,12 @@ export class HealthReports {
     this.record(report, now);
     if (!members.includes(report.from)) this.suspect(now);
     else if (report.asks) this.reportFor(this.silenceMs / 2, now);
+    if (
+      report.receptions.some(
+        ({ loss, silentMs }) => (loss > 0 && silentMs < this.silenceMs) || this.isOverdue(silentMs),
+      )
+    )
+      this.fullRateUntil = Math.max(this.fullRateUntil, now + this.silenceMs);
     if (report.waitMs > 0 && report.seq > 0) this.send(this.report(0, now), report.from);
     this.damping.reportReceived(report, now);
   }
@@ -138,7 +150,13 @@ export class HealthReports {
     return [...this.peers.values()].filter(({ at }) => now - at < this.silenceMs);
   }
 
+  private ask(now: number): void {
+    this.asksUntil = now + ASK_MS;
+    this.reportFor(ASK_MS, now);
+  }
+
   private reportFor(ms: number, now: number): void {
+    if (now > this.reportsUntil + REST_MS) this.fullRateUntil = now + FULL_RATE_MS;
     this.reportsUntil = Math.max(this.reportsUntil, now + ms);
     if (this.dueAt > now + TICK_MS) this.schedule(0, now);
   }
@@ -157,26 +175,49 @@ export class HealthReports {
     const stallMs = isLate && now - this.startedAt > STALL_WINDOW_MS ? Math.min(now - this.dueAt, MAX_STALL_MS) : 0;
     this.stalled = this.stalled * Math.exp((this.tickAt - now) / STALL_WINDOW_MS) + stallMs / STALL_WINDOW_MS;
     this.tickAt = now;
+    if (stallMs > 2 * LATE_MS) this.ask(now);
+    // The ticks go on at the low rate too, so that all nodes measure their stalls alike.
+    if (this.skipsTick(now)) return this.schedule(TICK_MS, now);
     const peers = this.recentPeers(now);
     const reports = peers.map(({ report }) => report);
     const paths = pathFaults(ring.nodeId, reports, this.silenceMs);
     this.reviewPaths(reports, this.relays ? paths : []);
     const isLossy = peers.some(({ loss }) => loss > LOSSY / 3);
     const isBroken = Boolean(this.relays?.size) || paths.length > 0;
-    const isFaulty = isLossy || isBroken || ring.phase !== 'operational';
-    if (isFaulty || (stallMs > 2 * LATE_MS && this.usual.isSymptom(stallMs, now))) this.suspect(now);
+    if (isLossy || isBroken || ring.phase !== 'operational') this.suspect(now);
     const isActive = now < this.reportsUntil;
-    const hasCause = isFaulty || peers.some((one) => isSlow(one.report, reports) || one.roundTripMs >= DISTANT_MS);
-    this.usual.review(hasCause ? 'cause' : isActive ? 'no cause' : 'ended', now);
     // An incomplete ring keeps reporting slowly, because a missing node may hear it.
     if (ring.isWaiting) this.schedule(Math.min(TICK_MS, damping.leaseMs / REPORTS_PER_LEASE), now);
     else if (isActive) this.schedule(TICK_MS, now);
     else if (ring.members.length < ring.nodes.size) this.schedule(this.silenceMs / 3, now);
     else this.dueAt = Infinity;
-    if (isActive && !ring.isWaiting && stallMs === 0 && this.ticks++ % this.ticksPerReport !== 0) return;
+    const takesTurns = isActive && this.isFullRate(now) && !ring.isWaiting && stallMs === 0;
+    if (takesTurns && this.ticks++ % this.ticksPerReport !== 0) return;
     const report = this.report(++this.seq, now);
     this.record(report, now);
     this.send(report);
+  }
+
+  /** With the relay the paths decide who may be a member, so a few lost reports must not look like a broken path. */
+  private isFullRate(now: number): boolean {
+    return now < this.fullRateUntil || this.relays !== undefined;
+  }
+
+  /** Whether the reports have the low rate, and this node's next one is not due. */
+  private skipsTick(now: number): boolean {
+    const { nodeId, isWaiting, phase } = this.ring;
+    if (this.isFullRate(now) || now >= this.reportsUntil || isWaiting || phase !== 'operational') return false;
+    if (now - this.dueAt > this.silenceMs / 2 || [...this.peers.values()].some(({ at }) => this.isOverdue(now - at))) {
+      // The missing reports may wait in this node's socket, so it states their silence only at the next tick.
+      this.fullRateUntil = now + this.silenceMs;
+      return true;
+    }
+    return now - (this.peers.get(nodeId)?.at ?? -Infinity) < this.silenceMs / LOW_RATE_REPORTS;
+  }
+
+  /** A report at the low rate is missing. All nodes then use the full rate, so that a lossy path is not taken for a broken one. */
+  private isOverdue(silentMs: number): boolean {
+    return silentMs > this.silenceMs / 2 && silentMs < this.silenceMs;
   }
 
   private record(report: HealthReport, now: number): void {

@@ -1,7 +1,6 @@
 import { printedConditions } from '../../../base/conditions.js';
 import { printable } from '../../../base/printable.js';
 import { duration } from '../../../base/duration.js';
-import { DISTANT_MS } from '../../../base/ring.js';
 import { sum } from '../../../base/sum.js';
 import { printedRings } from '../../../protocol/condition-views.js';
 import type { ParentView, PluginView } from '../../../protocol/control.proto.js';
@@ -32,6 +31,9 @@ const MEANING: Readonly<Record<NodeState, string>> = {
 
 /** Rows of clients and of groups that are shown without --all. */
 const MAX_ROWS = 8;
+
+/** A member with such a round trip slows the token noticeably. It may be meant to be far away, so this is no warning. */
+const DISTANT_MS = 40;
 
 /** The rows of a standard terminal, less one for the prompt. */
 const SCREEN_ROWS = 23;

@@ -56,13 +56,7 @@ export const faultyNodeMutations: readonly Mutation[] = [
   diagnosis('no-stalls', 'a slow node is named', REPORTS, 'MAX_STALL_MS = 1500', 'MAX_STALL_MS = 0'),
   diagnosis('pause-is-slow', 'one pause makes no node slow', REPORTS, 'MAX_STALL_MS = 1500', 'MAX_STALL_MS = 9000'),
   diagnosis('never-ends', 'the reports end', REPORTS, 'asks: now < this.asksUntil', 'asks: true'),
-  diagnosis(
-    'busy-for-ever',
-    'busy nodes pause the reports',
-    'usual-delay.ts',
-    'TOLERATE_MS = 60_000',
-    'TOLERATE_MS = 0',
-  ),
+  diagnosis('busy-for-ever', 'busy nodes report rarely', REPORTS, 'LOW_RATE_REPORTS = 4', 'LOW_RATE_REPORTS = 40'),
   lossy(
     'late-joins',
     'the JOINs of a departed node break no ring',
