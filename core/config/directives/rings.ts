@@ -69,7 +69,8 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
     max: 600_000,
     field: 'tokenMs',
     value: 3000,
-    meaning: "Minimum of the backbone's token timeout in milliseconds. The timeout grows with the measured rotation.",
+    meaning:
+      "Minimum of the backbone's token timeout in milliseconds. The timeout grows with the measured rotation, and beyond ten gateways with their number.",
     ...own,
   },
   'ring.name': {

@@ -25,6 +25,8 @@ export interface Findings {
   readonly gateways: readonly GatewayPeer[];
   /** The longest rotation that a reachable gateway estimates. */
   readonly rotationMs: number;
+  /** One of `gateways` runs release 0.6 or earlier. */
+  readonly hasReleasedGateway: boolean;
   readonly refused: readonly RefusedPeer[];
   /** Rings whose `ring` sections differ from this node's. */
   readonly otherVotes: readonly string[];
@@ -37,6 +39,7 @@ export const NO_FINDINGS: Findings = {
   rings: [],
   gateways: [],
   rotationMs: 0,
+  hasReleasedGateway: false,
   refused: [],
   otherVotes: [],
   paths: [],
@@ -73,6 +76,7 @@ export function findingsOf(
       }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),
+    hasReleasedGateway: [...latest.values()].some(({ last }) => !last.probesInTurns),
     refused: [...refused, ...unauthenticated].sort((a, b) => a.nodeId - b.nodeId),
     otherVotes: [...new Set(alive.filter(({ ring }) => ring.votes !== own.votes).map(({ ring }) => ring.name))].sort(),
   };
