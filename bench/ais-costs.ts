@@ -98,6 +98,7 @@ interface Options {
   readonly warmUp?: number;
   readonly runs: number;
   readonly encrypted: boolean;
+  readonly realTime: boolean;
   readonly redis: boolean;
 }
 
@@ -131,7 +132,7 @@ function warmUpOf(place: number, { seconds, warmUp = seconds }: Options): number
 }
 
 async function* onChorale(call: Call, options: Options): AsyncIterable<object> {
-  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, options.encrypted);
+  const ring = await LoopbackRing.of(`chorale/${SERVICE_OF[call]}`, options);
   try {
     let requests = 0;
     const on: On = (node) => counting(daemonBindings({ path: ring.path(node) }), () => requests++);
@@ -172,7 +173,8 @@ const command = benchCommand('ais-costs', 'Measure the cost of calls to the SA F
   .option('--lines <n,...>', 'concurrent calls', numbers, [32])
   .option('--warm-up <s>', 'how long the calls run before they are measured (default: --seconds)', wholeNumber(0, 600))
   .option('--encrypted', 'on knet with aes256 and sha256, not on udpu', false)
-  .addOption(new Option('--redis', 'do the same work on Redis').default(false).conflicts('encrypted'))
+  .option('--real-time', 'run the daemons at their default priority, as root', false)
+  .addOption(new Option('--redis', 'do the same work on Redis').default(false).conflicts(['encrypted', 'realTime']))
   .action(async (options: Options) => {
     for (const call of options.call === undefined ? CALLS : [options.call]) {
       for (let run = 1; run <= options.runs; run++) {

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ControlClient } from '../../core/client/control-client.js';
@@ -19,7 +19,7 @@ const FORMING_MS = 60_000;
 /** The clock tick of /proc: 100 Hz on every Linux that runs Node.js. */
 const TICK_MICROSECONDS = 10_000;
 
-/** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Needs no root. */
+/** Three daemons of this build on 127.0.0.1 to 127.0.0.3, with one service besides Corosync's. Only `realTime` needs root. */
 export class LoopbackRing {
   /** They stay open, because a process's first disconnect makes V8 compile its code again. */
   private readonly controls: ControlClient[] = [];
@@ -30,12 +30,14 @@ export class LoopbackRing {
   ) {}
 
   /** Starts the daemons and waits until they form one ring. */
-  static async of(service: string, isEncrypted = false): Promise<LoopbackRing> {
-    const totem = isEncrypted ? ['transport: knet', ...ENCRYPTION.sealed] : [];
+  static async of(service: string, { encrypted = false, realTime = false } = {}): Promise<LoopbackRing> {
+    const totem = encrypted ? ['transport: knet', ...ENCRYPTION.sealed] : [];
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
-      appendFileSync(configFile(places, node), `service {\n\tname: ${service}\n\tver: 0\n}\n`);
-      const args = [CHORALED, '-f', '-c', configFile(places, node), '-i', instanceOf(node)];
+      const file = configFile(places, node);
+      const text = `${readFileSync(file, 'utf8')}service {\n\tname: ${service}\n\tver: 0\n}\n`;
+      writeFileSync(file, realTime ? text.replace('sched_rr: no', 'sched_rr: yes') : text);
+      const args = [CHORALED, '-f', '-c', file, '-i', instanceOf(node)];
       const env = { ...process.env, CHORALE_RUN_DIR: places.runDirectory };
       return spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     });

@@ -175,7 +175,8 @@ export class Laboratory {
     }
     if (ring === DIVIDED_RING || peer === 'four rings') return RingsWorker.form(hosts, ring, peer === 'four rings');
     if (peer === 'redis') return new ServiceWorker(hosts, peer);
-    if (isServicesRing(ring)) return new ServiceWorker(hosts, ring.transport === 'udpu' ? 'udpu' : 'encrypted');
+    if (isServicesRing(ring))
+      return new ServiceWorker(hosts, ring.transport === 'udpu' ? 'udpu' : 'encrypted', this.realTime);
     const warmUp = groupWarmUpSeconds(peer);
     if (peer === 'jgroups') {
       needMemory(ring.nodes, JVM_BYTES);

@@ -26,6 +26,7 @@ export class ServiceWorker implements Worker {
   constructor(
     private readonly hosts: Hosts,
     private readonly on: 'udpu' | 'encrypted' | 'redis',
+    private readonly realTime = false,
   ) {}
 
   async measure(work: Work): Promise<Values> {
@@ -34,6 +35,7 @@ export class ServiceWorker implements Worker {
     const warmUp = this.on === 'redis' ? Math.min(work.warmUp, REDIS_WARM_UP_SECONDS) : work.warmUp;
     const times = ['--seconds', `${work.seconds}`, '--warm-up', `${warmUp}`];
     const options = ['--call', work.call, '--runs', '1', '--lines', '32,1', ...times];
+    if (this.realTime) options.push('--real-time');
     const program = [process.execPath, AIS_COSTS, ...options, ...(this.on === 'udpu' ? [] : [`--${this.on}`])];
     const command = [...WITH_PRIVATE_TMPFS, 'timeout', `${TIMEOUT_SECONDS + warmUp + 4 * work.seconds}`, ...program];
     const child = this.hosts.spawn(1, command, ['ignore', 'pipe', 'pipe']);
