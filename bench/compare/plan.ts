@@ -207,6 +207,8 @@ const CALL_WARM_UP_LONGER = 20 / 3;
 const PACED_LONGER = 10 / 3;
 /** On two CPUs, V8 needs this long to compile the code of 32 nodes. */
 const LARGE_WARM_UP_SECONDS = 10;
+/** Complete daemons have more code on a message's path. */
+const PLUGIN_WARM_UP_SECONDS = 30;
 
 /** The jobs of these sections, in the order of the table. */
 export function planOf(options: PlanOptions): Job[] {
@@ -243,7 +245,7 @@ export function planOf(options: PlanOptions): Job[] {
     seconds: seconds * LARGE_LOAD_LONGER,
     warmUp: LARGE_WARM_UP_SECONDS,
   } as const;
-  add('large-ring', LARGE_RING, otherRuns, large, { ...large, isPlugin: true });
+  add('large-ring', LARGE_RING, otherRuns, large, { ...large, warmUp: PLUGIN_WARM_UP_SECONDS, isPlugin: true });
   for (const kind of ['mixed flood', 'mixed ping'] as const) {
     add('rings', DIVIDED_RING, otherRuns, { kind, size: 1000, seconds: seconds * LARGE_LOAD_LONGER });
   }
