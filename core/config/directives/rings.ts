@@ -69,8 +69,7 @@ export const RINGS_DIRECTIVES = directivesOf('rings', {
     max: 600_000,
     field: 'tokenMs',
     value: 3000,
-    meaning:
-      "Minimum of the backbone's token timeout in milliseconds. The timeout grows with the measured rotation, and beyond ten gateways with their number.",
+    meaning: "Minimum of the backbone's token timeout in milliseconds. The timeout grows with the measured rotation.",
     ...own,
   },
   'ring.name': {

@@ -76,7 +76,7 @@ export class Connector implements RingLinks {
   private settingsWith(gateways: readonly GatewayPeer[]) {
     const { minTokenMs, hasRelay } = this.settings;
     const rotationMs = Math.max(this.rotation.announcedMs, this.findings.rotationMs);
-    const parameters = backboneParameters(rotationMs, minTokenMs, gateways.length, !this.findings.hasReleasedGateway);
+    const parameters = backboneParameters(rotationMs, minTokenMs, gateways.length);
     return { gateways, parameters, hasRelay };
   }
 

@@ -25,8 +25,6 @@ export interface Findings {
   readonly gateways: readonly GatewayPeer[];
   /** The longest rotation that a reachable gateway estimates. */
   readonly rotationMs: number;
-  /** One of `gateways` runs release 0.6 or earlier. */
-  readonly hasReleasedGateway: boolean;
   readonly refused: readonly RefusedPeer[];
   /** Rings whose `ring` sections differ from this node's. */
   readonly otherVotes: readonly string[];
@@ -39,7 +37,6 @@ export const NO_FINDINGS: Findings = {
   rings: [],
   gateways: [],
   rotationMs: 0,
-  hasReleasedGateway: false,
   refused: [],
   otherVotes: [],
   paths: [],
@@ -76,7 +73,6 @@ export function findingsOf(
       }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),
-    hasReleasedGateway: [...latest.values()].some(({ last }) => !last.probesInTurns),
     refused: [...refused, ...unauthenticated].sort((a, b) => a.nodeId - b.nodeId),
     otherVotes: [...new Set(alive.filter(({ ring }) => ring.votes !== own.votes).map(({ ring }) => ring.name))].sort(),
   };

@@ -2,7 +2,7 @@ import { ConfirmedGateways } from './confirmed-gateways.js';
 import type { GatewayPeer } from './findings.js';
 import type { Neighbour } from './neighbour.js';
 
-/** The token or a reply confirms a gateway for this long. After that it is probed at each tick until it replies. */
+/** The token confirms the gateways for this long. A stalled backbone thus makes a gateway probe all others at each tick. */
 const CONFIRMED_MS = 3000;
 /** A reply is this old on average if a gateway is probed at each tick. The token must not make a lost ring count for longer. */
 const REPLY_AGE_MS = 500;
@@ -65,7 +65,7 @@ export class GatewayWatch {
   }
 
   mayWait(gateway: Neighbour, now: number): boolean {
-    const isFresh = now - Math.max(this.tokenAt, gateway.repliedAt - REPLY_AGE_MS) < CONFIRMED_MS;
+    const isFresh = now - this.tokenAt < CONFIRMED_MS;
     return this.confirmed.has(gateway) && isFresh && gateway.informedAt >= this.changedAt;
   }
 }

@@ -25,13 +25,6 @@ const RETRANSMITS_PER_TIMEOUT = 12;
 const FEW_PEERS = 3;
 /** Each gateway repeats its JOIN to all others, so the interval grows with their number. Busy hosts would otherwise drown in them. */
 const JOIN_MS_EACH = 8;
-/**
- * Any busy gateway delays the token, so the times of a larger backbone grow in proportion, as a ring's do with `token_coefficient`.
- * A false timeout makes all gateways send to all others, which adds to the load that caused it.
- */
-const UNSCALED_GATEWAYS = 10;
-/** However large the backbone is, its token must come by often enough to confirm the gateways (gateway-watch.ts). */
-const MIN_RETRANSMITS_PER_TIMEOUT = 3;
 
 /**
  * The rotation that a gateway announces. A stalled gateway must not lengthen the timeouts that are meant to detect it, so this is the
@@ -69,14 +62,12 @@ function stepOf(rotationMs: number): number {
 
 /**
  * The backbone's Totem parameters. Each gateway passes the longest estimate that it has heard, and it is rounded up in steps, so that
- * all use nearly the same values. Beside a released gateway nothing `scales`, because its consensus must outlast every token timeout.
+ * all use nearly the same values.
  */
-export function backboneParameters(rotationMs: number, minTokenMs: number, peers = 0, scales = true): RingParameters {
+export function backboneParameters(rotationMs: number, minTokenMs: number, peers = 0): RingParameters {
   const rotation = stepOf(rotationMs);
-  const scale = scales ? Math.max(1, (peers + 1) / UNSCALED_GATEWAYS) : 1;
-  const tokenMs = Math.ceil(Math.max(scale * minTokenMs, TOKEN_ROTATIONS * rotation));
-  const lanRetransmitMs = Math.min(tokenMs / RETRANSMITS_PER_TIMEOUT, minTokenMs / MIN_RETRANSMITS_PER_TIMEOUT);
-  const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, lanRetransmitMs));
+  const tokenMs = Math.ceil(Math.max(minTokenMs, TOKEN_ROTATIONS * rotation));
+  const tokenRetransmitMs = Math.ceil(Math.max(RETRANSMIT_ROTATIONS * rotation, tokenMs / RETRANSMITS_PER_TIMEOUT));
   return {
     ...DEFAULT_RING_PARAMETERS,
     // The congestion control paces frames by the visits of the token, so none may leave between them. A gateway also infers from
@@ -90,7 +81,7 @@ export function backboneParameters(rotationMs: number, minTokenMs: number, peers
     ),
     // A third more than the token timeout covers a gateway that is one step ahead.
     consensusMs: Math.ceil((4 / 3) * tokenMs),
-    mergeMs: Math.ceil(Math.max(scale * DEFAULT_RING_PARAMETERS.mergeMs, rotation)),
+    mergeMs: Math.ceil(Math.max(DEFAULT_RING_PARAMETERS.mergeMs, rotation)),
     // A rotation is long enough for any frame that is only late.
     missCountConst: rotation > 2 * MIN_ROTATION_MS ? 1 : 2,
     // The token of a LAN makes many rotations while a stream repairs a loss. The consensus timeout still ends a stall.

@@ -43,15 +43,6 @@ describe('discovery among six connected rings', () => {
     expect(member.findings.rings).to.have.length(NAMES.length - 1);
   });
 
-  it('lets a gateway probe the others only every third second while the token is late', () => {
-    const token = { nodeIds: GATEWAYS, at: network.scheduler.now };
-    role = () => ({ token });
-    run(5);
-    // A probe of each gateway in each second, and the replies to theirs, would be 300 datagrams.
-    expect(run(30, 'a1')).to.be.below(200);
-    for (const { findings } of gateways) expect(findings.rings).to.have.length(NAMES.length - 1);
-  });
-
   it('announces a rotation at once only if it is the longest', () => {
     const idle = run(10, 'a1');
     let rotationMs = 10;

@@ -41,26 +41,6 @@ describe('rings across a WAN', () => {
     for (const timeout of timeouts()) expect(timeout).to.be.within(15 * 3200, 19 * 3200);
   });
 
-  it('lengthen the timeout of a large backbone, unless it has a released gateway', () => {
-    const ofRings = (rings: number) => backboneParameters(0, 3000, 2 * rings - 1);
-    expect([2, 5, 16].map((rings) => ofRings(rings).tokenMs)).to.deep.equal([3000, 3000, 9600]);
-    expect(ofRings(100).holdMs).to.be.below(1000);
-    expect(backboneParameters(0, 3000, 31, false).tokenMs).to.equal(3000);
-  });
-
-  it('keep a backbone of eight rings through a silence of 3.5 s, and remove a silent site within 12.5 s', () => {
-    wan = new Wan({ seed: 1, sites: 8, nodesEach: 2, oneWayMs: 0.5, localMs: 2, isIdle: true });
-    wan.connect();
-    const repair = wan.cut([15, 16]);
-    wan.run(3.5);
-    repair();
-    wan.run(10);
-    expect(wan.nodes.map(({ connector }) => connector.backbone!.view.tokensLost)).to.deep.equal(Array(16).fill(0));
-    wan.cut([15, 16]);
-    wan.run(12.5);
-    expect(wan.events).to.include('node 1 saw [15,16] leave and [] join');
-  });
-
   it('do not lengthen the timeouts for a stalled gateway', () => {
     const estimate = new RotationEstimate();
     const sample = (second: number, measuredMs: number, roundTripMs: number): number => {
