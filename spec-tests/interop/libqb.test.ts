@@ -13,6 +13,8 @@ import { RUN_SEED } from '../support/effort.js';
 
 const here = fileURLToPath(new URL('./', import.meta.url));
 const BENCH = join(here, '../lab/cpg-bench.c');
+/** It and its daemon need real-time priority, because other clients and other tests can delay an ordinary process by a second. */
+const TIMED_PING = 'chrt -r 1 cpg-bench ping 64';
 
 /** Debian's own client libraries and tools, on a host whose daemon is Chorale's. */
 describe("Corosync's client libraries and choraled", function () {
@@ -60,7 +62,7 @@ describe("Corosync's client libraries and choraled", function () {
       '--uts',
       'sh',
       '-c',
-      `exec ${programs}/${command}`,
+      `PATH=${programs}:$PATH; exec ${command}`,
     ]);
     let text = '';
     const output = new Promise<string>((resolve) => child.on('close', () => resolve(text)));
@@ -166,11 +168,11 @@ describe("Corosync's client libraries and choraled", function () {
   });
 
   it('that never read are cut off by name, and others do not notice @alone', async () => {
-    await start('ipc_queue_limit: 4194304\nipc_stall_timeout: 200');
+    await start('sched_rr: yes', 'ipc_queue_limit: 4194304\nipc_stall_timeout: 200');
     const stuck = beside('libqb-client stuck 120');
     const pid = await stuck.pid;
     const flood = beside('cpg-bench flood 1000 2');
-    const ping = json(run('cpg-bench ping 64 200'));
+    const ping = json(run(`${TIMED_PING} 200`));
     expect(ping['us_max']).to.be.lessThan(1_000_000);
     // On a busy machine, one flood may not fill the queue.
     for (let sent = 0, output = flood.output; ; output = beside('cpg-bench flood 1000 1').output) {
@@ -187,13 +189,19 @@ describe("Corosync's client libraries and choraled", function () {
 
   for (const harm of ['cut', 'scribble']) {
     it(`that ${harm} their shared memory end themselves only @alone`, async () => {
-      await start();
-      const ping = beside('cpg-bench ping 64 3000');
-      for (let i = 0; i < 5; i++) await beside(`libqb-client ${harm}`).output;
-      const { errors, us_max: slowest } = json(await ping.output);
-      expect(errors).to.equal(0);
-      // Microseconds. Tests that run beside this one can hold a ping up for more than 100 ms.
-      expect(slowest).to.be.lessThan(1_000_000);
+      await start('sched_rr: yes');
+      let isHarming = true;
+      const harmRepeatedly = async (): Promise<void> => {
+        for (let i = 0; i < 5; i++) await beside(`libqb-client ${harm}`).output;
+      };
+      const pingMeanwhile = async (): Promise<void> => {
+        while (isHarming) {
+          const { errors, us_max: slowest } = json(await beside(`${TIMED_PING} 1000`).output);
+          expect(errors).to.equal(0);
+          expect(slowest, 'µs, the slowest ping of a client that behaves').to.be.lessThan(1_000_000);
+        }
+      };
+      await Promise.all([pingMeanwhile(), harmRepeatedly().finally(() => (isHarming = false))]);
       await nobodyLeft();
       expect(daemon.running).to.equal(true);
       const line = /client \d+ \(libqb-client\) of service cpg is disconnected/;
@@ -212,9 +220,8 @@ describe("Corosync's client libraries and choraled", function () {
     let said = '';
     let [pings, slowest] = [0, 0];
     try {
-      // Ahead of the churn's own fifty processes, so that what is measured is the daemon.
       for (const until = performance.now() + 1000 * seconds; performance.now() < until;) {
-        const { errors, count, us_max: longest } = json(run('chrt -r 1 cpg-bench ping 64 1000'));
+        const { errors, count, us_max: longest } = json(run(`${TIMED_PING} 1000`));
         expect(errors, 'errors of a client that behaves').to.equal(0);
         pings += count!;
         slowest = Math.max(slowest, longest!);
