@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ControlClient } from '../../core/client/control-client.js';
@@ -12,6 +12,7 @@ import {
   temporaryDirectory,
   type LoopbackLayout,
 } from '../../core/platform/loopback-layout.js';
+import { extendConfiguration } from '../loopback-config.js';
 import { ENCRYPTION } from '../ring/cluster-config.js';
 
 const CHORALED = fileURLToPath(new URL('../../core/cli/choraled.js', import.meta.url));
@@ -35,8 +36,7 @@ export class LoopbackRing {
     const places = await makeLayout(await temporaryDirectory('chorale-bench-'), totem);
     const daemons = NODE_IDS.map((node) => {
       const file = configFile(places, node);
-      const text = `${readFileSync(file, 'utf8')}service {\n\tname: ${service}\n\tver: 0\n}\n`;
-      writeFileSync(file, realTime ? text.replace('sched_rr: no', 'sched_rr: yes') : text);
+      extendConfiguration(file, `service {\n\tname: ${service}\n\tver: 0\n}\n`, realTime);
       const args = [CHORALED, '-f', '-c', file, '-i', instanceOf(node)];
       const env = { ...process.env, CHORALE_RUN_DIR: places.runDirectory };
       return spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });

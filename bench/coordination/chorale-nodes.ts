@@ -1,7 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type Cluster } from 'chorale';
 import { configFile, instanceOf, makeLayout, type LoopbackLayout } from '../../core/platform/loopback-layout.js';
+import { extendConfiguration } from '../loopback-config.js';
 import { inCheckout } from '../checkout.js';
 import { NODES, type Client, type Servers, type System } from './system.js';
 
@@ -17,8 +17,7 @@ export class ChoraleNodes implements System {
     const nodes = new ChoraleNodes(servers, await makeLayout(directory));
     for (const node of NODES) {
       const file = configFile(nodes.layout, node);
-      const text = `${readFileSync(file, 'utf8')}quorum {\n  provider: corosync_votequorum\n}\n${sections}`;
-      writeFileSync(file, realTime ? text.replace('sched_rr: no', 'sched_rr: yes') : text);
+      extendConfiguration(file, `quorum {\n  provider: corosync_votequorum\n}\n${sections}`, realTime);
       nodes.start(node);
     }
     return nodes;
