@@ -1,14 +1,23 @@
+// The child process chorale-memory. Other nodes, clients and the process helper learn of a killed daemon when its sockets close. Linux
+// closes them only after each of its threads has had a CPU, and after it has freed the memory, unless another process still uses that.
+// The child shares the daemon's memory, and removes both delays.
+#include "memory_holder.h"
+
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cstdint>
+#include <algorithm>
+#include <array>
+#include <atomic>
 
 #include "../binding.h"
+#include "../owned_fd.h"
 
 namespace chorale {
 
@@ -16,44 +25,91 @@ namespace {
 
 /** close_range(2), which older headers lack. The number is the same on all architectures. */
 constexpr long kCloseRange = 436;
-/** Freeing the memory takes a CPU, so it waits until a failover on the same machine is over. */
+/** Freeing a large memory takes a CPU, so it waits until a failover on the same machine is over. */
 constexpr timespec kLinger{0, 300'000'000};
 
-alignas(16) char stack[16 * 1024];
+/** What the child reads in the memory that it shares with the daemon. */
+struct Holder {
+  pid_t daemon = 0, child = 0;
+  /** `daemonEnded` is a pipe whose other end the daemon keeps open. `mainThreadEnded` is a signalfd for `signal`. */
+  int daemonEnded = -1, mainThreadEnded = -1, signal = 0;
+  /** The threads to raise, if any. */
+  const ThreadList* threads = nullptr;
+  Scheduling ring;
+  /** The child's descriptors in ascending order, with -1 for those that it lacks. */
+  std::array<int, 3> kept{};
+  std::atomic<bool> isLarge{false};
+  alignas(16) char stack[32 * 1024];
+} holder;
 
-/** Shares the caller's thread-local storage, so it makes only plain system calls that cannot fail and set errno. */
-__attribute__((no_sanitize("address", "undefined"))) int Hold(void* argument) {
-  const auto parentEnded = static_cast<unsigned>(reinterpret_cast<uintptr_t>(argument));
-  if (parentEnded > 0) syscall(kCloseRange, 0U, parentEnded - 1, 0U);
-  syscall(kCloseRange, parentEnded + 1, ~0U, 0U);
+void RaiseThreadsAfterMainThread() {
+  syscall(SYS_prctl, PR_SET_PDEATHSIG, holder.signal, 0L, 0L, 0L);
+  if (syscall(SYS_getppid) != holder.daemon) return;
+  signalfd_siginfo signal;
+  syscall(SYS_read, holder.mainThreadEnded, &signal, sizeof signal);
+  holder.threads->ForEach([](pid_t thread) {
+    // The id of a thread that has ended may belong to another process.
+    if (syscall(SYS_tgkill, holder.daemon, thread, 0) == 0) holder.ring.Apply(thread);
+  });
+  Scheduling().Apply(0);
+}
+
+/** Shares the caller's thread-local storage. So while that thread lives, it makes only plain system calls that cannot set errno. */
+__attribute__((no_sanitize("address", "undefined"))) int Hold(void*) {
+  int first = 0;
+  for (const int kept : holder.kept) {
+    if (kept > first) syscall(kCloseRange, first, kept - 1, 0U);
+    first = kept + 1;
+  }
+  syscall(kCloseRange, first, ~0U, 0U);
   syscall(SYS_prctl, PR_SET_NAME, "chorale-memory", 0L, 0L, 0L);
+  if (holder.threads != nullptr) RaiseThreadsAfterMainThread();
   char byte;
-  syscall(SYS_read, parentEnded, &byte, 1L);
-  syscall(SYS_nanosleep, &kLinger, nullptr);
+  syscall(SYS_read, holder.daemonEnded, &byte, 1L);
+  if (holder.isLarge) syscall(SYS_nanosleep, &kLinger, nullptr);
   return 0;
 }
 
-/**
- * `holdMemoryAtExit()`: starts a child that shares this process's memory, does nothing, and ends shortly after it. Linux frees the
- * memory of an ending process before it closes its sockets, unless another process still uses that memory. Returns false if the system
- * does not allow it. Call it once.
- */
-bool HoldMemoryAtExit() {
+bool StartHolder(const ThreadList* threads) {
   int ends[2];
   if (syscall(kCloseRange, ~0U, ~0U, 0U) != 0 || pipe2(ends, O_CLOEXEC) != 0) return false;
+  OwnedFd readEnd(ends[0]), writeEnd(ends[1]), signals;
+  holder.daemon = getpid();
+  holder.threads = threads;
+  holder.signal = SIGRTMAX;
+  if (threads != nullptr) {
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, holder.signal);
+    signals.Reset(signalfd(-1, &one, SFD_CLOEXEC));
+    if (signals < 0 || !holder.ring.Read(OwnThread())) return false;
+  }
+  holder.daemonEnded = readEnd;
+  holder.mainThreadEnded = signals;
+  holder.kept = {readEnd, signals, threads == nullptr ? -1 : threads->directory()};
+  std::sort(holder.kept.begin(), holder.kept.end());
   // The child must run none of this process's signal handlers.
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  const int child = clone(Hold, stack + sizeof(stack), CLONE_VM, reinterpret_cast<void*>(static_cast<uintptr_t>(ends[0])));
+  holder.child = clone(Hold, holder.stack + sizeof holder.stack, CLONE_VM, nullptr);
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  close(ends[0]);
-  // The other end stays open until this process ends.
-  if (child == -1) close(ends[1]);
-  return child != -1;
+  if (holder.child == -1) return false;
+  if (threads != nullptr) holder.ring.Apply(holder.child);
+  // This end stays open until this process ends.
+  writeEnd.Release();
+  return true;
+}
+
+/** `holdMemoryAtExit()`: has the child free this process's memory shortly after its end. Returns false if the system does not allow it. */
+bool HoldMemoryAtExit() {
+  holder.isLarge = true;
+  return holder.child > 0 || StartHolder(nullptr);
 }
 
 }  // namespace
+
+bool RaiseThreadsAtExit(const ThreadList& threads) { return holder.child <= 0 && StartHolder(&threads); }
 
 static const Exports kMemoryHolderExports([](Napi::Object exports) { Export<HoldMemoryAtExit>(exports, "holdMemoryAtExit"); });
 

@@ -14,6 +14,7 @@
 
 #include "../job_thread.h"
 #include "../loop_handles.h"
+#include "memory_holder.h"
 #include "spare_cpu.h"
 #include "threads.h"
 
@@ -142,6 +143,8 @@ class PriorityGuard {
       if (isOfV8) v8Threads_.push_back(thread);
       (isOfV8 ? OwnOfV8() : Scheduling()).Apply(thread);
     });
+    // Without that child, a busy host would keep a killed daemon's threads in SCHED_IDLE, and so its sockets open, for seconds.
+    if (!RaiseThreadsAtExit(threads_)) mayUseIdlePolicy_ = false;
     // From now on a thread or a process has the priority only if it is given to it, whoever starts it.
     if (Scheduling ring; ring.Read(main_)) ring.Apply(main_);
     thread_->Begin();

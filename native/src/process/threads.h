@@ -75,6 +75,8 @@ class ThreadList {
     if (directory_ < 0) throw SystemError(env, errno, "open", "/proc/self/task");
   }
 
+  int directory() const { return directory_; }
+
   template <typename Visit>
   void ForEach(Visit visit) const {
     alignas(dirent) char entries[4096];

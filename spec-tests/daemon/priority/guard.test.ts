@@ -60,6 +60,10 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('niceLoans')).to.deep.equal([true, true]);
   });
 
+  it('is given to all threads of a killed daemon, whose sockets close only with the last', async () => {
+    expect(await run('killed', {}, ON_ONE_CPU)).to.deep.equal([]);
+  });
+
   it('is lent to a worker while the event loop is blocked', async () => {
     expect(await run('blocked')).to.equal(9);
   });

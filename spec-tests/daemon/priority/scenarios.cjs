@@ -154,6 +154,23 @@ const scenarios = {
     await until(() => niceOf(read(worker, 'stat')) === 0);
     return { job, child: niceOf(execFileSync('cat', ['/proc/self/stat'], { encoding: 'utf8' })) };
   },
+  /** Kills a daemon, and then keeps the only CPU from ordinary threads. Returns the threads that remain after 0.3 s of that. */
+  async killed() {
+    const daemon = spawn(process.execPath, [__filename, addon, 'victim']);
+    await once(daemon.stdout, 'data');
+    const remaining = () => readdirSync(`/proc/${daemon.pid}/task`).filter((thread) => thread !== `${daemon.pid}`);
+    native.setRoundRobin(1);
+    const before = process.cpuUsage();
+    const spentMs = () => Object.values(process.cpuUsage(before)).reduce((user, system) => user + system) / 1000;
+    daemon.kill('SIGKILL');
+    while (remaining().length > 0 && spentMs() < 300);
+    return remaining();
+  },
+  async victim() {
+    await compileUntilIdlePolicy();
+    console.log();
+    await once(process.stdin.resume(), 'end');
+  },
   async blocked() {
     const cell = newCell();
     const [holder] = await once(startWorker('holder', cell), 'message');
