@@ -4,17 +4,20 @@
 #include "memory_holder.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstdlib>
 
 #include "../binding.h"
 #include "../owned_fd.h"
@@ -27,6 +30,9 @@ namespace {
 constexpr long kCloseRange = 436;
 /** Freeing a large memory takes a CPU, so it waits until a failover on the same machine is over. */
 constexpr timespec kLinger{0, 300'000'000};
+constexpr timespec kPassInterval{0, 2'000'000};
+/** A thread that waits for a disk cannot end at any priority. */
+constexpr int kMaxPasses = 50;
 
 /** What the child reads in the memory that it shares with the daemon. */
 struct Holder {
@@ -47,10 +53,16 @@ void RaiseThreadsAfterMainThread() {
   if (syscall(SYS_getppid) != holder.daemon) return;
   signalfd_siginfo signal;
   syscall(SYS_read, holder.mainThreadEnded, &signal, sizeof signal);
-  holder.threads->ForEach([](pid_t thread) {
-    // The id of a thread that has ended may belong to another process.
-    if (syscall(SYS_tgkill, holder.daemon, thread, 0) == 0) holder.ring.Apply(thread);
-  });
+  // Linux can skip a thread while others leave the list.
+  pollfd ended{holder.daemonEnded, POLLIN, 0};
+  for (int passes = 0; passes < kMaxPasses; passes++) {
+    holder.threads->ForEach([](pid_t thread) {
+      // The id of a thread that has ended may belong to another process.
+      if (syscall(SYS_tgkill, holder.daemon, thread, 0) == 0) holder.ring.Apply(thread);
+    });
+    // libc's poll would use the main thread's cancellation state.
+    if (timespec interval = kPassInterval; syscall(SYS_ppoll, &ended, 1L, &interval, nullptr, 0L) != 0) break;
+  }
   Scheduling().Apply(0);
 }
 
@@ -68,6 +80,14 @@ __attribute__((no_sanitize("address", "undefined"))) int Hold(void*) {
   syscall(SYS_read, holder.daemonEnded, &byte, 1L);
   if (holder.isLarge) syscall(SYS_nanosleep, &kLinger, nullptr);
   return 0;
+}
+
+/** After an orderly exit, systemd would find the child, and log that it has killed it. */
+void EndHolderOfSmallDaemon() {
+  if (holder.isLarge || getpid() != holder.daemon) return;
+  holder.threads->ForEach([](pid_t thread) { holder.ring.Apply(thread); });
+  kill(holder.child, SIGKILL);
+  waitpid(holder.child, nullptr, __WCLONE);
 }
 
 bool StartHolder(const ThreadList* threads) {
@@ -109,7 +129,11 @@ bool HoldMemoryAtExit() {
 
 }  // namespace
 
-bool RaiseThreadsAtExit(const ThreadList& threads) { return holder.child <= 0 && StartHolder(&threads); }
+bool RaiseThreadsAtExit(const ThreadList& threads) {
+  if (holder.child > 0 || !StartHolder(&threads)) return false;
+  std::atexit(EndHolderOfSmallDaemon);
+  return true;
+}
 
 static const Exports kMemoryHolderExports([](Napi::Object exports) { Export<HoldMemoryAtExit>(exports, "holdMemoryAtExit"); });
 

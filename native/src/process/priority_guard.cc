@@ -14,6 +14,7 @@
 
 #include "../job_thread.h"
 #include "../loop_handles.h"
+#include "crash_priority.h"
 #include "memory_holder.h"
 #include "spare_cpu.h"
 #include "threads.h"
@@ -128,7 +129,7 @@ std::vector<pid_t> PoolThreads(uv_loop_t* loop) {
 class PriorityGuard {
  public:
   /** If it throws, V8's threads keep their priority. The guard lives as long as the process. */
-  PriorityGuard(Napi::Env env, uv_loop_t* loop) : threads_(env) {
+  PriorityGuard(Napi::Env env, uv_loop_t* loop) : threads_(env), threadsAtExit_(env) {
     loans_.reserve(kMaxLoans);
     const std::vector<pid_t> pool = PoolThreads(loop);
     // A process can inherit a priority that it may not set. It could then lower its threads, but never raise them again.
@@ -144,7 +145,8 @@ class PriorityGuard {
       (isOfV8 ? OwnOfV8() : Scheduling()).Apply(thread);
     });
     // Without that child, a busy host would keep a killed daemon's threads in SCHED_IDLE, and so its sockets open, for seconds.
-    if (!RaiseThreadsAtExit(threads_)) mayUseIdlePolicy_ = false;
+    if (!RaiseThreadsAtExit(threadsAtExit_)) mayUseIdlePolicy_ = false;
+    RaiseThreadsAtCrash(threadsAtExit_);
     // From now on a thread or a process has the priority only if it is given to it, whoever starts it.
     if (Scheduling ring; ring.Read(main_)) ring.Apply(main_);
     thread_->Begin();
@@ -291,7 +293,8 @@ class PriorityGuard {
     loans_.erase(std::remove_if(loans_.begin(), loans_.end(), end), loans_.end());
   }
 
-  const ThreadList threads_;
+  /** A list has one position, so the guard's thread shares none. */
+  const ThreadList threads_, threadsAtExit_;
   const pid_t main_ = OwnThread();
   std::vector<pid_t> v8Threads_;
   bool mayUseIdlePolicy_ = false;

@@ -4,6 +4,7 @@
 #include "../process/alarm.cc"
 #include "../process/call_sampler.cc"
 #include "../process/cpus.cc"
+#include "../process/crash_priority.cc"
 #include "../process/descriptors.cc"
 #include "../process/heap_guard.cc"
 #include "../process/memory.cc"

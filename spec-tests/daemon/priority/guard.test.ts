@@ -60,8 +60,14 @@ describe("the priority of a daemon's threads, with the ring at SCHED_RR 10", fun
     expect(await run('niceLoans')).to.deep.equal([true, true]);
   });
 
-  it('is given to all threads of a killed daemon, whose sockets close only with the last', async () => {
-    expect(await run('killed', {}, ON_ONE_CPU)).to.deep.equal([]);
+  for (const signal of ['SIGKILL', 'SIGABRT', 'SIGSEGV', 'SIGBUS']) {
+    it(`is given to all threads after ${signal}, because the sockets close only with the last`, async () => {
+      expect(await run('killed', { SIGNAL: signal }, ON_ONE_CPU)).to.deep.equal({ remaining: [], signal });
+    });
+  }
+
+  it('needs a child process for that, which does not outlive an orderly exit', async () => {
+    expect(await run('stopped')).to.deep.equal({ before: true, after: false });
   });
 
   it('is lent to a worker while the event loop is blocked', async () => {

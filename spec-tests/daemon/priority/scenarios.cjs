@@ -2,7 +2,7 @@
 const { execFileSync, spawn } = require('node:child_process');
 const { pbkdf2 } = require('node:crypto');
 const { once } = require('node:events');
-const { readFileSync, readdirSync, readlinkSync } = require('node:fs');
+const { existsSync, readFileSync, readdirSync, readlinkSync } = require('node:fs');
 const { setTimeout: delay } = require('node:timers/promises');
 const { promisify } = require('node:util');
 const { Worker, isMainThread, parentPort, workerData } = require('node:worker_threads');
@@ -154,22 +154,37 @@ const scenarios = {
     await until(() => niceOf(read(worker, 'stat')) === 0);
     return { job, child: niceOf(execFileSync('cat', ['/proc/self/stat'], { encoding: 'utf8' })) };
   },
-  /** Kills a daemon, and then keeps the only CPU from ordinary threads. Returns the threads that remain after 0.3 s of that. */
+  /** Sends SIGNAL to a daemon, and keeps the only CPU from ordinary threads. Returns the threads that remain after 0.3 s, and its signal. */
   async killed() {
-    const daemon = spawn(process.execPath, [__filename, addon, 'victim']);
+    const daemon = spawn('prlimit', ['--core=0', process.execPath, __filename, addon, 'victim']);
     await once(daemon.stdout, 'data');
     const remaining = () => readdirSync(`/proc/${daemon.pid}/task`).filter((thread) => thread !== `${daemon.pid}`);
     native.setRoundRobin(1);
     const before = process.cpuUsage();
     const spentMs = () => Object.values(process.cpuUsage(before)).reduce((user, system) => user + system) / 1000;
-    daemon.kill('SIGKILL');
+    daemon.kill(process.env.SIGNAL);
     while (remaining().length > 0 && spentMs() < 300);
-    return remaining();
+    return { remaining: remaining(), signal: (await once(daemon, 'close'))[1] };
+  },
+  /** Returns whether the child of a daemon exists before and after an orderly exit. */
+  async stopped() {
+    const daemon = spawn(process.execPath, [__filename, addon, 'victim']);
+    await once(daemon.stdout, 'data');
+    const child = readFileSync(`/proc/${daemon.pid}/task/${daemon.pid}/children`, 'utf8').trim();
+    const before = existsSync(`/proc/${child}/comm`);
+    // A stopped child cannot end by itself.
+    if (before) process.kill(Number(child), 'SIGSTOP');
+    daemon.stdin.end();
+    await once(daemon, 'close');
+    const after = existsSync(`/proc/${child}/comm`);
+    if (after) process.kill(Number(child), 'SIGKILL');
+    return { before, after };
   },
   async victim() {
     await compileUntilIdlePolicy();
     console.log();
     await once(process.stdin.resume(), 'end');
+    return 'ended';
   },
   async blocked() {
     const cell = newCell();
