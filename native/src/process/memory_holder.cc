@@ -34,7 +34,7 @@ constexpr timespec kPassInterval{0, 2'000'000};
 /** A thread that waits for a disk cannot end at any priority. */
 constexpr int kMaxPasses = 50;
 
-/** What the child reads in the memory that it shares with the daemon. */
+/** The child reads this state in the memory that it shares with the daemon. */
 struct Holder {
   pid_t daemon = 0, child = 0;
   /** `daemonEnded` is a pipe whose other end the daemon keeps open. `mainThreadEnded` is a signalfd for `signal`. */
