@@ -32,6 +32,14 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'a'))).to.include({ count: 2, mark: 'first' });
   });
 
+  it('says on which nodes it waits for the service to start', async () => {
+    await start();
+    const progress = { waiting: '', end() {} };
+    rig.engine(1).coordinator.submit(1000, rig.changeTo(FIRST), progress);
+    await rig.sim.until(() => progress.waiting.startsWith('the service to start'), 'the service starts');
+    expect(progress.waiting).to.match(/^the service to start on nodes? \d/);
+  });
+
   it('leaves the name confdb to a service that an earlier release has deployed', async () => {
     const builtIn = [cfgPlugin({} as never, {} as never)];
     await start(builtIn);

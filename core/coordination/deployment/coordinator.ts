@@ -181,7 +181,7 @@ export class Coordinator {
       if (warning !== undefined) notes.push(`Warning: ${warning}.`);
       return this.end(job, { service, release: viewOf(deployment.current), nodes, notes });
     }
-    job.progress.waiting = `the service to start: ${causes}`;
+    job.progress.waiting = `the service to start ${causes}`.trimEnd();
     if (this.hasLasted(job, !states.includes('starting')))
       this.fail(job, `${describe(deployment.current)} does not serve ${causes}`);
   }
