@@ -7,6 +7,7 @@ import type { Entropy } from '../../base/entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { BatchWriter, MAX_BATCHED_BYTES, forEachEvent, isBatch } from '../../protocol/batches.js';
 import { REQUEST_HEADER_BYTES } from '../../protocol/client-message.js';
+import { sessionTextOf } from '../../protocol/connection-errors.js';
 import { EventReader, RequestWriter, viewed, type Notice, type Operation } from '../../protocol/operations.js';
 import { CallbackQueue, type DispatchFlags, type QueueOptions, type SelectionObject } from './dispatch.js';
 import { SaError, saErrorOf } from '../../protocol/ais/error.js';
@@ -416,7 +417,8 @@ export abstract class AisHandle<C extends object> {
   private lost(reason: Error | undefined): void {
     if (this.state !== 'open') return;
     this.state = 'lost';
-    const why = reason?.message.replace(/\.$/, '') ?? 'it was closed';
+    const cause = reason && (sessionTextOf(reason) ?? saErrorOf(reason).advice);
+    const why = cause?.replace(/\.$/, '') ?? 'it was closed';
     const error = new SaError('ERR_LIBRARY', `the service is gone: ${why}. Finalize this handle and initialize again`);
     this.end(error);
     this.pending.end(error);
