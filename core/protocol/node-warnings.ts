@@ -185,7 +185,9 @@ function memberWarnings(overview: Overview): Condition[] {
  * node can see that the interruption was too short for a token timeout or an expired lease. The synchronization
  * does not count, because that of many services can take as long.
  */
-function mayHaveTimedOut({ changeTookMs, changeSyncMs = 0, tokenTimeoutMs, failover }: Overview): boolean {
+function mayHaveTimedOut({ status, changeTookMs, changeSyncMs = 0, tokenTimeoutMs, failover }: Overview): boolean {
+  // A change has no duration until it is complete, and `node-not-serving` reports it meanwhile.
+  if (status.state !== 'operational') return false;
   const shortestMs = Math.min(tokenTimeoutMs, failover?.leaseMs || Infinity);
   return changeTookMs === undefined || changeTookMs - changeSyncMs >= shortestMs / 2;
 }

@@ -167,6 +167,16 @@ describe('cli: what is worth attention', () => {
     expect(after(280, 400)).to.contain('the ring broke');
   });
 
+  it('is not a re-formed ring whose duration is not yet known', () => {
+    const lastChange = { timeMs: 4_650_000, joined: [], left: [], count: 2, departures: [] };
+    const status = { ...overview().status, state: 'synchronizing' } as const;
+    const withoutChange = warningsOf(overview({ status }));
+    expect(withoutChange).to.have.length(1);
+    expect(warningsOf(overview({ status, lastChange }))).to.deep.equal(withoutChange);
+    // The duration is still that of the change before.
+    expect(warningsOf(overview({ status, lastChange, changeTookMs: 9000 }))).to.deep.equal(withoutChange);
+  });
+
   it('is not a round trip of up to a third of the leases', () => {
     expect(warningsOf(withRoundTrip(100))).to.deep.equal([]);
   });
