@@ -251,7 +251,7 @@ export class PlannedStop {
 }
 
 export function describeHandovers(services: readonly HostedService[]): string {
-  return services.map(({ name, handoverStep = 'it hands its work over' }) => `${name}: ${handoverStep}`).join('; ');
+  return services.map(({ name, handoverStep = 'handing the work over' }) => `${name}: ${handoverStep}`).join('; ');
 }
 
 export function managesWorkloads({ running, engine }: HostedService): boolean {

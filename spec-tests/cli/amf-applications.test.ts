@@ -32,6 +32,7 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect(stdout).to.include('shop runs on n1.');
     expect(stderr).to.include('no fencing').and.not.include('not stored');
     expect(existsSync(path('a'))).to.equal(true);
+    expect((await amf('repaired', 'shop')).stderr).to.include('has no failures to forget');
   });
 
   it('exports a file without passwords, which loads without a change', async () => {
@@ -60,9 +61,7 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect((await amf()).stdout).to.match(
       /^application +state +node +since +why\nshop +running +n1 +[\d-]+ [\d:]+ +\S.*\n\nshop\n +SU .*\n +shop\/n1 +n1 +in service/,
     );
-    expect((await amf('lock', 'shop')).stdout).to.match(
-      /^application .*\nshop +locked +- .*\nsafApp=shop is locked\n$/,
-    );
+    expect((await amf('lock', 'shop')).stdout).to.match(/^application .*\nshop +locked +- .*\nshop is locked\n$/);
     expect(JSON.parse((await amf('unlock', 'shop', '--json')).stdout)).to.include({ name: 'safApp=shop' });
     const { workloads } = JSON.parse((await cluster.command(1, 'status', '--json')).stdout) as { workloads: object[] };
     expect(workloads[0])

@@ -170,6 +170,30 @@ describe('AMF under the supervision policy', function () {
     expect(summary().reason).to.equal('2 was drained or shut down');
   });
 
+  it('names the application, the component and the node in the steps of a handover', async () => {
+    await start();
+    const steps = new Set<string | undefined>();
+    const stopped = world.cluster.node(1).host.prepareStop();
+    await world.lab.run(1000, () => steps.add(world.engine(1).handoverStep).has('db of db is stopping on 1'));
+    await world.cluster.settled(stopped);
+    expect([...steps].join())
+      .to.contain('db of db is stopping on 1')
+      .and.not.contain('saf');
+  });
+
+  it('gives the return of a node as the reason for a start on that node', async () => {
+    await start({ group: { nodes: ['1'] } });
+    await world.lab.shutDown(1);
+    world.start(1);
+    await world.run(10_000);
+    expect(summary().reason).to.equal('1 is back after a drain or a shutdown');
+    world.cluster.partition([1], [2], [3]);
+    await world.lab.run(120_000, () => world.nodesWith('web').length === 0);
+    world.cluster.partition([1, 2, 3]);
+    await world.run(15_000);
+    expect(summary().reason).to.equal('1 has quorum again');
+  });
+
   it('keeps the earlier rules beside an earlier release, and changes with its upgrade', async () => {
     await start({}, 3);
     await crash(3);

@@ -84,7 +84,7 @@ async function administer(
         (state) => (delay = `AMF is still carrying it out (${state}): see "chorale amf"`),
       );
       const rows = isBrief ? summaryLines(applicationsOf(await amf.tree(), name), io.style) : [];
-      done(io, json, [...rows, `${name} ${result}`].join('\n'), { name });
+      done(io, json, [...rows, `${isBrief ? text : name} ${result}`].join('\n'), { name });
     });
   } catch (error) {
     // The general text of a timeout blames the ring, but here the daemon has answered.

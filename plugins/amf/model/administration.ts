@@ -147,7 +147,8 @@ export class Administration {
 
   private repaired(entity: Entity): void {
     const units = unitsOf(entity);
-    if (!this.isDisabled(entity.name) && !units.some(faultOf)) throw badOperation(entity.name, 'is not disabled');
+    if (!this.isDisabled(entity.name) && !units.some(faultOf))
+      throw badOperation(entity.name, 'has no failures to forget');
     for (const { group, node } of units) forgetFault(group.state, node.configuration.name);
     if (entity instanceof AmfNode) delete entity.state.disabled;
     for (const unit of units) this.recovery.repaired(unit);

@@ -7,6 +7,7 @@ import { isFailed } from '../model/life-cycle.js';
 import { isAlive } from '../model/stop-order.js';
 import { isServed } from '../model/work-state.js';
 import { HaState, nameOf } from '../states.js';
+import { shortNameOf } from '../supervision/history.js';
 import type { NodeDuty } from './duty.js';
 
 const POLL_MS = 20;
@@ -205,12 +206,20 @@ function isBusy({ state }: Component): boolean {
   return state.order !== undefined || state.waits === true || (state.calls.length > 0 && state.owner !== undefined);
 }
 
-function activityOf({ name, state: { order, calls, attempts } }: Component): string {
+/** Whether its author has written no SG or SU, so that the application and the node identify it. */
+function isPlain({ group, node, configuration }: Unit): boolean {
+  return group.isIndependent && group.application.groups.length === 1 && configuration.name === node.configuration.name;
+}
+
+function activityOf({ name, configuration, unit, state: { order, calls, attempts } }: Component): string {
   const [call] = calls;
   if (order !== undefined || call === undefined) {
-    const actions = { instantiate: 'is starting', terminate: 'is terminating', cleanup: 'is being cleaned up' };
+    const actions = { instantiate: 'is starting', terminate: 'is stopping', cleanup: 'is being cleaned up' };
     const action = order === undefined ? 'waits for its next start' : actions[order.kind];
-    return `${name} ${action}${attempts > 0 ? ` after attempt ${attempts}` : ''}`;
+    const activity = isPlain(unit)
+      ? `${configuration.name} of ${shortNameOf(unit.group.application)} ${action} on ${unit.node.configuration.name}`
+      : `${name} ${action}`;
+    return `${activity}${attempts > 0 ? ` after attempt ${attempts}` : ''}`;
   }
   const change = call.ha === 0 ? 'is giving up' : `is becoming ${nameOf(HaState, call.ha).toLowerCase()} for`;
   return `${name} ${change} ${call.works[0]!}`;

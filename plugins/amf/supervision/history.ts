@@ -9,6 +9,8 @@ import type { Replica } from '../replica.js';
 const MAX_REASON_LENGTH = 600;
 const LOCKED = 'an operator has locked it';
 const RECONFIGURED = 'its configuration has changed';
+const LOST_QUORUM = 'has lost quorum';
+const DEPARTED = 'was drained or shut down';
 
 /** An entry of `chorale amf history`. */
 export interface ApplicationEvent {
@@ -145,6 +147,8 @@ export class ApplicationHistory {
     const returns = last.kind === 'stopped' && last.node === node;
     if (returns && failure !== undefined && this.stored.logicalTimeOf(failure) > this.stored.logicalTimeOf(last))
       return failure.reason;
+    if (returns && last.reason === `${node} ${LOST_QUORUM}`) return `${node} has quorum again`;
+    if (returns && last.reason === `${node} ${DEPARTED}`) return `${node} is back after a drain or a shutdown`;
     if (last.kind === 'stopped') return last.reason === LOCKED ? 'an operator has unlocked it' : last.reason;
     if (last.kind === 'unfrozen') return last.reason;
     return hasOtherParts ? 'that node is ready for its part' : 'the cluster has started again';
@@ -157,8 +161,8 @@ export class ApplicationHistory {
     const { name } = node.configuration;
     if (state.leaves || group.instances.some((one) => one.state.leaves)) return RECONFIGURED;
     const isPresent = [...this.replica.hosts()].some((member) => node.isOn(...member));
-    if (!this.replica.context.quorum.quorate) return isPresent ? `${name} has lost quorum` : undefined;
-    if (node.departs) return `${name} was drained or shut down`;
+    if (!this.replica.context.quorum.quorate) return isPresent ? `${name} ${LOST_QUORUM}` : undefined;
+    if (node.departs) return `${name} ${DEPARTED}`;
     const fenced = [...this.replica.state().leftovers.nodes].filter(([, { isFenced }]) => isFenced);
     if (fenced.some(([id]) => node.isOn(id, nodelistOf(this.replica.context).get(id) ?? '')))
       return `${name} was fenced`;

@@ -156,7 +156,7 @@ describe('AMF: planned stops and drains', function () {
     at.delayMs = () => delays.pop() ?? 20;
     const stopped = at.cluster.node(1).host.prepareStop();
     await at.cluster.run(3900);
-    expect(at.engine(1).handoverStep).to.equal('safComp=db,safSu=1,safSg=db,safApp=app is terminating');
+    expect(at.engine(1).handoverStep).to.equal('safComp=db,safSu=1,safSg=db,safApp=app is stopping');
     await at.cluster.settled(stopped);
     expect(await events()).to.deep.equal(['db clean 1', 'db up 2']);
   });
