@@ -14,8 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import { onlyNodeOf } from '../../core/cli/backup/files.js';
+import { onlyNodeOf, progressOf } from '../../core/cli/backup/files.js';
 import { checkBackup, restoreBackup } from '../../core/cli/backup/restore-backup.js';
 import { takeBackup, type BackupOptions } from '../../core/cli/backup/take-backup.js';
 import { restoredMetadata } from '../../core/replication/durable/metadata.js';
@@ -28,6 +29,17 @@ const refusal = (work: Promise<unknown>): Promise<string> =>
     () => 'no error',
     (error: Error) => `${error.name}: ${error.message}`,
   );
+
+describe('the progress of a backup', () => {
+  it('is not reported as 0 MiB on a slow host', async () => {
+    const lines: string[] = [];
+    const progress = progressOf((line) => lines.push(line));
+    await sleep(1100);
+    progress(30_000);
+    progress(3 << 20);
+    expect(lines).to.deep.equal(['3 MiB ...']);
+  });
+});
 
 describe('a backup', () => {
   let root: string;

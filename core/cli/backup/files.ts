@@ -11,11 +11,11 @@ export function scratchFailure(error: unknown): never {
   throw explainedAs('a piped backup needs a temporary copy; set TMPDIR to a directory with room for it', error);
 }
 
-/** Reports the bytes done so far, once a second. */
+/** Reports the bytes done so far, once a second from the first MiB on. */
 export function progressOf(say: (line: string) => void): (bytes: number) => void {
   let saidAt = performance.now();
   return (bytes) => {
-    if (performance.now() - saidAt < 1000) return;
+    if (performance.now() - saidAt < 1000 || bytes < 2 ** 20) return;
     saidAt = performance.now();
     say(`${Math.round(bytes / 2 ** 20)} MiB ...`);
   };
