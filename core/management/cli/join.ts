@@ -99,7 +99,10 @@ function hintsFor(file: ConfigText, nodes: number): string[] {
     hints.push('Two nodes need each other for quorum: add a third, or a quorum device, to tolerate a failure.');
   if (nodes > 2 && isTwoNode)
     hints.push('quorum.two_node is deleted: set it again if the cluster returns to two nodes.');
-  if (file.hasSection('fencing')) hints.push('Add this node to the fencing section, and run "chorale config push".');
+  if (file.hasSection('fencing'))
+    hints.push(
+      "If the cluster has a fence device, add this node's plug to it: see docs/guides/operators/maintenance.md",
+    );
   return hints;
 }
 

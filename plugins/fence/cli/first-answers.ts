@@ -22,7 +22,9 @@ export async function firstAnswerWarnings(
     return [
       ...(unfenceError === '' ? [] : [blocked]),
       ...problems,
-      ...pending.map(({ name }) => `${device} counts for ${name} once it has reported it as on`),
+      ...pending.map(
+        ({ name }) => `${device} has not yet reported ${name} as on, which it must do before it can fence that node`,
+      ),
     ];
   }
 }
