@@ -172,16 +172,15 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
 
   it('is restored onto new hosts, with every write that was acknowledged before the backup', async () => {
     const saved = new Set(workloads.acknowledged.map);
-    await hosts.exec(1, 'mkdir -p /srv/backups');
     await hosts.follow(1, blocksOf('guides/operators/backup.md', 'Taking a backup')[0]!);
-    const backup = await hosts.exec(1, 'gzip < /srv/backups/cluster.backup | base64');
+    const backup = await hosts.exec(1, 'gzip < /var/backups/chorale/cluster.backup | base64');
     writeFileSync(join(hosts.files, 'backup.gz'), backup, 'base64');
     await powerOff(...HOSTS);
 
     members = NEW_HOSTS;
     await hosts.boot(...members);
     await Promise.all(members.map((host) => prepare(host)));
-    await hosts.exec(4, 'mkdir -p /srv/backups && zcat /mnt/backup.gz > /srv/backups/cluster.backup');
+    await hosts.exec(4, 'mkdir -p /var/backups/chorale && zcat /mnt/backup.gz > /var/backups/chorale/cluster.backup');
     const [init] = blocksOf('guides/operators/backup.md', 'Restoring onto new hosts');
     const output = await hosts.exec(4, `${init} --link 10.78.0.4 ${TIMEOUTS}`);
     await push((text) => text + SERVICES);
