@@ -95,7 +95,8 @@ export class ApplicationHistory {
 
   failed({ unit, configuration }: Component, what: string, cause: string): void {
     const node = unit.node.configuration.name;
-    const reason = `${configuration.name} ${what} on ${node}: ${cause}`;
+    // The model takes the lost connections of a node for exits. Its text is part of a state that earlier releases share.
+    const reason = `${configuration.name} ${what} on ${node}: ${this.isPresent(unit) ? cause : 'the node has left the cluster'}`;
     this.explain(unit, reason);
     this.add(unit.group.application, 'failed', node, ':', reason);
   }
@@ -160,7 +161,7 @@ export class ApplicationHistory {
     const { node, group, state } = unit;
     const { name } = node.configuration;
     if (state.leaves || group.instances.some((one) => one.state.leaves)) return RECONFIGURED;
-    const isPresent = [...this.replica.hosts()].some((member) => node.isOn(...member));
+    const isPresent = this.isPresent(unit);
     if (!this.replica.context.quorum.quorate) return isPresent ? `${name} ${LOST_QUORUM}` : undefined;
     if (node.departs) return `${name} ${DEPARTED}`;
     const fenced = [...this.replica.state().leftovers.nodes].filter(([, { isFenced }]) => isFenced);
@@ -174,6 +175,10 @@ export class ApplicationHistory {
     if (group.state.swap !== undefined) return `an operator has moved it from ${name}`;
     if (group.instances.some((one) => one.state.unsponsored)) return 'an SI that it depends on has stopped';
     return `the rules of its placement have taken it from ${name}`;
+  }
+
+  private isPresent({ node }: Unit): boolean {
+    return [...this.replica.hosts()].some((member) => node.isOn(...member));
   }
 
   private add(
