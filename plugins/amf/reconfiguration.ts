@@ -260,7 +260,7 @@ export function isInterruptedBy({ name, groups, instances }: Application, next: 
 /** The plan for a cluster that has no configuration yet. */
 export function firstPlanOf({ applications }: ClusterConfiguration): string[] {
   const count = `${applications.length} application${applications.length === 1 ? '' : 's'}`;
-  return ['AMF begins', `${count} will start: "chorale amf watch" shows the progress`];
+  return ['AMF gets its first configuration', `${count} will start: "chorale amf watch" shows the progress`];
 }
 
 /** The SUs and the SIs, by distinguished name. */

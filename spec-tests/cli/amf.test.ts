@@ -37,7 +37,7 @@ describe('cli: chorale amf', function () {
   });
 
   it('loads what is kept up, and shows it', async () => {
-    const plan = 'AMF begins\n1 application will start: "chorale amf watch" shows the progress';
+    const plan = 'AMF gets its first configuration\n1 application will start: "chorale amf watch" shows the progress';
     expect((await amf('load', file, '--preview')).stdout.trim()).to.equal(plan);
     const { stdout, stderr } = await amf('load', file);
     expect(stdout.trim()).to.equal(plan);

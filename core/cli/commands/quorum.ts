@@ -53,7 +53,7 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
       .argument('<votes>', 'expected votes; quorum is more than half of them', votes),
   ).action(async (number: number, json: JsonOption) => {
     await withService(daemon(), openVotes, (client) => expectVotes(client, number));
-    done(io, json, `${number} votes are expected`, { expectedVotes: number });
+    done(io, json, `${number} ${number === 1 ? 'vote is' : 'votes are'} expected`, { expectedVotes: number });
   });
   withJson(
     quorum

@@ -49,7 +49,7 @@ describe('AMF: the largest files, on three daemons with host_timeout 400 @alone'
         `${fileOf(SIZES[what] ?? 2500, command)}\n`.padEnd(1_040_000),
       );
       const before = daemons.map(({ log }) => log.all.length);
-      expect(await amf.load(first!, 'first')).to.include('AMF begins');
+      expect(await amf.load(first!, 'first')).to.include('AMF gets its first configuration');
       const plan = await amf.load(second!, 'second', { preview: true });
       expect(plan[0]).to.include('is restarted');
       expect(await amf.load(second!, 'second')).to.deep.equal(plan);
