@@ -11,6 +11,8 @@ import { scriptsOf } from '../docs/page-scripts.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const NOBODY = 65534;
+/** Other tests remove the shared memory of process ids that they cannot see. */
+const OWN_SHM = 'mount -t tmpfs none /dev/shm';
 
 describe("the manual's first steps, from the tarball, in an empty folder, as an ordinary user", () => {
   let home: string;
@@ -34,7 +36,7 @@ describe("the manual's first steps, from the tarball, in an empty folder, as an 
     const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|XDG_|CHORALE_|NODE_OPTIONS)/i.test(name));
     const child = spawn(
       'unshare',
-      [...namespaces, 'sh', '-ec', `${isOffline ? 'ip link set lo up;' : ''} ${asUser} 2>&1`, script],
+      [...namespaces, 'sh', '-ec', `${OWN_SHM}; ${isOffline ? 'ip link set lo up;' : ''} ${asUser} 2>&1`, script],
       {
         cwd,
         env: {
