@@ -32,6 +32,8 @@ export default {
   create: () => ({ ...service, priority: 10, version: 0, messages: [] }),
 };`;
 const SLOW_CHECK = `export default () => new Promise((done) => setTimeout(done, ${STEP_TIMEOUT_MS}, { errors: ['late fault'] }));`;
+/** As on a busy host, where Node.js 20 waits for another thread at each module. */
+const SLOW_IMPORT = `await new Promise((done) => setTimeout(done, ${STEP_TIMEOUT_MS + 1000})); throw new Error('late fault');`;
 
 const addressOf = (id: number): string => `127.0.36.${id}`;
 const soon = (): AbortSignal => AbortSignal.timeout(60_000);
@@ -340,6 +342,12 @@ describe('management: init, join, node and config push on real daemons', () => {
     const plugin = join(directory, 'slow.mjs');
     writeFileSync(plugin, SLOW_PLUGIN);
     writeFileSync(join(directory, 'slow-check.mjs'), SLOW_CHECK);
+    expect(await failureOf(push(1, `${textOf(1)}service {\nname: ${plugin}\n}\n`))).to.include('late fault');
+  });
+
+  it('waits for the result of a slow import', async () => {
+    const plugin = join(directory, 'slow-import.mjs');
+    writeFileSync(plugin, SLOW_IMPORT);
     expect(await failureOf(push(1, `${textOf(1)}service {\nname: ${plugin}\n}\n`))).to.include('late fault');
   });
 

@@ -34,6 +34,8 @@ const POLL_MS = 50;
 const RETRY_MS = 1000;
 /** Well within the time that the coordinator waits for a member. */
 const CHECKING_MS = 3000;
+/** A busy host imports a plugin with its packages in 20 s. An import that hangs must not block other changes for good. */
+const MAX_IMPORT_MS = 90_000;
 const NODE_SETTING_AT_START = /^nodelist\.node\(\d+\)\.(system|satellites|rings)\./;
 const NEW_FILE = 'the new file';
 /** Lets the answer to "chorale node remove" out before the sockets close. */
@@ -337,16 +339,26 @@ export class NodeConfig implements ConfigWork {
     const { running, checkReload, validator } = this.dependencies;
     const { config: next } = await this.load(text);
     const { config, notApplied } = reloadConfig(running(), next, true);
-    await checkReload(config);
-    const timer = setInterval(() => this.events!.emit({ kind: 'checking' }), CHECKING_MS).unref();
-    const verdict = await judge(validator(), {
+    await this.askingForTime(checkReload(config), MAX_IMPORT_MS);
+    const judged = judge(validator(), {
       stored: { config: this.stored, text: this.bytes && decodeConfig(this.bytes) },
       next: { config: next, text: decodeConfig(text.bytes) },
       needsRestart: notApplied.length > 0,
       skipsPlugins,
-    }).finally(() => clearInterval(timer));
+    });
+    const verdict = await this.askingForTime(judged);
     const keyId = this.host.keyIdOf(next.totem);
     return { config: next, summary: { ...summaryOf(next), ...(keyId && { keyId }) }, notApplied, verdict };
+  }
+
+  /** The coordinator waits for every step of a check that runs a plugin's code. A step without a time limit of its own needs `limitMs`. */
+  private askingForTime<T>(step: Promise<T>, limitMs = Infinity): Promise<T> {
+    const deadline = performance.now() + limitMs;
+    const ask = (): void => {
+      if (performance.now() < deadline) this.events!.emit({ kind: 'checking' });
+    };
+    const timer = setInterval(ask, CHECKING_MS).unref();
+    return step.finally(() => clearInterval(timer));
   }
 
   /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
