@@ -30,6 +30,7 @@ import {
   STATEFUL_WITHOUT_UDP,
   survived,
   TOKEN_HOLD_MS,
+  TOKEN_MS,
   TWO_LINKS,
   unnoticed,
   useClusters,
@@ -159,7 +160,8 @@ describe('failure detection on laboratory hosts', function () {
         for (const hosts of [[3], [1, 2, 3]]) {
           await survived(cluster, `TCP resets and ICMP rejects at ${hosts.join(' ')}`, async () => {
             await cluster.lab.filter(hosts, REJECT_ALL, 1500, () => resetConnections(3));
-            await sleep(2000);
+            // knet takes seconds to use a rejected link again. Without this wait, the next fault would prolong this one.
+            await sleep(TOKEN_MS + CONSENSUS_MS);
           });
         }
       });
