@@ -1,5 +1,8 @@
+import { readdirSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { basename, dirname } from 'node:path';
 import { CsError, CsErrorCode, attempt } from '../base/errors.js';
+import { printable } from '../base/printable.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { ControlClient } from '../client/control-client.js';
 import { defaultDaemonPath } from '../client/default-daemon.js';
@@ -147,14 +150,25 @@ function userOfHostDaemon(path: string): number | undefined {
   return user === process.getuid?.() || process.getuid?.() === 0 || runningCorosync() !== undefined ? undefined : user;
 }
 
-function remedyForNoDaemon({ instance, socket }: DaemonChoice): string {
+function remedyForNoDaemon(choice: DaemonChoice): string {
   if (!isSupportedPlatform()) return 'Start a development node with "chorale dev"';
-  const corosync = (instance ?? socket) === undefined ? runningCorosync() : undefined;
+  const corosync = (choice.instance ?? choice.socket) === undefined ? runningCorosync() : undefined;
   if (corosync !== undefined) return corosyncIsRunning(corosync);
+  const others = instancesBeside(socketOf(choice));
+  const found = others.length > 0 ? ` (found: ${printable(others.join(', '))})` : '';
   return (
     'Start it with "choraled" (or "systemctl start choraled"); ' +
-    'select another one with --instance NAME or --socket PATH; or try "chorale demo" or "chorale dev"'
+    `select another one with --instance NAME${found} or --socket PATH; or try "chorale demo" or "chorale dev"`
   );
+}
+
+/** The instances that have a control socket in the same directory. That of a killed daemon remains, so one may not run. */
+function instancesBeside(path: string): string[] {
+  const files = attempt(() => readdirSync(dirname(path))) ?? [];
+  return files
+    .filter((file) => file !== basename(path))
+    .flatMap((file) => /^choraled-(.+)\.sock$/.exec(file)?.[1] ?? [])
+    .sort();
 }
 
 /** The user who runs a family's command, for a service's history: `anna (chorale FAMILY)`. */

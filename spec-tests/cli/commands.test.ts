@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -23,6 +23,16 @@ describe('cli: chorale', () => {
       expect(stderr).to.contain(join(directory, 'choraled.sock')).and.to.contain('Start it with "choraled"');
     });
   }
+
+  it('names the other instances that have a socket', async () => {
+    const shared = mkdtempSync(join(directory, 'instances-'));
+    for (const file of ['choraled-n2.sock', 'choraled-n1.sock', 'choraled-n3.pid'])
+      writeFileSync(join(shared, file), '');
+    const advice = async (...args: string[]) => (await run(CHORALE, args, { CHORALE_RUN_DIR: shared })).stderr;
+    expect(await advice('status')).to.contain('select another one with --instance NAME (found: n1, n2)');
+    expect(await advice('-i', 'n1', 'status')).to.contain('(found: n2)');
+    expect((await chorale('status')).stderr).not.to.contain('found');
+  });
 
   it('finds the daemon by instance or by socket', async () => {
     expect((await chorale('-i', 'b', 'status')).stderr).to.contain(join(directory, 'choraled-b.sock'));
