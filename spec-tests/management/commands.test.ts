@@ -312,7 +312,7 @@ describe('management: init, join, node and config push on real daemons', () => {
     let stderr = '';
     command.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
     const closed = once(command, 'close');
-    await eventually('the wait', () => stderr.includes('Waiting for the other nodes'));
+    await eventually('the wait', () => stderr.includes('the cluster has not answered yet'));
     process.kill(killed, 'SIGKILL');
     process.kill(stopped, 'SIGCONT');
     expect((await closed)[0]).to.equal(6);

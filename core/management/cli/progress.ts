@@ -27,7 +27,7 @@ export async function manageWithProgress<Request extends ManageRequest>(
     const { text } = await asked.catch(() => ({ text: '' }));
     if (isOver || ((text === shown.text || text === '') && polls < shown.at + REPEAT_POLLS)) return;
     shown = { text, at: polls };
-    say(text === '' ? 'Waiting for the other nodes.' : `Waiting (${polls} s): ${printable(text)}`);
+    say(`Waiting (${polls} s): ${printable(text) || 'the cluster has not answered yet'}`);
   };
   const timer = setInterval(() => void poll(), POLL_MS);
   try {
