@@ -108,8 +108,8 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .command('load')
       .summary('change the configuration at run time')
       .description(
-        'Loads a configuration into the cluster: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". SUs that need a restart ' +
-          'restart one at a time. The cluster stores the configuration.',
+        'Replaces the whole configuration with a file: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". ' +
+          'An application that the file lacks is stopped. SUs that need a restart restart one at a time. The cluster stores the configuration.',
       )
       .argument('<file>', 'the configuration')
       .option('--dry-run', 'only show the planned changes')
