@@ -11,3 +11,8 @@ export function shortBytes(count: number): string {
   if (count >= 1e3) return `${(count / 1e3).toFixed(1)} kB`;
   return `${count} B`;
 }
+
+/** A number with a noun that has a regular plural: `1 vote`, `2 votes`. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

@@ -4,6 +4,7 @@ import type { CommandFamily } from '../../command/command-io.js';
 import { socketOf, timeoutOf } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { show, withJson, type JsonOption } from '../../command/options.js';
+import { counted } from '../../command/short-number.js';
 import type { Style } from '../../command/style.js';
 
 const LABELS: Readonly<Record<Status, readonly [text: string, color: keyof Style]>> = {
@@ -43,10 +44,6 @@ export const doctorFamily: CommandFamily = (program, { io, daemon, finish }) => 
     if (totals.problems + totals.warnings > 0) finish(CommandExit.UNHEALTHY);
   });
 };
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
 
 function sections({ nodes, findings }: Diagnosis, style: Style): string[] {
   const nameOf = ({ nodeId, name }: Diagnosis['nodes'][number]): string => `${nodeId}${name ? ` (${name})` : ''}`;

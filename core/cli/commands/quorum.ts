@@ -6,6 +6,7 @@ import { nodeIdOf } from '../../command/cluster-nodes.js';
 import { failed, followService, withService } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { countOption, done, show, votes, withJson, type CountOption, type JsonOption } from '../../command/options.js';
+import { counted } from '../../command/short-number.js';
 import { formatTime } from '../../log/line.js';
 import { decisions } from './quorum/decisions.js';
 import {
@@ -65,7 +66,7 @@ export const quorumFamily: CommandFamily = (program, { io, daemon, finish }) => 
   ).action(async (node: string, number: number, json: JsonOption) => {
     const nodeId = await nodeIdOf(daemon(), node);
     await withService(daemon(), openVotes, (client) => client.setVotes(nodeId, number));
-    done(io, json, `node ${nodeId} has ${number} ${number === 1 ? 'vote' : 'votes'}`, { nodeId, votes: number });
+    done(io, json, `node ${nodeId} has ${counted(number, 'vote')}`, { nodeId, votes: number });
   });
   withStatusOptions(
     quorum

@@ -6,6 +6,7 @@ import { flagNames } from '../../../protocol/votequorum.js';
 import { decisions, type QuorumDecision } from './decisions.js';
 import { readNodes } from '../../../command/cluster-nodes.js';
 import { CommandError, withRemedy, withService, type DaemonChoice } from '../../../command/context.js';
+import { counted } from '../../../command/short-number.js';
 import type { Style } from '../../../command/style.js';
 import { fieldLines, right, tableOf } from '../../../command/table.js';
 
@@ -103,10 +104,10 @@ export function statusLines(status: QuorumStatus, options: QuorumStatusOptions, 
   ];
   if (votes !== null) {
     fields.push(
-      ['expected', `${votes.expected} votes`],
-      ['highest', `${votes.highestExpected} votes expected by any member`],
-      ['total', `${votes.total} votes`],
-      ['needed', `${votes.needed} votes`],
+      ['expected', counted(votes.expected, 'vote')],
+      ['highest', `${counted(votes.highestExpected, 'vote')} expected by any member`],
+      ['total', counted(votes.total, 'vote')],
+      ['needed', counted(votes.needed, 'vote')],
       ['flags', votes.flags.join(' ') || 'none'],
     );
   }
