@@ -68,8 +68,10 @@ export class Clients implements WorkloadCluster {
     void ended.then(() => {
       this.clients.delete(daemon);
       program.kill();
+      // After a graceful stop, the host still lists the daemon at this moment.
+      const holders = this.memory.holders.filter((holder) => holder !== daemon);
       // State in memory may be lost if restarted nodes can have quorum on their own.
-      if (2 * this.memory.holders.length <= hosts.length) this.memory.excuseLoss();
+      if (2 * holders.length <= hosts.length) this.memory.excuseLoss();
     });
     const client = await connect(program, { timeoutMs: Infinity }).catch(() => undefined);
     if (client === undefined || !daemon.isRunning) return;
