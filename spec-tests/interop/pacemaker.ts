@@ -88,8 +88,7 @@ export class Pacemaker {
 
   /** The host is reset, as fencing does: whatever runs there ends at once. */
   async reset(host: number): Promise<void> {
-    for (const pid of this.processes(host)) signal(pid);
-    await this.gone(host);
+    await this.kill(host);
     rmSync(this.stateFile(host), { force: true });
   }
 
@@ -152,11 +151,8 @@ export class Pacemaker {
   /** Ends everything. */
   async close(): Promise<void> {
     const keep = process.env['CHORALE_LAB_LOGS'];
-    for (const host of this.started) {
-      if (keep) writeFileSync(join(keep, `${host}-pacemaker.log`), this.log(host));
-      for (const pid of this.processes(host)) signal(pid);
-    }
-    for (const host of this.started) await this.gone(host);
+    if (keep) for (const host of this.started) writeFileSync(join(keep, `${host}-pacemaker.log`), this.log(host));
+    await Promise.all([...this.started].map((host) => this.kill(host)));
     rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -170,6 +166,15 @@ export class Pacemaker {
     return new Promise((resolve) => {
       const words = ['exec', `${host}`, 'timeout', '20', ...command];
       execFile(join(LAB, 'netlab'), words, { encoding: 'utf8' }, (error, stdout) => resolve(error ? '' : stdout));
+    });
+  }
+
+  /** Repeats the signals, because pacemakerd respawns a child that dies before it. */
+  private async kill(host: number): Promise<void> {
+    await this.eventually(`the death of Pacemaker on host ${host}`, [host], () => {
+      const pids = this.processes(host);
+      for (const pid of pids) signal(pid);
+      return pids.length === 0;
     });
   }
 
