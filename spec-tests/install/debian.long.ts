@@ -61,6 +61,8 @@ describe("the Debian package without a runtime, on Debian 13 with Debian's Node.
   it('starts with Pacemaker, under the name of Corosync', async () => {
     await run('systemctl stop choraled && systemctl start pacemaker');
     expect(await run('systemctl is-active choraled pacemaker')).to.equal('active\nactive\n');
+    // Pacemaker's controller misses a request to stop that arrives in its first moments.
+    await hosts.untilShown(1, 'crm_node --list', 'member');
     await run('systemctl stop pacemaker');
   });
 
