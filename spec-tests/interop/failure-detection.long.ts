@@ -374,17 +374,20 @@ describe('failure detection on laboratory hosts', function () {
     });
 
     // sbd feeds the watchdog again if the cluster comes back in time, although the others may already count on the reset.
-    each(WITHOUT_LEASES, 'a killed daemon that is restarted at once leaves no second copy', async (mode) => {
-      const cluster = await startManaged(mode, { sbd: true, noQuorum: 'stop' });
-      const from = Date.now();
-      await cluster.daemon(3).kill();
-      cluster.daemon(3).start();
-      await sleep(20_000);
-      const events = resource.events.filter(({ at }) => at >= from);
-      report(events.map(({ at, host, kind }) => `host ${host} ${kind} after ${Math.round(at - from)} ms`).join(', '));
-      const started = events.findIndex(({ host, kind }) => host !== 3 && kind === 'started');
-      if (started >= 0) expect(events.slice(0, started).findLast(({ host }) => host === 3)?.kind).to.equal('stopped');
-    });
+    each(
+      WITHOUT_LEASES,
+      'a killed daemon that is restarted at once is not fenced, and keeps its resource',
+      async (mode) => {
+        const cluster = await startManaged(mode, { sbd: true, noQuorum: 'stop' });
+        const from = Date.now();
+        await cluster.daemon(3).kill();
+        cluster.daemon(3).start();
+        await sleep(20_000);
+        report(`back after ${Math.round(cluster.since(from).find(({ host }) => host !== 3)!.at - from)} ms`);
+        expect(resource.fencing()).to.deep.equal([]);
+        expect(resource.events.filter(({ at }) => at >= from)).to.deep.equal([]);
+      },
+    );
 
     each(MODES, 'without fencing, a cut-off node stops its resource as soon as Pacemaker can @alone', async (mode) => {
       const cluster = await startManaged(mode, { sbd: false, noQuorum: 'stop' });
