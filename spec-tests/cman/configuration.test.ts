@@ -183,6 +183,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
   it('when all have the new file, their programs are told, and votes count by it everywhere', async () => {
     const cluster = await CmanCluster.formed([1, 2, 3]);
     expect(await cluster.status(cluster.client(1).reload()), 'nothing new').to.equal(-2);
+    expect(cluster.warnings.at(-1)).to.contain('its config_version is not above 1');
     for (const id of [1, 2, 3]) write(cluster, id, NEWER);
     const programs = [1, 2, 3].map((id) => cluster.program(id));
     for (const program of programs) program.send(Command.NOTIFY);
@@ -228,6 +229,7 @@ describe('cman: a new configuration is used by all nodes, or by none', () => {
     await refused(cluster, /node 2: there is a typing mistake; node 3: it has not read its configuration within 8 s/);
     cluster.daemons.get(1)!.isReadable = false;
     expect(await cluster.status(cluster.client(1).reload())).to.equal(-2);
+    expect(cluster.warnings.at(-1)).to.contain('node 1 has not reloaded its configuration: there is a typing mistake');
     expect(cluster.isQuorate(1)).to.equal(true);
   });
 

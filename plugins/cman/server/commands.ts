@@ -314,9 +314,13 @@ export class Commands {
     const { version: running } = this.dependencies.configuration();
     if (wanted !== 0 && wanted === running) return 0;
     if (wanted !== 0 && wanted < running) return OLDER;
-    this.dependencies.updates.request((problem) => {
-      const isNewer = problem === undefined && this.dependencies.configuration().version > running;
-      program.write(reply(Command.SET_VERSION, isNewer ? 0 : NOT_RELOADED));
+    const { updates, configuration, membership, log } = this.dependencies;
+    updates.request((problem) => {
+      if (configuration().version <= running) problem ??= `its config_version is not above ${running}: raise it`;
+      // libcman's reply has no room for the cause.
+      if (problem !== undefined)
+        log.log('warning', `node ${membership.own.id} has not reloaded its configuration: ${problem}`);
+      program.write(reply(Command.SET_VERSION, problem === undefined ? 0 : NOT_RELOADED));
     });
     return undefined;
   }
