@@ -32,6 +32,8 @@ export interface Operator {
   daemonStarted?(daemon: SimDaemon): void;
   /** A daemon has exited. Returns whether the manual has a cause for that, and follows its remedy on the running nodes. */
   remedyExit?(exited: SimDaemon, running: readonly SimDaemon[]): boolean;
+  /** The remedies in progress. The daemon that has exited is started only after them. */
+  readonly remedies?: number;
 }
 
 /** The operator of a cluster that `chorale init` has created. */
@@ -104,6 +106,7 @@ export class ManagedOperator implements Operator {
 /** The operator of a cluster.conf, who copies each version to all hosts, and then runs `cman_tool version -r`. */
 export class CmanOperator implements Operator {
   private static readonly SERVICE = `<service name="${SECOND}"><script name="${SECOND}" file="/etc/init.d/${SECOND}"/></service>`;
+  remedies = 0;
   private version = 1;
   /** The sequence number of the first ring on which a daemon was a member of the cluster beside others. */
   private readonly joinedAt = new WeakMap<SimDaemon, number>();
@@ -160,8 +163,18 @@ export class CmanOperator implements Operator {
       exit.members.includes(daemon.node.nodeId) && (this.joinedAt.get(daemon) ?? Infinity) < exit.ringSeq;
     if ([exited, ...running].some((daemon) => wasMember(daemon) && versionOf(daemon) >= versionOf(exited)))
       return false;
-    for (const daemon of running) if (versionOf(daemon) < this.version) daemon.reload().catch(() => undefined);
+    for (const daemon of running) if (versionOf(daemon) < this.version) void this.reloadAfterExit(daemon);
     return true;
+  }
+
+  /** The exit can interrupt the first reload, whose error then says "try again". */
+  private async reloadAfterExit(daemon: SimDaemon): Promise<void> {
+    const reload = () => Promise.race([daemon.reload(), daemon.ended]);
+    this.remedies++;
+    await reload()
+      .catch(() => (daemon.isRunning ? reload() : undefined))
+      .catch(() => undefined);
+    this.remedies--;
   }
 
   private copy(edit: (text: string) => string): void {

@@ -1,5 +1,6 @@
 import type { SimulatedProcess } from 'chorale/testing';
 import { messageOf } from '../../core/base/errors.js';
+import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { type MachineCluster, configure } from '../../core/sim/configured/cluster.js';
 import type { SimDaemon } from '../../core/sim/configured/daemon.js';
 import { RESOURCE } from '../fence/search/configuration.js';
@@ -158,7 +159,7 @@ class WholeHost extends Host {
   }
 
   protected startDaemon(): void {
-    if (this.isStarting) return;
+    if (this.isStarting || (this.process?.exit !== undefined && this.world.operator.remedies)) return;
     this.isStarting = true;
     this.runDaemon().catch((error: unknown) => this.world.clients.violate(Fencing.NO_ERROR, messageOf(error)));
   }
@@ -171,6 +172,10 @@ class WholeHost extends Host {
     this.process = cluster.daemon(this.id);
     const [daemon, { ended }] = [this.daemon!, this.process];
     this.world.operator.daemonStarted?.(this.process);
+    // A loss of quorum may last only for one synchronization.
+    (daemon.node.host.service('quorum')!.engine as QuorumEngine).onReport(({ quorate }) => {
+      if (!quorate) clients.effects.hostFailed(this);
+    });
     void clients.begin(this, ended);
     await ended;
     if (this.daemon !== daemon || daemon.isStopping) return;
