@@ -17,6 +17,7 @@ describe('daemon: a node that starts beside sbd', () => {
       nodeId: 1,
       limitMs: LIMIT_MS,
       hasController: () => pacemaker.hasController,
+      mayActAlone: () => false,
       clock,
       log: silentLogger,
     });

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import type { Logger } from '../../base/logger.js';
+import type { QuorumView } from '../../host/plugin.js';
 import { IsolatedTransport } from '../../net/isolated-transport.js';
 import type { Transport } from '../../net/transport.js';
 import { findProcess } from '../../platform/find-process.js';
@@ -25,11 +26,15 @@ export const sbdPart = definePart('sbd', (daemon): Part => {
   const servesPacemaker =
     config.system.instance === undefined && hasHostNames(daemon.get(dependencies.options).socketPath);
   if (!servesPacemaker || findProcess('sbd') === undefined) return {};
+  const hasPacemaker = findProcess('pacemakerd') !== undefined;
   return joinWithController(daemon.get(peersPart).bindings.transport, {
     nodeId: config.localNode.nodeId,
     // The others exclude a silent node only after `consensus` more.
     limitMs: config.totem.tokenMs,
     hasController: () => nodesIn(KNOWN_GROUPS.pacemakerController, daemon).length > 0,
+    // Pacemaker does nothing before its controller has connected, but other programs would start work and fence the healthy nodes.
+    mayActAlone: () =>
+      !hasPacemaker && (daemon.node.host.service('quorum')?.engine as QuorumView | undefined)?.quorate === true,
     clock: nodeClock,
     log: daemon.log,
   });
@@ -39,15 +44,19 @@ interface Wait {
   readonly nodeId: number;
   readonly limitMs: number;
   readonly hasController: () => boolean;
+  readonly mayActAlone: () => boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-export function joinWithController(inner: Transport, { nodeId, limitMs, hasController, clock, log }: Wait) {
+export function joinWithController(
+  inner: Transport,
+  { nodeId, limitMs, hasController, mayActAlone, clock, log }: Wait,
+) {
   const transport = new IsolatedTransport(inner, nodeId);
   let deadline = 0;
   const timer = clock.timer(() => {
-    if (hasController() || clock.now() >= deadline) transport.connect();
+    if (hasController() || mayActAlone() || clock.now() >= deadline) transport.connect();
     else timer.start(POLL_MS);
   });
   return {
