@@ -63,6 +63,8 @@ export async function runRingVote(seed: number): Promise<ServiceRunResult> {
         texts.push(`nodes ${counting} count the vote while ${side} are cut off`);
     }
     ring.split([]);
+    // A node that has lost its lease twice stays away for longer than the parts need to settle.
+    await ring.simulated.formed(...ring.nodeIds);
     const counting = await ring.counting();
     if (counting.length < ring.nodeIds.length) texts.push(`only nodes ${counting} count the vote of the whole ring`);
   } finally {
