@@ -2,7 +2,11 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { attempt } from '../base/errors.js';
 
 /** The pid of a process with this name in this network namespace. */
-export function findProcess(name: string, proc = '/proc', fits = (_pid: string) => true): number | undefined {
+export function findProcess(
+  name: string,
+  proc = '/proc',
+  fits: (pid: string) => boolean = () => true,
+): number | undefined {
   // Each network namespace has its own inode for this file, and reading it needs no privilege, unlike ns/net.
   const networkOf = (pid: string): number => statSync(`${proc}/${pid}/net/unix`).ino;
   const matches = (pid: string): boolean =>
