@@ -67,7 +67,10 @@ describe('cli: how-tos', () => {
       const text = readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8');
       const inBlocks = [...text.matchAll(/^ *(chorale .*?)(?: +[#>].*)?$/gm)].map(([, line]) => line!);
       const inText = [...text.matchAll(/`(chorale [^`…]+)`/g)].map(([, line]) => line!);
-      const lines = [...inBlocks, ...inText].filter((line) => !line.includes('`'));
+      const lines = [...inBlocks, ...inText]
+        .filter((line) => !line.includes('`'))
+        .flatMap((line) => line.split(' && '))
+        .filter((command) => command.startsWith('chorale '));
       expect(lines).not.to.be.empty;
       for (const line of lines) checkLine(line);
     });
