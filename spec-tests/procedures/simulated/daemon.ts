@@ -97,7 +97,14 @@ export class Daemon {
   get warnings(): string[] {
     const { services } = this.node.host;
     const stopped = services.filter(({ running }) => !running).map(({ name }) => `service ${name} does not run`);
-    const all = this.release.pluginViews(services).flatMap(({ warnings }) => warnings);
+    const views = this.release.pluginViews(services);
+    // This warning is correct, and lasts until the last node that ignores the setting is upgraded.
+    const isSettingIgnored = this.cluster.hosts.some(({ daemon }) => daemon?.release.hasRequireQuorum === false);
+    const expected = views
+      .flatMap(({ conditions }) => conditions?.active ?? [])
+      .filter(({ code }) => isSettingIgnored && code === 'quorum-not-required')
+      .map(({ text }) => text);
+    const all = views.flatMap(({ warnings }) => warnings).filter((text) => !expected.includes(text));
     // These rules do not suit fencing in larger clusters, which no procedure changes.
     const isWarnedOf = /^(lms|last_man_standing|allow_downscale|auto_tie_breaker)$/.test(
       this.cluster.setting.rule.name,

@@ -50,14 +50,20 @@ export type Release = Modules &
     readonly version: string;
     /** Whether it has the maintenance service, and hands its work over when it stops. */
     readonly hasDrain: boolean;
+    /** Whether it honours `ais.require_quorum`. */
+    readonly hasRequireQuorum: boolean;
   };
 
 async function importRelease(root: URL, version: string): Promise<Release> {
   const load = (path: string): Promise<{ default?: Plugin }> => import(new URL(`${path}.js`, root).href);
   const hasDrain = version !== '0.4.0';
+  const hasRequireQuorum = !['0.4.0', '0.5.0'].includes(version);
   const modules = [...MODULES, ...(hasDrain ? ['services/maintenance/index'] : [])].map((path) => load(`core/${path}`));
   const plugins = PLUGINS.map(async (name) => ({ [name]: (await load(`plugins/${name}/index`)).default }));
-  return Object.assign({ version, hasDrain }, ...(await Promise.all([...modules, ...plugins]))) as Release;
+  return Object.assign(
+    { version, hasDrain, hasRequireQuorum },
+    ...(await Promise.all([...modules, ...plugins])),
+  ) as Release;
 }
 
 export const TODAY = await importRelease(new URL('../../../', import.meta.url), packageVersion());
