@@ -251,8 +251,12 @@ describe('the HTTP routes before the gateway', () => {
     socket.destroy();
     await closed;
     answerAll();
-    await eventually('room', async () => (await put({}, '?')) === 400);
-    const again = range(0, 256).map(() => put());
+    // A reply that was queued before the server noticed the loss counts until `answerMs` ends, so room returns in steps.
+    const putWithRoom = async (): Promise<number | false> => {
+      const status = await put();
+      return status !== 429 && status;
+    };
+    const again = range(0, 256).map(() => eventually('room', putWithRoom));
     await eventually('256 calls', () => calls.length === 256);
     answerAll();
     expect(new Set(await Promise.all(again))).to.deep.equal(new Set([200]));
