@@ -44,6 +44,28 @@ async function compileUntilIdlePolicy() {
   while (withIdlePolicy().length === 0) await Promise.all([compileModules(), delay(20)]);
 }
 
+/**
+ * Prepares a program that takes the rest of the only CPU from ordinary threads, from `start` until `stop`. The kernel limits its time,
+ * because it would starve a supervising process, and then survive that process's end.
+ */
+async function prepareRival() {
+  const rival = spawn('prlimit', ['--cpu=3', 'chrt', '--rr', '1', 'sh', '-c', 'echo; read _; while :; do :; done']);
+  const ended = once(rival, 'close');
+  await once(rival.stdout, 'data');
+  return {
+    start: () => rival.stdin.end(),
+    async stop() {
+      rival.kill('SIGKILL');
+      await ended;
+    },
+  };
+}
+
+async function workAndRest() {
+  for (const end = performance.now() + 2; performance.now() < end;);
+  await delay(2);
+}
+
 const newCell = () => new Int32Array(new SharedArrayBuffer(4));
 
 const roles = {
@@ -88,19 +110,15 @@ const scenarios = {
   },
   /** The loop works in short turns with rests, while V8 has work and no CPU. Returns the turns until V8 is done. */
   async flooded() {
-    await scenarios.idle();
-    // This program takes the rest of the only CPU from ordinary threads.
-    const rival = spawn('timeout', ['3', 'chrt', '--rr', '1', 'sh', '-c', 'echo; while :; do :; done']);
-    const ended = once(rival, 'close');
-    await once(rival.stdout, 'data');
+    const rival = await prepareRival();
+    // After a quiet time, a flood must last half a second before V8 is owed anything.
+    for (let i = 0; i < 200; i++) await workAndRest();
+    rival.start();
+    await workAndRest();
     let [turns, isDone] = [0, false];
     void compileModules().then(() => (isDone = true));
-    for (; !isDone; turns++) {
-      for (const end = performance.now() + 2; performance.now() < end;);
-      await delay(2);
-    }
-    rival.kill();
-    await ended;
+    for (; !isDone; turns++) await workAndRest();
+    await rival.stop();
     return turns;
   },
   /** Waits until V8's threads enter SCHED_IDLE with work, and leave it without. Returns the other threads that had it. */
@@ -112,16 +130,15 @@ const scenarios = {
   },
   /** V8 has work as SCHED_IDLE, and then the only CPU becomes busy. Returns the milliseconds until V8 has ordinary priority again. */
   async starved() {
+    const rival = await prepareRival();
     await compileUntilIdlePolicy();
-    const rival = spawn('timeout', ['3', 'chrt', '--rr', '1', 'sh', '-c', 'echo; while :; do :; done']);
-    const ended = once(rival, 'close');
-    await once(rival.stdout, 'data');
+    rival.start();
+    await delay(2);
     const began = performance.now();
     void compileModules();
     await until(() => withIdlePolicy().length === 0);
     const waited = performance.now() - began;
-    rival.kill();
-    await ended;
+    await rival.stop();
     return waited;
   },
   /** The ring has the nice value -5 instead. Returns, for two overloads, whether V8's threads have left SCHED_IDLE with that value. */
