@@ -11,6 +11,10 @@ import { eventually } from '../support/wait.js';
 
 const ADDRESS = '127.0.41.1';
 
+/** As on a busy host, a daemon still has its state directory locked for a while after its socket has closed. */
+const SLOW_EXIT = `if (process.argv[1]?.endsWith('choraled.js'))
+  process.on('exit', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700));`;
+
 describe('management: "init --force" on a host that has data', () => {
   let directory: string;
   let port: number;
@@ -18,7 +22,7 @@ describe('management: "init --force" on a host that has data', () => {
   const files = (): Buffer[] => ['corosync.conf', 'authkey'].map((name) => readFileSync(at(`used/${name}`)));
 
   async function chorale(exitCode: number, instance: string, ...words: string[]): Promise<string> {
-    const env = { CHORALE_RUN_DIR: at('run') };
+    const env = { CHORALE_RUN_DIR: at('run'), NODE_OPTIONS: `--require ${at('slow-exit.cjs')}` };
     const { code, stdout, stderr } = await run(CHORALE, ['-i', instance, '--timeout', '60', ...words], env);
     expect(code, stdout + stderr).to.equal(exitCode);
     return stdout + stderr;
@@ -45,6 +49,7 @@ describe('management: "init --force" on a host that has data', () => {
 
   before(async () => {
     directory = await temporaryDirectory('chorale-used-');
+    writeFileSync(at('slow-exit.cjs'), SLOW_EXIT);
     port = await freePort([ADDRESS], 2);
     await init(0, 'used', '--tokens', '0');
     await chorale(0, 'used', 'map', 'set', 'color', 'red');
@@ -69,6 +74,7 @@ describe('management: "init --force" on a host that has data', () => {
     await once(squatter, 'listening');
     const output = await init(1, 'used', '--set', `system.join_port=${port + 1}`).finally(() => squatter.close());
     expect(output).to.match(/Moved .*\.durable[^]*Started[^]*No cluster was created/);
+    expect(output).not.to.include('Cannot');
     expect(files()).to.deep.equal(before);
     const { code, stderr } = await run(CHORALED, ['-c', at('used/corosync.conf')], { CHORALE_RUN_DIR: at('run') });
     expect(code, stderr).to.equal(0);

@@ -51,7 +51,7 @@ export async function init(
   try {
     const config = await node.write(text, randomBytes(KEY_BYTES), 1);
     if (backup !== undefined) await node.restore(config, backup.restore);
-    await node.start();
+    await node.start(config);
     const invitation = options.start ? await invite(node, options) : undefined;
     const created = `Created the cluster ${cluster}, with ${node.name} (${links.join(', ')}) as node 1.`;
     const next = invitation === undefined ? '"chorale node token" prints a join command.' : invitationText(invitation);

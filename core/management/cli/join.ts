@@ -64,7 +64,7 @@ export async function join(target: string, options: JoinOptions, context: Comman
     try {
       for (const shared of files) node.writeShared(shared);
       const config = await node.write(file, key === undefined ? undefined : Buffer.from(key, 'base64'), nodeId);
-      await node.start();
+      await node.start(config);
       await untilOnRing(node, config, options.start, until);
     } catch (error) {
       await cancel(link, node, nodeId, interrupted.aborted ? INTERRUPTED : messageOf(error));

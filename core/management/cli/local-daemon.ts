@@ -3,6 +3,8 @@ import { CsError, CsErrorCode } from '../../base/errors.js';
 import { ControlClient } from '../../client/control-client.js';
 import { isSystemdRunning } from '../../command/systemd/node-unit.js';
 import { socketOf, type DaemonChoice } from '../../command/context.js';
+import type { ClusterConfig } from '../../config/model.js';
+import { isLocked } from '../../state/lock.js';
 
 const STOP_MS = 15_000;
 export const POLL_MS = 100;
@@ -37,6 +39,15 @@ export async function isRunning(daemon: DaemonChoice): Promise<boolean> {
   }
 }
 
-export async function untilStopped(daemon: DaemonChoice): Promise<void> {
-  for (const end = Date.now() + STOP_MS; Date.now() < end && (await isRunning(daemon));) await delay(POLL_MS);
+export function untilStopped(daemon: DaemonChoice): Promise<void> {
+  return waitWhile(() => isRunning(daemon));
+}
+
+/** A daemon closes its socket early in its shutdown, but keeps its state directory locked until its process has ended. */
+export function untilUnlocked({ system, localNode }: ClusterConfig): Promise<void> {
+  return waitWhile(() => isLocked(system.stateDir, localNode.nodeId));
+}
+
+async function waitWhile(condition: () => Promise<boolean>): Promise<void> {
+  for (const end = Date.now() + STOP_MS; Date.now() < end && (await condition());) await delay(POLL_MS);
 }

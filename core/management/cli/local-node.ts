@@ -28,7 +28,7 @@ import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage, type DaemonChoice } from '../../command/context.js';
 import type { JsonOption } from '../../command/options.js';
 import type { SharedFile } from '../protocol/join-channel.js';
-import { askDaemon, isRunning, isUnitOf, untilStopped } from './local-daemon.js';
+import { askDaemon, isRunning, isUnitOf, untilStopped, untilUnlocked } from './local-daemon.js';
 import { NewFiles } from './new-files.js';
 
 /** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
@@ -66,7 +66,8 @@ export class LocalNode {
   private readonly files: NewFiles;
   private readonly oldState: NewFiles;
   private stateLock: StateLock | undefined;
-  private wasStarted = false;
+  /** The configuration of the daemon that this command has started. */
+  private started: ClusterConfig | undefined;
 
   constructor(
     private readonly options: HostOptions,
@@ -104,8 +105,9 @@ export class LocalNode {
           'repeat the command with --force. To move a running cluster to Chorale, see docs/guides/operators/from-corosync.md',
       );
     }
-    const isLeftOver = await this.isLeftOver();
-    if (isLeftOver) await this.stop();
+    const leftOver = await this.leftOverConfig();
+    const isLeftOver = leftOver !== undefined;
+    if (isLeftOver) await this.stop(leftOver);
     if (await isRunning(this.daemon)) {
       throw failed(
         'a daemon is already running here: remove this node from its cluster ("chorale node remove") or stop it',
@@ -168,10 +170,10 @@ export class LocalNode {
     this.say(`Wrote ${path}.`);
   }
 
-  async start(): Promise<void> {
+  async start(config: ClusterConfig): Promise<void> {
     const command = `choraled${this.file === DEFAULT_CONFIG_FILE ? '' : ` -c ${this.file}`}`;
     if (!this.options.start) return this.say(`Start the daemon with: ${command}`);
-    this.wasStarted = true;
+    this.started = config;
     if (this.isUnit) return enableAndStartNode(this.say);
     const program = join(packageFolder(), 'dist/core/cli/choraled.js');
     await promisify(execFile)(process.execPath, [program, '-c', this.file]).catch(
@@ -184,10 +186,11 @@ export class LocalNode {
 
   /** Stops the daemon, and restores the files that were there. */
   async undo(): Promise<void> {
-    if (this.wasStarted)
-      await this.stop().catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
+    const { started } = this;
+    if (started !== undefined)
+      await this.stop(started).catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
     // A daemon that had got on the ring has renamed its file on removal.
-    if (this.wasStarted && !existsSync(this.file)) rmSync(`${this.file}.removed`, { force: true });
+    if (started !== undefined && !existsSync(this.file)) rmSync(`${this.file}.removed`, { force: true });
     await this.stateLock
       ?.during(() => this.oldState.undo())
       .catch((error: unknown) => this.say(`Cannot put the previous state back: ${messageOf(error)}`));
@@ -245,18 +248,20 @@ export class LocalNode {
     });
   }
 
-  private async stop(): Promise<void> {
+  private async stop(config: ClusterConfig): Promise<void> {
     if (this.isUnit) await disableAndStopNode(this.say);
     await askDaemon(this.daemon, (control) => control.leave());
     await untilStopped(this.daemon);
+    await untilUnlocked(config);
   }
 
-  /** The file is that of a join that was killed before the node got on the ring. */
-  private async isLeftOver(): Promise<boolean> {
+  /** The configuration, if the file is that of a join that was killed before the node got on the ring. */
+  private async leftOverConfig(): Promise<ClusterConfig | undefined> {
     const { config } = await loadConfig(this.file, thisHost()).catch(() => ({ config: undefined }));
     const state = config?.entries.find(({ path }) => path === `nodelist.node.${config.localNode.position}.state`);
-    if (state?.value !== 'joining') return false;
-    return ((await askDaemon(this.daemon, (control) => control.status()))?.members.length ?? 0) <= 1;
+    if (state?.value !== 'joining') return undefined;
+    const status = await askDaemon(this.daemon, (control) => control.status());
+    return (status?.members.length ?? 0) <= 1 ? config : undefined;
   }
 
   private otherUserOfKey(): string | undefined {
