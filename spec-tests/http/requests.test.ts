@@ -17,7 +17,7 @@ import { ClusterError } from '../../core/protocol/cluster-error.js';
 import { prepare } from '../daemon/http-server.js';
 import { rowsOf, sectionOf } from '../docs/pages.js';
 import { RUN_SEED, range, times } from '../support/effort.js';
-import { eventually } from '../support/wait.js';
+import { PATIENCE_MS, eventually } from '../support/wait.js';
 
 const RUNS = { seed: RUN_SEED, numRuns: times(32_000) };
 
@@ -147,8 +147,8 @@ describe('the HTTP routes before the gateway', () => {
   afterEach(() => cleanUps.splice(0).forEach((cleanUp) => cleanUp()));
 
   /** A server whose gateway answers only when the test says so. */
-  async function serve(tokens = ['one', 'two'], config: Partial<HttpConfig> = {}) {
-    const { front, port } = await prepare({}, { answerMs: 200 });
+  async function serve(tokens = ['one', 'two'], config: Partial<HttpConfig> = {}, answerMs = 200) {
+    const { front, port } = await prepare({}, { answerMs });
     const { port1: gateway, port2 } = new MessageChannel();
     const calls: CallMessage[] = [];
     gateway.on('message', (call: CallMessage) => calls.push(call));
@@ -156,8 +156,8 @@ describe('the HTTP routes before the gateway', () => {
     gateway.postMessage({ tokens: digests, hasSections: tokens.length > 0 });
     front.mounts.set('/v1/', await openApi(port2, { host: '127.0.0.1', port, ...config }));
     await front.listen();
-    const answerAll = (): void =>
-      calls.splice(0).forEach(({ id }) => gateway.postMessage({ id, reply: new Uint8Array(0) }));
+    const answer = ({ id }: CallMessage): void => gateway.postMessage({ id, reply: new Uint8Array(0) });
+    const answerAll = (): void => calls.splice(0).forEach(answer);
     cleanUps.push(
       answerAll,
       () => front.close(),
@@ -174,7 +174,7 @@ describe('the HTTP routes before the gateway', () => {
       await response.json();
       return response.status;
     };
-    return { port, calls, put, answerAll };
+    return { port, calls, put, answer, answerAll };
   }
 
   it('are off without a token file', async () => {
@@ -239,19 +239,21 @@ describe('the HTTP routes before the gateway', () => {
   });
 
   it('limit the open requests of a token, and free those of a lost connection', async () => {
-    const { port, calls, put, answerAll } = await serve();
+    const { port, calls, put, answer, answerAll } = await serve(undefined, {}, 10 * PATIENCE_MS);
     const socket = connect(port, '127.0.0.1');
-    // The server may close it first, because the replies to the refused requests cannot be sent in time.
-    const closed = once(socket, 'close');
     socket.write('DELETE /v1/map/a HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer one\r\n\r\n'.repeat(300));
     await eventually('256 calls', () => calls.length >= 256);
     expect([await put({}, '?'), await put({ authorization: 'Bearer two' }, '?'), calls.length]).to.deep.equal([
       429, 400, 256,
     ]);
-    socket.destroy();
-    await closed;
+    // These replies wait for the first one. The request of the other token is answered after them.
+    calls.splice(1).forEach(answer);
+    const later = put({ authorization: 'Bearer two' });
+    await eventually('a later call', () => calls.length === 2);
+    answer(calls.pop()!);
+    expect([await later, await put({}, '?')]).to.deep.equal([200, 429]);
+    await once(socket.resetAndDestroy(), 'close');
     answerAll();
-    // A reply that was queued before the server noticed the loss counts until `answerMs` ends, so room returns in steps.
     const putWithRoom = async (): Promise<number | false> => {
       const status = await put();
       return status !== 429 && status;

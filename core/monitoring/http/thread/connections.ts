@@ -6,6 +6,8 @@ export class Connections {
   readonly open = new Map<Socket, string>();
   /** By peer, because a request has the TLS socket and not the accepted one: the number of answers that it waits for. */
   private readonly waiting = new Map<string, number>();
+  /** By the socket of the requests: what to call when it closes. One listener serves any number of pipelined requests. */
+  private readonly closeListeners = new WeakMap<Socket, Set<() => void>>();
 
   constructor(private readonly limit: () => number) {}
 
@@ -32,6 +34,14 @@ export class Connections {
       if (left > 0) waiting.set(peer, left);
       else waiting.delete(peer);
     }
+  }
+
+  /** Calls `listener` when the socket closes. Returns a function that cancels that. */
+  onClose(socket: Socket, listener: () => void): () => void {
+    const listeners = this.closeListeners.get(socket) ?? new Set();
+    if (!this.closeListeners.has(socket)) socket.once('close', () => listeners.forEach((one) => one()));
+    this.closeListeners.set(socket, listeners.add(listener));
+    return () => void listeners.delete(listener);
   }
 
   closeAll(): void {

@@ -141,17 +141,23 @@ export class HttpServer {
     markSent();
   }
 
-  /** Resolves when the client has taken the reply, or has lost its connection for being slow. */
+  /** Resolves when the client has taken the reply, or has lost its connection. A slow client loses it. */
   private async send(socket: Socket, response: ServerResponse, reply: Reply): Promise<void> {
     if (socket.destroyed) return;
     const { status, type, body, headers } = reply;
     if (status === 429 || status === 503) response.setHeader('retry-after', 1);
     response.writeHead(status, { ...HEADERS, 'content-type': type, 'content-length': body.length, ...headers });
     response.end(response.req.method === 'HEAD' ? undefined : body);
-    // A pipelined response gets no event when its connection closes.
     return new Promise((resolve) => {
-      const late = setTimeout(() => resolve(void socket.destroy()), this.times.answerMs).unref();
-      response.once('close', () => resolve(clearTimeout(late)));
+      const late = setTimeout(() => socket.destroy(), this.times.answerMs).unref();
+      const end = (): void => {
+        clearTimeout(late);
+        cancel();
+        resolve();
+      };
+      // A pipelined response gets no event of its own when its connection closes.
+      const cancel = this.connections.onClose(socket, end);
+      response.once('close', end);
     });
   }
 
