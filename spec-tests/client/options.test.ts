@@ -31,3 +31,10 @@ describe('the options of a client', () => {
     }
   });
 });
+
+describe('a client without a daemon', () => {
+  it('suggests Corosync only for a service that Corosync has', async () => {
+    expect(await outcome(openCpg({ path }))).to.match(/start choraled or corosync$/);
+    expect(await outcome(openEvs({ path }))).to.match(/start choraled$/);
+  });
+});

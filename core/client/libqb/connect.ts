@@ -30,6 +30,8 @@ export interface LibqbConnectOptions {
   readonly background?: boolean;
 }
 
+const COROSYNC_SERVICES: ReadonlySet<string> = new Set(['cfg', 'cmap', 'cpg', 'quorum', 'votequorum']);
+
 /** The daemons with the host's names that have answered this process. */
 const reached = new Set<string>();
 
@@ -50,7 +52,7 @@ export async function connectLibqb(
     socket = poller.native.connect(name);
   } catch (error) {
     poller.closeIfIdle();
-    const refused = connectError(name, error);
+    const refused = connectError(service, name, error);
     const isAbsent = refused.code === CsErrorCode.ERR_LIBRARY && daemon !== name;
     const ofSatellite = socketName(SERVICE_BY_NAME, { path: daemon });
     if (isAbsent && service !== SERVICE_BY_NAME && answers(ofSatellite)) {
@@ -211,14 +213,14 @@ function refusal(errno: number, service: string): CsError {
   return new CsError(name, advice);
 }
 
-function connectError(name: string, error: unknown): CsError {
+function connectError(service: string, name: string, error: unknown): CsError {
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'EACCES' || code === 'EPERM') {
     return new CsError('ERR_ACCESS', `the daemon at ${name} belongs to another user: connect as that user or as root`);
   }
   if (code === 'ENOENT' || code === 'ECONNREFUSED') {
     const cause = `no daemon listens at ${name}`;
-    const error = absentDaemon(`${cause}: start choraled or corosync`);
+    const error = absentDaemon(`${cause}: start choraled${COROSYNC_SERVICES.has(service) ? ' or corosync' : ''}`);
     return withSessionText(error, `${cause}: start choraled, or "chorale dev" for development`);
   }
   return new CsError('ERR_LIBRARY', `cannot connect to ${name}: ${messageOf(error)}`);
