@@ -1,5 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import { expect } from 'chai';
 import fc from 'fast-check';
@@ -236,6 +238,20 @@ describe('the HTTP routes before the gateway', () => {
       .to.include(400)
       .and.include(429);
     expect(await statuses(2, 'two')).to.deep.equal([400, 400]);
+  });
+
+  it('keep the connection of a pipelined reply that waits for a slow call', async () => {
+    const { port, calls, answer, answerAll } = await serve();
+    const socket = connect(port, '127.0.0.1');
+    const request = 'DELETE /v1/map/a HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer one\r\n';
+    socket.write(`${request}\r\n${request}Connection: close\r\n\r\n`);
+    const received = text(socket);
+    await eventually('2 calls', () => calls.length === 2);
+    answer(calls.pop()!);
+    // Twice the client's time to read a reply.
+    await delay(400);
+    answerAll();
+    expect((await received).match(/HTTP\/1\.1 200/g)).to.have.length(2);
   });
 
   it('limit the open requests of a token, and free those of a lost connection', async () => {

@@ -149,7 +149,11 @@ export class HttpServer {
     response.writeHead(status, { ...HEADERS, 'content-type': type, 'content-length': body.length, ...headers });
     response.end(response.req.method === 'HEAD' ? undefined : body);
     return new Promise((resolve) => {
-      const late = setTimeout(() => socket.destroy(), this.times.answerMs).unref();
+      let late: NodeJS.Timeout | undefined;
+      const startTimer = (): void => void (late = setTimeout(() => socket.destroy(), this.times.answerMs).unref());
+      // A pipelined response gets the socket after the earlier ones, and the client is not to blame for that wait.
+      if (response.socket === null) response.once('socket', startTimer);
+      else startTimer();
       const end = (): void => {
         clearTimeout(late);
         cancel();
