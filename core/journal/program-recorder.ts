@@ -12,6 +12,7 @@ const BYTES = { min: 2 ** 16, default: 2 ** 22, max: 2 ** 28 } as const;
 const MAX_TEXT_LENGTH = 4000;
 const MAX_SUBSYSTEM_LENGTH = 32;
 
+/** The options of `openFlightRecorder`. */
 export interface ProgramRecorderOptions {
   /** The size at which new records replace the oldest, from 64 KiB to 256 MiB. Default: 4 MiB. */
   readonly maxBytes?: number;

@@ -41,7 +41,7 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
       state: placeText(one, status),
       ...(one.outage && { outage: one.outage }),
       summarize: () => ({
-        state: one.doubt === 'process ended' ? 'degraded' : one.state,
+        state: one.programState === 'process ended' ? 'degraded' : one.state,
         nodes: one.owner === undefined ? [] : [nodeNameOf(status, one.owner)],
         ...(one.lastTransitionMs > 0 && { sinceMs: one.lastTransitionMs }),
         reason: one.outage?.cause ?? one.reason,
@@ -59,8 +59,8 @@ export const monitoring: PluginMonitoring<Manager & ServiceEngine> = {
         1,
       ]),
     ),
-    perService('service_up', '1 while the service runs', ({ state, doubt }) =>
-      Number((state === 'started' || state === 'migrating') && doubt !== 'process ended'),
+    perService('service_up', '1 while the service runs', ({ state, programState }) =>
+      Number((state === 'started' || state === 'migrating') && programState !== 'process ended'),
     ),
     perService('service_frozen', '1 while the service is frozen', ({ frozen }) => Number(frozen)),
     perService('service_partial', '1 while a non-critical part of the service is stopped', ({ partial }) =>

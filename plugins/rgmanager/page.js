@@ -10,7 +10,7 @@ export default function draw({ nodes, services, locked, history, degraded = {} }
   const rows = services.map((service) => [
     service.name,
     [
-      warningOf(service) || service.doubt === 'process ended'
+      warningOf(service) || service.programState === 'process ended'
         ? state('warning', 'degraded')
         : state(service.outage ? 'bad' : (BADGES[service.state] ?? 'warning'), service.state),
       ...['frozen', 'partial'].filter((flag) => service[flag]).flatMap((flag) => [' ', state('warning', flag)]),

@@ -178,7 +178,11 @@ function currentStatusOf(
   if (waits !== undefined) return { ...status, reason: `its update waits: ${waits.text}` };
   const doubt = state === 'started' ? cluster.state.nodes[owner]?.presence?.doubts?.[status.name] : undefined;
   if (doubt !== undefined)
-    return { ...status, doubt: doubt.hasEnded ? 'process ended' : 'not monitored', reason: `${doubt.text}; ${reason}` };
+    return {
+      ...status,
+      programState: doubt.hasEnded ? 'process ended' : 'not monitored',
+      reason: `${doubt.text}; ${reason}`,
+    };
   if (owner !== 0 || state === 'disabled' || held === 'stopped') return status;
   if (held === 'exhausted') {
     const next = view.isRetried(record) ? 'It is tried again after a pause' : 'Enable it to try again';

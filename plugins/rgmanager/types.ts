@@ -85,7 +85,7 @@ export interface ServiceStatus {
   /** A non-critical part has failed, and is stopped. */
   readonly partial: boolean;
   /** It is started, but its program may not be running; `reason` says why. Events never have this. */
-  readonly doubt?: 'not monitored' | 'process ended';
+  readonly programState?: 'not monitored' | 'process ended';
   /** Recoveries since the last ordinary start. */
   readonly restarts: number;
   /** Milliseconds since 1970; 0 if it has never changed. */

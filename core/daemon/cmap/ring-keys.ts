@@ -65,7 +65,7 @@ export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNo
   supply('pg.msg_reserved', () => node.ringCounters.waiting);
   supply('sequencer.nodeid', () => ring().sequencer);
   supply('sequencer.changes', () => ring().sequencerChanges - (base.sequencerChanges ?? 0), U64);
-  supply('sequencer.repairs', () => ring().sequencerRepairs - (base.sequencerRepairs ?? 0), U64);
+  supply('sequencer.retries', () => ring().sequencerRetries - (base.sequencerRetries ?? 0), U64);
   const direct = () => {
     const service = node.host.service('coordination');
     return service && durableStatusOf(service)?.direct;

@@ -50,7 +50,7 @@ export class Validation implements Part {
     const { overlap, hazards } = this;
     return {
       ...overview,
-      ...(overlap !== undefined && { quorum: { ...overview.quorum, overlap: overlap.setting } }),
+      ...(overlap !== undefined && { quorum: { ...overview.quorum, unsafeSetting: overlap.setting } }),
       ...(hazards.length > 0 && { configHazards: hazards.join('\n') }),
     };
   }

@@ -9,6 +9,7 @@ import type { IpcBytes } from './types.js';
 /** The offset of the error code in a response. */
 const ERROR_AT = 16;
 
+/** The options of `connectIpc`. */
 export interface IpcClientOptions {
   /** Gets the server's events, in order. */
   onEvent?(event: IpcBytes): void;
@@ -16,6 +17,7 @@ export interface IpcClientOptions {
   readonly timeoutMs?: number;
 }
 
+/** A connection to a server, from `connectIpc`. */
 export interface IpcClient extends Disposable {
   /** Resolves to the response. Rejects with CS_ERR_FAILED_OPERATION if the handler throws, or CS_ERR_LIBRARY if the connection ends. */
   request(data: Uint8Array | string): Promise<IpcBytes>;

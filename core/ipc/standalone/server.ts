@@ -9,6 +9,7 @@ import type { IpcBytes, IpcCredentials, IpcPeer } from './types.js';
 /** The events that may wait for one client, beyond its shared memory. */
 const QUEUE_BYTES = 64 * 2 ** 20;
 
+/** The handlers of a server, for `listenIpc`. */
 export interface IpcServerOptions {
   /** Returns the response. A client's requests come one at a time, in order. The message of an exception goes to the client. */
   onRequest(request: IpcBytes, peer: IpcPeer): Uint8Array | string | Promise<Uint8Array | string>;
@@ -22,6 +23,7 @@ export interface IpcServerOptions {
   log?(line: string): void;
 }
 
+/** A listening server, from `listenIpc`. */
 export interface IpcServer extends Disposable {
   /** The connected clients. */
   readonly peers: ReadonlySet<IpcPeer>;

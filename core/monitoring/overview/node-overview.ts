@@ -226,7 +226,7 @@ export class NodeOverview {
       retransmitRequests: ring.retransmitRequests,
       sequencer: ring.sequencer,
       sequencerChanges: ring.sequencerChanges,
-      sequencerRepairs: ring.sequencerRepairs,
+      sequencerRetries: ring.sequencerRetries,
       tokens: ring.tokensReceived,
       tokensLost: ring.operationalTokenLost,
       bytesSent: sum('sentBytes'),

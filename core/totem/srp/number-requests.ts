@@ -68,7 +68,7 @@ export class NumberRequests {
 
   private readonly repeat = (): void => {
     if (this.waiting === 0) return this.reset();
-    this.ring.statistics.sequencerRepairs++;
+    this.ring.statistics.sequencerRetries++;
     this.repeats++;
     this.send();
     this.awaitGrant();

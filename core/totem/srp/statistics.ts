@@ -16,7 +16,7 @@ export class RingStatistics {
   /** Moves of the right to number frames, including those from and to the token. */
   sequencerChanges = 0;
   /** Requests for numbers that were repeated. */
-  sequencerRepairs = 0;
+  sequencerRetries = 0;
   joinsSent = 0;
   joinsReceived = 0;
   mergesSent = 0;

@@ -21,7 +21,7 @@ export async function takeoverHazard(
   const { status, nodes, failover, quorum } = await withControl(daemon(), (control) => control.overview());
   if (nodes.length < 2 || configuration.applications.length === 0) return undefined;
   if (status.services.some(({ service }) => service === 'fence')) return undefined;
-  if (runsOnBothSides(quorum.provider !== 'none', quorum.overlap) || usesAgents(configuration)) return NO_FENCING;
+  if (runsOnBothSides(quorum.provider !== 'none', quorum.unsafeSetting) || usesAgents(configuration)) return NO_FENCING;
   // With a quorum device, holder leases take the place of ring leases.
   if (quorum.qdevice !== undefined || quorum.qdeviceMissing) return undefined;
   if (failover?.leaseMs !== 0 || configuration.takeoverDelay > failover.timeoutsMs) return undefined;

@@ -69,9 +69,9 @@ const TRAFFIC: readonly Metric<NodeSnapshot>[] = [
     ({ totals }) => totals.sequencerChanges ?? 0,
   ),
   counter(
-    'sequencer_repairs_total',
+    'sequencer_retries_total',
     'Requests to the sequencer that this node repeated',
-    ({ totals }) => totals.sequencerRepairs ?? 0,
+    ({ totals }) => totals.sequencerRetries ?? 0,
   ),
   counter('frames_dropped_total', 'Received datagrams that were dropped', ({ totals }) => totals.dropped),
   counter(
