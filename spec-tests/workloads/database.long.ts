@@ -3,16 +3,19 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
+import { inCheckout } from '../../bench/checkout.js';
 import { needsLab } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { NEW_HOSTS, OLD_HOSTS, Site } from './database/site.js';
 
-const README = readFileSync(new URL('../../README.md', import.meta.url), 'utf8').replaceAll('\\\n', '');
-const [FENCE_ADD, AMF_ADD] = ['fence', 'amf'].map((one) => new RegExp(`^chorale ${one} add .*`, 'm').exec(README)![0]);
+const GUIDE = readFileSync(inCheckout('docs/guides/operators/failover.md'), 'utf8').replaceAll(/\\\n */g, '');
+const [FENCE_ADD, AMF_ADD] = ['fence', 'amf'].map(
+  (one) => new RegExp(`^\\$ (chorale ${one} add .*)`, 'm').exec(GUIDE)![1],
+);
 const NOWHERE = 'shop is wanted, but running nowhere';
 const NETWORK_OUTAGE_MS = 40_000;
 
-describe("a highly available database from the README's two commands, on Debian", function () {
+describe("a highly available database from the guide's two commands, on Debian", function () {
   this.timeout(900_000);
   needsLab(this);
   const site = new Site();
