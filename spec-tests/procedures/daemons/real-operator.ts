@@ -197,6 +197,13 @@ export class RealOperator implements Operator {
       if (!(error instanceof Refusal && error.message.includes('use "chorale node remove" instead'))) throw error;
       for (const host of this.hosts) if (host !== survivor) await this.remove(host, survivor);
     }
+    // The manual's last step: a node that was removed before its fencing has no fence method any more. Any other is refused.
+    for (const host of this.hosts.filter((one) => one !== survivor))
+      await this.host(survivor)
+        .chorale(`fence ack --yes ${host}`)
+        .catch((error: unknown) => {
+          if (!(error instanceof Refusal)) throw error;
+        });
     this.hosts = [survivor];
   }
 
