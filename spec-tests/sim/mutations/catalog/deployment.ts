@@ -68,7 +68,7 @@ export const deploymentMutations: readonly Mutation[] = [
     'a service is founded wherever the map serves',
     'replication/durable/election.ts',
     'if (chartered !== undefined) return',
-    'if (chartered !== undefined && hasMajority) return',
+    'if (chartered !== undefined && hasMajority(reports)) return',
   ),
   ofReplica(
     'takes-newcomer-for-damaged',
