@@ -8,8 +8,11 @@ import type { Episode, Plan } from './plan.js';
 
 type Paths = (readonly [from: number, to: number])[];
 
-/** The longest delay of a message when a path breaks, and when a node dies. */
-export const PAUSE_MS = { paths: 500, relays: 1000 } as const;
+/**
+ * The longest delay of a message when a path breaks, and when a node dies. The new ring's commit token can be lost on its way through
+ * the dead relay, and is retransmitted only after `token_retransmit`.
+ */
+export const PAUSE_MS = { paths: 500, relays: 1200 } as const;
 /** While a majority is fully connected, a quorum delivers messages at least once in this many times `token` + `consensus`. */
 const PROGRESS_TIMEOUTS = 2;
 
