@@ -30,6 +30,8 @@ export class AisQuorumCluster extends RuleCluster {
   private readonly acknowledged = new Map<number, number>();
   private readonly sent: string[] = [];
   private readonly received = new Set<string>();
+  /** By publisher: the number of the last event that it has begun to publish. */
+  private readonly published = new Map<number, number>();
   private lockHolder: { readonly node: number; readonly isAlive: () => boolean } | undefined;
   private grants = 0;
   private counter = 0;
@@ -163,18 +165,26 @@ export class AisQuorumCluster extends RuleCluster {
     const evt = own(await new EvtLibrary(bindings).initialize({}, B_01_01));
     const event = (await evt.channelOpen('news', ALL_FLAGS, END)).eventAllocate();
     const stream = ++this.counter;
-    for (let number = 0; ; await pause(3000)) await event.publish(`${stream} ${++number}`);
+    for (let number = 0; ; await pause(3000)) {
+      this.published.set(stream, ++number);
+      await event.publish(`${stream} ${number}`);
+    }
   }
 
   private async subscribe({ node, bindings, own }: Program): Promise<void> {
-    /** By publisher, since the last notice of a loss. */
+    /** By publisher: each event up to this number has arrived, or was published before a loss notice. */
     const last = new Map<number, number>();
+    // A loss notice overtakes the waiting events, so older ones may follow it.
+    const advance = (stream: number, number: number) => last.set(stream, Math.max(number, last.get(stream) ?? 0));
     const eventDeliver: EvtCallbacks['eventDeliver'] = (_subscription, event) => {
-      if (event.attributesGet().eventId === SA_EVT_EVENTID_LOST) return last.clear();
+      if (event.attributesGet().eventId === SA_EVT_EVENTID_LOST) {
+        for (const [stream, number] of this.published) advance(stream, number);
+        return;
+      }
       const [stream, number] = textOf(event.dataGet()).split(' ').map(Number) as [number, number];
       if (number > (last.get(stream) ?? number) + 1)
         this.violate(AisProperty.EVENTS, `event ${number} follows ${last.get(stream)} on node ${node}`);
-      last.set(stream, number);
+      advance(stream, number);
     };
     const evt = own(await new EvtLibrary(bindings).initialize({ eventDeliver }, B_01_01));
     await (await evt.channelOpen('news', ALL_FLAGS, END)).eventSubscribe([], 1);
