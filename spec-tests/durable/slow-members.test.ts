@@ -19,6 +19,33 @@ describe('a member with a bad line', () => {
     });
   }
 
+  for (const seed of [1, 2]) {
+    it(`does not count as silent at 30 % loss, so that the others' writes avoid the ring, with seed ${seed}`, async () => {
+      const nodes = [1, 2, 3, 4, 5];
+      const cluster = new FaultyCluster({ nodes, seed });
+      cluster.start();
+      await cluster.formed(...nodes);
+      let longestMs = 0;
+      for (const node of nodes) {
+        const program = cluster.program(node);
+        const { map } = await cluster.settled(connect({ ...program, timeoutMs: Infinity }));
+        const write = async (began: number): Promise<void> => {
+          await map.set('key', node);
+          if (node !== 5) longestMs = Math.max(longestMs, cluster.now - began);
+          writer.start(20);
+        };
+        const writer = program.clock.timer(() => void write(cluster.now));
+        writer.start(0);
+      }
+      await cluster.run(2000);
+      longestMs = 0;
+      cluster.faults.begin({ kind: 'loss', probability: 0.3, to: [4] });
+      await cluster.run(20_000);
+      cluster.close();
+      expect(longestMs).to.be.within(0.1, 20);
+    });
+  }
+
   for (const [loss, distanceMs, limitMs] of [
     [0.01, 20, 5000],
     [0.1, 4, 3000],

@@ -55,7 +55,8 @@ export class SendWindow {
     const oldest = this.inFlight.at(0);
     if (oldest === undefined) return Infinity;
     const { timeoutMs } = this.roundTrips;
-    if (this.repairs > 0) return Math.min(this.repairedAt + timeoutMs * 2 ** this.repairs, this.silentAt);
+    // The interval grows no further: with few attempts before `silentAt`, a lossy member would often count as silent.
+    if (this.repairs > 0) return Math.min(this.repairedAt + 2 * timeoutMs, this.silentAt);
     return Math.max(oldest.sentAt + timeoutMs, this.awaitedSince + timeoutMs / 2);
   }
 
