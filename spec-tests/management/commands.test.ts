@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { connect, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { createServer } from 'node:tls';
 import { expect } from 'chai';
 import { SponsorLink, endpointOf } from '../../core/management/cli/sponsor-link.js';
@@ -170,6 +171,28 @@ describe('management: init, join, node and config push on real daemons', () => {
     );
     expect([code, stderr.includes('undone, here and in the cluster')], stderr).to.deep.equal([1, true]);
     expect([existsSync(join(directory, 'n3')), textOf(1).includes('n3')]).to.deep.equal([false, false]);
+  });
+
+  it("stops a supervisor's daemon when it undoes a join, and puts the previous state back", async () => {
+    const oldState = join(directory, 'n3/state/old.durable');
+    mkdirSync(oldState, { recursive: true });
+    writeFileSync(fileOf(3), '# old\n');
+    const command = start(CHORALE, [...joinArguments(3, await issue()), '--no-start', '--force'], env());
+    const output = Promise.all([readText(command.stdout), readText(command.stderr)]);
+    await eventually('the file', () => existsSync(fileOf(3)) && textOf(3).includes('state: joining'));
+    // Another key keeps the daemon off the ring, so it never hears of its removal.
+    const keyFile = join(directory, 'n3/authkey');
+    rmSync(keyFile);
+    writeFileSync(keyFile, Buffer.alloc(256, 1), { mode: 0o400 });
+    const daemon = await run(CHORALED, ['-c', fileOf(3)], env());
+    expect(daemon.code, daemon.stderr).to.equal(0);
+    command.kill('SIGINT');
+    expect((await output).join(''))
+      .to.include('undone, here and in the cluster')
+      .and.not.include('Cannot');
+    expect([textOf(3), existsSync(oldState)]).to.deep.equal(['# old\n', true]);
+    await eventually('the end of the daemon', () => processesWith(fileOf(3)).length === 0);
+    rmSync(join(directory, 'n3'), { recursive: true });
   });
 
   it('joins two hosts at once, keeps comments and quorum, and then closes the port', async () => {

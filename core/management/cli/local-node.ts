@@ -66,7 +66,7 @@ export class LocalNode {
   private readonly files: NewFiles;
   private readonly oldState: NewFiles;
   private stateLock: StateLock | undefined;
-  /** The configuration of the daemon that this command has started. */
+  /** The configuration of the daemon that this command has started, or has asked a supervisor to start. */
   private started: ClusterConfig | undefined;
 
   constructor(
@@ -107,7 +107,7 @@ export class LocalNode {
     }
     const leftOver = await this.leftOverConfig();
     const isLeftOver = leftOver !== undefined;
-    if (isLeftOver) await this.stop(leftOver);
+    if (isLeftOver) await this.stop(leftOver, this.isUnit);
     if (await isRunning(this.daemon)) {
       throw failed(
         'a daemon is already running here: remove this node from its cluster ("chorale node remove") or stop it',
@@ -172,8 +172,8 @@ export class LocalNode {
 
   async start(config: ClusterConfig): Promise<void> {
     const command = `choraled${this.file === DEFAULT_CONFIG_FILE ? '' : ` -c ${this.file}`}`;
-    if (!this.options.start) return this.say(`Start the daemon with: ${command}`);
     this.started = config;
+    if (!this.options.start) return this.say(`Start the daemon with: ${command}`);
     if (this.isUnit) return enableAndStartNode(this.say);
     const program = join(packageFolder(), 'dist/core/cli/choraled.js');
     await promisify(execFile)(process.execPath, [program, '-c', this.file]).catch(
@@ -188,7 +188,9 @@ export class LocalNode {
   async undo(): Promise<void> {
     const { started } = this;
     if (started !== undefined)
-      await this.stop(started).catch((error: unknown) => this.say(`Cannot stop the daemon: ${messageOf(error)}`));
+      await this.stop(started, this.isUnit && this.options.start).catch((error: unknown) =>
+        this.say(`Cannot stop the daemon: ${messageOf(error)}`),
+      );
     // A daemon that had got on the ring has renamed its file on removal.
     if (started !== undefined && !existsSync(this.file)) rmSync(`${this.file}.removed`, { force: true });
     await this.stateLock
@@ -248,8 +250,8 @@ export class LocalNode {
     });
   }
 
-  private async stop(config: ClusterConfig): Promise<void> {
-    if (this.isUnit) await disableAndStopNode(this.say);
+  private async stop(config: ClusterConfig, disablesUnit: boolean): Promise<void> {
+    if (disablesUnit) await disableAndStopNode(this.say);
     await askDaemon(this.daemon, (control) => control.leave());
     await untilStopped(this.daemon);
     await untilUnlocked(config);
