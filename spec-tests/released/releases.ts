@@ -62,6 +62,17 @@ export const RELEASES: readonly Release[] = [
     hasKeptResults: true,
     hasEffects: true,
   },
+  {
+    version: '0.7.0',
+    commit: '96463253',
+    report: '96463253.json',
+    hasClusterMap: true,
+    hasDurableState: true,
+    hasServiceState: true,
+    hasDeployments: true,
+    hasKeptResults: true,
+    hasEffects: true,
+  },
 ];
 
 /** The release from which most clusters upgrade. */
