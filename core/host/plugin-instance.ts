@@ -130,6 +130,7 @@ export function createInstance(
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
       serviceEnvironment: capabilities['serviceEnvironment']?.(user),
+      replicaObserver: capabilities['replicaObserver']?.(user),
       synchronizeAgain,
       localWork,
       reportBug: (what, error) => gate.service?.bug(what, error),
@@ -199,7 +200,12 @@ class ServiceGate implements RingGate {
 export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
   const idle: Timer = { running: false, start: () => undefined, stop: () => undefined };
   const clock = { now: () => node.clock.now(), timer: () => idle };
-  const capabilities = { ...node.capabilities, disk: () => IDLE_DISK, recordDisk: () => IDLE_DISK };
+  const capabilities = {
+    ...node.capabilities,
+    disk: () => IDLE_DISK,
+    recordDisk: () => IDLE_DISK,
+    replicaObserver: () => undefined,
+  };
   return { ...node, clock, scheduler: new TurnScheduler(clock), capabilities, entropy: { below: () => 0 } };
 }
 

@@ -66,6 +66,8 @@ export interface PluginContext {
   readonly configuration?: ConfigurationView | undefined;
   /** @internal The capability of that name, for a defined service, which also runs on a node without it. */
   readonly serviceEnvironment?: unknown;
+  /** @internal The capability of that name, which only the simulator provides. */
+  readonly replicaObserver?: unknown;
   /** @internal Forms a new ring of the same members, so that they receive the engine's changed announcement. */
   synchronizeAgain?(): void;
   /** @internal Counts and logs an exception after which the engine goes on. */

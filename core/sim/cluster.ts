@@ -9,6 +9,7 @@ import { DEFINITION } from '../protocol/sessions.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../totem/srp/parameters.js';
 import { Conditions, type NetworkFault } from './conditions.js';
 import type { ConfiguredCluster, ConfiguredClusterOptions } from './configured/types.js';
+import { CopyChecks } from './copies/checks.js';
 import { simulatedAddress, withCoreServices } from './core-services.js';
 import { minLatencyMs, VirtualNetwork, type Latencies } from './network.js';
 import type { NodeObserver } from './observer.js';
@@ -86,6 +87,8 @@ export class SimulatedCluster {
   };
   /** @internal */
   readonly serviceChecks = new ServiceChecks((problem) => this.observer.problem('services', problem));
+  /** @internal */
+  readonly copyChecks = new CopyChecks((problem) => this.observer.problem('copies', problem));
   private readonly conditions: Conditions;
   /** @internal */
   protected readonly nodes = new Map<number, SimNode>();
@@ -142,6 +145,7 @@ export class SimulatedCluster {
         openTransport: ({ frames, guard }) => new VirtualTransport(frames, network, position, positionOf, guard),
         hosts,
         recorder: this.observer,
+        copyChecks: options.checkServices === false ? undefined : this.copyChecks,
         random: random.split(`node ${nodeId}`),
         plugins: () => pluginsOf(nodeId).map((plugin) => ({ plugin })),
         capabilities: () => ({ ...environment.capabilitiesOf(nodeId), ...options.capabilities?.(nodeId) }),
@@ -325,6 +329,7 @@ export class SimulatedCluster {
 
   /** Stops all nodes. */
   close(): void {
+    this.copyChecks.close();
     for (const node of this.nodes.values()) node.dispose();
   }
 

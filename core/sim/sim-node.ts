@@ -7,6 +7,7 @@ import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Transport } from '../net/transport.js';
+import type { CopyChecks } from './copies/checks.js';
 import type { NodeObserver, ProcessInfo } from './observer.js';
 import type { Random } from './random.js';
 import type { Scheduler } from './scheduler.js';
@@ -45,6 +46,8 @@ export interface SimNodeDependencies {
   /** Missing: nodes learn of each other by frames alone. */
   readonly hosts?: VirtualHosts;
   readonly recorder: NodeObserver;
+  /** Shared by the nodes of a ring. Undefined turns the checks off. */
+  readonly copyChecks: CopyChecks | undefined;
   readonly random: Random;
   /** The plugins of a new life. */
   readonly plugins: (life: ProcessInfo) => readonly LoadRequest[];
@@ -115,7 +118,7 @@ export class SimNode {
 
   /** Begins an incarnation, and returns its bindings. The caller builds `node` from them, or calls `finish`. */
   beginProcess(hasFailureDetectors: boolean): Omit<NodeBindings, 'options' | 'plugins'> {
-    const { scheduler, clockRate = 1, memory, recorder, random } = this.dependencies;
+    const { scheduler, clockRate = 1, memory, recorder, random, copyChecks } = this.dependencies;
     const { guard } = this;
     const life = (this.life = recorder.begin(this.nodeId));
     const clock = (this.clock = new VirtualClock(scheduler, clockRate, this.run));
@@ -141,6 +144,7 @@ export class SimNode {
         }),
         disk: (user) => this.disk.volume.diskOf(user, clock),
         recordDisk: (user) => this.disk.records.diskOf(user, clock),
+        replicaObserver: (user) => copyChecks?.observerOf(this.nodeId, user),
       },
       ...host,
     };

@@ -6,6 +6,7 @@ import { FaultyNetwork, type NetworkObserver } from './faulty-network.js';
 import type { NodeObserver } from '../../../core/sim/observer.js';
 import type { Random } from '../../../core/sim/random.js';
 import type { Scheduler } from '../../../core/sim/scheduler.js';
+import { CopyChecks } from '../../../core/sim/copies/checks.js';
 import { SimNode, type SimNodeDependencies } from '../../../core/sim/sim-node.js';
 import { FaultyTransport } from './faulty-transport.js';
 
@@ -39,6 +40,7 @@ export class SimSegment {
     const network = new FaultyNetwork(scheduler, traits, this.conditions, random.split('network'), recorder);
     const positionOf = new Map(nodeIds.map((nodeId, position) => [nodeId, position]));
     const peers = nodeIds.map((nodeId) => ({ nodeId, address: simulatedAddress(nodeId) }));
+    const copyChecks = new CopyChecks((problem) => recorder.problem('equal copies', problem));
     for (const [nodeId, position] of positionOf) {
       const node = new SimNode(position, {
         options: { nodeId, peers, parameters },
@@ -46,6 +48,7 @@ export class SimSegment {
         scheduler,
         openTransport: ({ frames, guard }) => new FaultyTransport(frames, network, position, positionOf, guard),
         recorder,
+        copyChecks,
         random: random.split(`node ${nodeId}`),
         ...dependenciesOf(nodeId),
       });

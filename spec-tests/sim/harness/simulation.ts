@@ -25,6 +25,7 @@ import { cpgService } from './services/cpg-load.js';
 import { quorumService } from './services/quorum-load.js';
 import { ServicesInRun } from './services/services-in-run.js';
 import type { SimService } from './services/service-load.js';
+import { CopyChecks } from '../../../core/sim/copies/checks.js';
 import { SimNode, type LinkBindings } from '../../../core/sim/sim-node.js';
 import { LeaseRelay } from '../../../core/net/lease-relay.js';
 import { TuningWatch } from './tuning-watch.js';
@@ -106,6 +107,7 @@ export class Simulation {
     const { log } = options;
     const peers = nodes.map(({ nodeId }) => ({ nodeId, address: `10.0.${nodeId >>> 8}.${nodeId & 255}` }));
     const positionOf = new Map(nodes.map(({ nodeId }, position) => [nodeId, position]));
+    const copyChecks = new CopyChecks((problem) => this.recorder.problem('equal copies', problem));
     this.nodes = nodes.map(
       ({ nodeId, littleEndian, clockRate, tuning, hosts }, position) =>
         new SimNode(position, {
@@ -132,6 +134,7 @@ export class Simulation {
               : new FaultyTransport(host.frames, this.network, position, positionOf, host.guard),
           hosts: this.hosts,
           recorder: this.recorder,
+          copyChecks,
           random: this.random.split(`node ${position}`),
           plugins: (life) => [
             { plugin: probePlugin((ring) => this.probe(position, life, ring)) },
