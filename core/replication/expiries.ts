@@ -163,6 +163,11 @@ export class Expiries {
     this.rechecking.add(this.recheck(deferred));
   }
 
+  /** @internal The deadlines that must be equal on all nodes, unaffected by later changes. */
+  replicated(): Iterable<Deadline> {
+    return [...this.deadlines.values()];
+  }
+
   /** @internal The deadlines as records for state transfer. */
   *records(): Iterable<Uint8Array> {
     for (const { key, stamp } of this.deadlines.values()) {

@@ -29,8 +29,10 @@ export interface DurableExpiriesOptions extends ExpiriesOptions {
 
 /** The owner of deadlines that also run during outages, and whose expiry it announces itself. */
 export interface DelayOwner {
-  /** Returns false for the key of another. It is called again until the deadline is stopped. */
-  announce(key: string, stamp: number): boolean;
+  /** The keys of its deadlines begin with this. Each node derives them from the state, and may drop an obsolete one by itself. */
+  readonly prefix: string;
+  /** It is called again until the deadline is stopped. */
+  announce(key: string, stamp: number): void;
   /** All nodes call it at the same position in the log. */
   outageMeasured(outage: Outage): void;
 }
@@ -70,7 +72,8 @@ export class DurableExpiries extends Expiries {
     super({
       ...host,
       announce: (key, stamp) => {
-        if (this.delayOwner?.announce(key, stamp) !== true) host.announce(key, stamp);
+        if (this.isDelay(key)) this.delayOwner!.announce(key, stamp);
+        else host.announce(key, stamp);
       },
     });
     this.time = new ServiceTime(host.clock);
@@ -113,6 +116,20 @@ export class DurableExpiries extends Expiries {
   override clear(): void {
     super.clear();
     this.undated.length = 0;
+  }
+
+  /** @internal */
+  override replicated(): Iterable<Deadline> {
+    return this.withoutDelays(super.replicated());
+  }
+
+  /** Gives all replicated deadlines this stamp, which none has had. An announcement with an earlier one is repeated. */
+  *restamp(stamp: number): Steps {
+    for (const deadline of this.withoutDelays(this.deadlines.values())) {
+      this.add({ ...deadline, stamp });
+      yield;
+    }
+    this.arm();
   }
 
   epochBegan(index: number, members: readonly number[]): void {
@@ -223,6 +240,14 @@ export class DurableExpiries extends Expiries {
     const origin = undatedOrigin(index, now, !isApplying);
     if (this.undated.push(origin) === 1) this.host.needsAnchor();
     return origin;
+  }
+
+  private isDelay(key: string): boolean {
+    return this.delayOwner !== undefined && key.startsWith(this.delayOwner.prefix);
+  }
+
+  private *withoutDelays(deadlines: Iterable<Deadline>): Iterable<Deadline> {
+    for (const deadline of deadlines) if (!this.isDelay(deadline.key)) yield deadline;
   }
 
   private agesOfUndated(): EntryAge[] {

@@ -48,7 +48,9 @@ export class CatchUpSource<S> {
     if (this.waiting !== undefined) return void this.waiting.set(node, fetch);
     if (resumeFrom !== undefined) return this.begin(node, this.resumed(node, last, resumeAfter));
     const shared = [last, committed].find((position) => logHas(log, position));
-    if (shared !== undefined && !(needsSnapshot && shared.index < machine.applied))
+    const reorders = this.plan.start.members.some((one) => one.node === node && one.code?.keepsOrder === true);
+    const firstUsable = needsSnapshot ? machine.applied : reorders ? 0 : machine.reorderedAt;
+    if (shared !== undefined && shared.index >= firstUsable)
       return this.begin(node, new PartStream(chunksOf(this.entries(shared.index + 1, through), [])));
     machine.capture(({ position, records }) => this.begin(node, new PartStream(chunksOf(records, []), position)));
   }

@@ -57,7 +57,7 @@ export class Comparisons<S> {
     const { copy, reader } = this.options;
     const answer = (own: Checkpoint | undefined): void => {
       this.own = own;
-      this.options.send({ number: this.number, request: false, ...(own && { digest: own.digest }) });
+      this.options.send({ number: this.number, request: false, ...(own && { digest: own.compared }) });
     };
     this.number++;
     this.digests = new Map();

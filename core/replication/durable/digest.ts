@@ -3,6 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { TurnTask } from '../../base/turns.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
+import { StateDigest } from '../digest.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
@@ -14,24 +15,13 @@ const RECORD_COST = 512;
 const MAX_SAMPLE_BYTES = 256;
 const NO_SAMPLE = new Uint8Array(0);
 
-/** A 32-bit hash that continues from `seed`. It detects accidents, and is not cryptographic. */
-export function hashOf(bytes: Uint8Array, seed = 0): number {
-  let hash = seed ^ 0x811c9dc5;
-  for (let at = 0; at < bytes.length; at++) {
-    hash = Math.imul(hash ^ bytes[at]!, 0x5bd1e995);
-    hash ^= hash >>> 15;
-  }
-  hash = Math.imul(hash ^ bytes.length, 0x85ebca6b);
-  return (hash ^ (hash >>> 13)) >>> 0;
-}
-
 interface Reading {
   readonly steps: Iterator<void, Checkpoint>;
   readonly pauseMs: number;
   readonly done: (checkpoint: Checkpoint | undefined) => void;
 }
 
-/** Computes the digest of a state in short steps. It is the sum of the records' hashes, so their order does not matter. */
+/** Computes the digest of a state in short steps. */
 export class DigestReader<S> {
   private reading: Reading | undefined;
   /** Set while the state must not change. */
@@ -85,19 +75,30 @@ export class DigestReader<S> {
   }
 
   private *steps(): Generator<void, Checkpoint> {
-    const { position, revision, replies } = this.copy.machine;
+    const { position, revision, replies, keepsOrder } = this.copy.machine;
     const { records, stable } = this.copy.service.snapshot(true);
-    let [digest, cost, pauseAt] = [0, 0, STEP_COST];
+    const deadlines = this.copy.service.expiries.replicated();
+    const digest = new StateDigest();
+    let [cost, pauseAt] = [0, STEP_COST];
     let last: Uint8Array = NO_SAMPLE;
     for (last of encoded(records)) {
-      digest = (digest + hashOf(last)) >>> 0;
+      digest.addRecord(last);
       cost += RECORD_COST + last.length;
       if (cost < pauseAt) continue;
       pauseAt = cost + STEP_COST;
       if (!stable) this.release ??= this.copy.machine.hold();
       yield;
     }
+    for (const deadline of deadlines) {
+      digest.addDeadline(deadline);
+      cost += RECORD_COST;
+      if (cost < pauseAt) continue;
+      pauseAt = cost + STEP_COST;
+      yield;
+    }
     const sample = last.length > MAX_SAMPLE_BYTES ? NO_SAMPLE : new Uint8Array(last);
-    return { ...position, revision, digest, replies, cost, sample, code: codeName(this.copy.service.operations.own) };
+    const code = codeName(this.copy.service.operations.own);
+    const compared = keepsOrder ? digest.whole : digest.sum;
+    return { ...position, revision, digest: digest.sum, compared, replies, cost, sample, code };
   }
 }

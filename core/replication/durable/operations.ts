@@ -43,7 +43,7 @@ export class Operations implements AgreedOperations {
     private readonly service: string,
     generation: number,
   ) {
-    this.own = { version: '', generation, operations: [], calls: [], marksTime: true };
+    this.own = { version: '', generation, operations: [], calls: [], marksTime: true, keepsOrder: true };
   }
 
   epochBegan(nodes: readonly Member[], generation: number): void {

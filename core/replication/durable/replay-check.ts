@@ -1,7 +1,8 @@
 import { attempt } from '../../base/errors.js';
+import { hashOf } from '../digest.js';
 import { encoded } from '../snapshot-blocks.js';
 import { logHas } from './catch-up-source.js';
-import { DigestReader, hashOf } from './digest.js';
+import { DigestReader } from './digest.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
 import { codeName } from './operations.js';

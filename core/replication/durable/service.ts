@@ -28,6 +28,8 @@ export interface DurableService<S> extends Pick<
   replace(state: S, start: EpochStart | undefined): void;
   /** Applies the first entry of an epoch. `replaced`: a snapshot has replaced the state since the last one. */
   begin(start: EpochStart, revision: number, replaced: boolean): void;
+  /** Gives the state an order that depends only on its contents. Returns false if it has nothing to order. */
+  reorder(): boolean;
   /** Applies any other entry. */
   apply(kind: EntryKind, node: number, body: Uint8Array, revision: number): void;
   /** Takes the place of `apply` for an entry that the operator has skipped. */

@@ -6,10 +6,10 @@ import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import { StepSequence } from '../../host/turns/step-sequence.js';
+import { hashOf } from '../digest.js';
 import { concatenated } from '../records.js';
 import { encoded } from '../snapshot-blocks.js';
 import type { DurableLog, Position } from '../storage/durable-log.js';
-import { hashOf } from './digest.js';
 import { SnapshotHeader, type History, type Member, type Voters } from './messages.proto.js';
 import { absentNodes } from './operations.js';
 import type { DurableService } from './service.js';
@@ -84,8 +84,8 @@ export class StateMachine<S> implements CurrentEntry {
   breakpoint: { readonly index: number; reached(): void } | undefined;
   private header: SnapshotHeader = SnapshotHeader.decode(new Uint8Array(0));
   private holds = 0;
-  /** The log has a skipped entry, which an earlier release would apply. */
-  private hasSkipped = false;
+  /** The log has an entry that an earlier release would apply differently: a skipped one, or a reordering. */
+  private replaysDifferently = false;
   private replaced = false;
   private copying: Copying | undefined;
   private isSaveRequested = false;
@@ -145,6 +145,16 @@ export class StateMachine<S> implements CurrentEntry {
     return this.header.origin ?? this.start?.history.id ?? 0;
   }
 
+  /** The members have brought their states to one order, and all their snapshots keep it. */
+  get keepsOrder(): boolean {
+    return this.header.keepsOrder === true;
+  }
+
+  /** A member of release 0.7.0 must not apply the entry with this index, because it would not reorder its state. */
+  get reorderedAt(): number {
+    return this.header.reorderedAt ?? 0;
+  }
+
   /** The hash of all replies so far. */
   get replies(): number {
     return this.header.replies;
@@ -158,7 +168,7 @@ export class StateMachine<S> implements CurrentEntry {
     const { failures } = this.service;
     if (failures.skipped.length === 0 || !failures.has(this.log.epochAt(this.applied), this.applied, call))
       return false;
-    return (this.hasSkipped = true);
+    return (this.replaysDifferently = true);
   }
 
   /** Calls `reached` when the entry at `index` is the last one applied. */
@@ -259,12 +269,13 @@ export class StateMachine<S> implements CurrentEntry {
     if (!this.isSaveRequested && this.log.wantsSnapshot && this.listener.mayCompact()) this.save();
   }
 
-  saveIfSkipped(): void {
-    if (this.hasSkipped && this.listener.mayCompact()) this.save();
+  /** Removes the entries from the log that would lead to another state after a downgrade. */
+  saveForDowngrade(): void {
+    if (this.replaysDifferently && this.listener.mayCompact()) this.save();
   }
 
   save(done?: (error?: string) => void): void {
-    this.hasSkipped = false;
+    this.replaysDifferently = false;
     this.isSaveRequested = true;
     this.capture(({ position, records }) => {
       this.isSaveRequested = false;
@@ -380,6 +391,19 @@ export class StateMachine<S> implements CurrentEntry {
       this.applied,
       start.members.map(({ node }) => node),
     );
+    this.agreeOnOrder(start);
     this.service.begin(start, this.revision, replaced);
+  }
+
+  /**
+   * A snapshot of release 0.7.0 loses the order of sessions, so a node that has loaded one may differ from the others unnoticed. The
+   * first epoch without such a member gives all states one order. Earlier entries replay as they did.
+   */
+  private agreeOnOrder({ members }: EpochStart): void {
+    const { header, keepsOrder } = this;
+    header.keepsOrder = members.every(({ code }) => code?.keepsOrder === true);
+    if (keepsOrder || !header.keepsOrder || !this.service.reorder()) return;
+    header.reorderedAt = this.applied;
+    this.replaysDifferently = true;
   }
 }

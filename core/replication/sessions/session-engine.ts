@@ -7,6 +7,7 @@ import { SaError } from '../../protocol/ais/error.js';
 import { Nothing, ordered, type Operation } from '../../protocol/operations.js';
 import { Notices, Raw, Requests, SESSIONS } from '../../protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
+import type { DurableExpiries } from '../deadlines/durable-expiries.js';
 import { DurableEngine } from '../durable/durable-engine.js';
 import { DURABLE } from '../durable/mode.js';
 import { DISKS_FAIL } from '../durable/requests.js';
@@ -112,7 +113,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this.state = this.stage();
     const mode = this[DURABLE]!;
     mode.operations.own.calls = this.parts.logged;
-    mode.sessions = { digestRecords: () => this.parts.snapshot(this.state, 0, true) };
+    mode.sessions = { digestRecords: () => this.parts.snapshot(this.state, 0, true), reorder: () => this.#reorder() };
     this.#admission = new Admission(mode.replica, this.parts, () => this.state.sessions, this.#calls);
     this.serveClients();
     this.serveRing();
@@ -305,6 +306,15 @@ export class SessionEngine extends DurableEngine<SessionState> {
   *#applyCommand({ operation, body }: Command, context: OrderedContext): Steps {
     this.#calls.command(operation, body, context);
     yield* this.parts.rest() ?? [];
+  }
+
+  /** Sessions that were detached in another order have other stamps, and have shifted those of the parts' timers. */
+  #reorder(): boolean {
+    const { sessions, counters } = this.state;
+    if (sessions.byId.size === 0 && counters.timers === 0) return false;
+    sessions.sort();
+    this.#turns.inOrder((this.expiries as DurableExpiries).restamp(++counters.timers));
+    return true;
   }
 
   #inOrder(steps: Steps): void {

@@ -25,10 +25,27 @@ export interface SessionEntry extends SessionRecord {
   isAttached: boolean;
 }
 
-/** The replicated state of all sessions. */
+/**
+ * The replicated state of all sessions. Lost sessions are detached in the order of `byOwner`, and a snapshot has the order of `byId`.
+ * So the attached sessions must have the same order in both.
+ */
 export class Sessions {
   readonly byId = new Map<string, SessionEntry>();
   readonly byOwner = new Map<OwnerId, SessionEntry>();
+
+  /** Adds a session as the last one, in the place of any with its id. */
+  put(session: SessionEntry): void {
+    this.byId.delete(session.id);
+    this.byId.set(session.id, session);
+    if (session.owner !== undefined) this.byOwner.set(session.owner, session);
+  }
+
+  /** Orders the sessions by their ids. */
+  sort(): void {
+    const sorted = [...this.byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    this.byOwner.clear();
+    for (const session of sorted) this.put(session);
+  }
 
   /** The size of the changes that are not complete yet. */
   get fragmentBytes(): number {
@@ -49,9 +66,7 @@ export class Sessions {
 
   load(record: Uint8Array): void {
     const decoded = SessionRecord.decode(record);
-    const session = { ...decoded, isAttached: decoded.owner !== undefined };
-    this.byId.set(session.id, session);
-    if (session.owner !== undefined) this.byOwner.set(session.owner, session);
+    this.put({ ...decoded, isAttached: decoded.owner !== undefined });
   }
 }
 
@@ -114,8 +129,7 @@ export class SessionTable {
       fragments: session?.fragments ?? [],
     };
     invariant(!byOwner.has(owner), 'a connection has one session');
-    byId.set(next.id, next);
-    byOwner.set(owner, next);
+    listener.sessions().put(next);
     listener.stopTimer(next.id);
     this.confirm(next, owner);
     listener.attached(next);

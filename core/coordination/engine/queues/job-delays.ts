@@ -14,7 +14,7 @@ export class JobDelays implements DelayOwner {
   /** @param prefix that of the part's timers */
   constructor(
     private readonly host: PartHost<JobTable>,
-    private readonly prefix: string,
+    readonly prefix: string,
     private readonly timers: DueTimers,
   ) {
     // The SDK's type hides the durable subclass, which every session engine has.
@@ -44,13 +44,11 @@ export class JobDelays implements DelayOwner {
     if (job !== undefined) this.start(id, 0, job.version);
   }
 
-  announce(key: string, version: number): boolean {
-    if (!key.startsWith(this.prefix)) return false;
+  announce(key: string, version: number): void {
     const id = key.slice(this.prefix.length);
     // The snapshots of release 0.4.0 keep the deadlines of jobs that are gone.
     if (this.delayed(id)?.version !== version) this.deadlines.stop(key);
     else if (this.timers.remaining(id) !== 0) this.timers.start(id, 0, version);
-    return true;
   }
 
   outageMeasured(outage: Outage): void {

@@ -119,7 +119,9 @@ export class QueuePart implements Part<JobTable> {
   }
 
   snapshot(state: JobTable): Iterable<Uint8Array> {
-    const workers = [...state.queues.values()].flatMap(({ idle }) => [...idle]);
+    // Sorted, because the order of the queues depends on whether a snapshot has built them, and the digest covers the records' order.
+    const waiting = [...state.queues].filter(([, { idle }]) => idle.size > 0).sort(([a], [b]) => (a < b ? -1 : 1));
+    const workers = waiting.flatMap(([, { idle }]) => [...idle]);
     const idle = encodeEach(workers, (worker) => JobRecord.encode({ ...BLANK, ...worker }));
     return concatenated(encodeEach([...state.jobs.values()], JobRecord.encode), idle);
   }

@@ -1,0 +1,39 @@
+import type { Deadline } from './expiries.js';
+
+/** A 32-bit hash that continues from `seed`. It detects accidents, and is not cryptographic. */
+export function hashOf(bytes: Uint8Array, seed = 0): number {
+  let hash = seed ^ 0x811c9dc5;
+  for (let at = 0; at < bytes.length; at++) {
+    hash = Math.imul(hash ^ bytes[at]!, 0x5bd1e995);
+    hash ^= hash >>> 15;
+  }
+  hash = Math.imul(hash ^ bytes.length, 0x85ebca6b);
+  return (hash ^ (hash >>> 13)) >>> 0;
+}
+
+const encoder = new TextEncoder();
+
+/** The digest of a replicated state, which is computed from the records of its snapshot and from its deadlines. */
+export class StateDigest {
+  /** The sum of the records' hashes, which ignores their order. Stored checkpoints have it, and release 0.7.0 compares it. */
+  sum = 0;
+  private chain = 0;
+  private deadlines = 0;
+
+  /** Covers the records, their order, and the keys and stamps of the deadlines. */
+  get whole(): number {
+    return (this.chain ^ this.deadlines) >>> 0;
+  }
+
+  addRecord(record: Uint8Array): void {
+    const hash = hashOf(record);
+    this.sum = (this.sum + hash) >>> 0;
+    const mixed = Math.imul(this.chain ^ hash, 0x5bd1e995);
+    this.chain = mixed ^ (mixed >>> 15);
+  }
+
+  /** Each node times a deadline on its own clock, and an announcement names it by key and stamp. So only those two count. */
+  addDeadline({ key, stamp }: Pick<Deadline, 'key' | 'stamp'>): void {
+    this.deadlines = (this.deadlines + hashOf(encoder.encode(`${stamp} ${key}`))) >>> 0;
+  }
+}
