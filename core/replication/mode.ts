@@ -66,6 +66,8 @@ export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'
   hasStateToKeep(): boolean | undefined;
   load(stage: S, record: Uint8Array): void;
   snapshot(state: S, generation?: number): Iterable<SnapshotRecord<S>>;
+  /** @internal Undefined if a digest is computed from `snapshot`. */
+  comparedRecords(state: S): Iterable<SnapshotRecord<S>> | undefined;
   /** Undefined if the service has only `snapshot`. */
   stableSnapshotInSteps(state: S, generation: number): Steps<Iterable<SnapshotRecord<S>>> | undefined;
   merge(branches: readonly Branch<S>[]): S;

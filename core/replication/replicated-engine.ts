@@ -129,7 +129,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const observer = context.replicaObserver as ReplicaObserver | undefined;
     const ownPort = this.#port(generation);
     const port = observer?.observe(this, ownPort, this.#turns, () => this.#mode) ?? ownPort;
-    const logLimits = identity.logLimits ?? observer?.logLimits;
+    const logLimits = { ...observer?.logLimits, ...identity.logLimits };
     const durable = identity.durable === true ? new DurableMode(context, port, logLimits) : undefined;
     this[DURABLE] = durable;
     this[DURABILITY] = durable?.replica;
@@ -161,6 +161,9 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * references, and return the records of the snapshot, unaffected by later changes.
    */
   protected stableSnapshotInSteps?(state: S, generation: number): Steps<Iterable<SnapshotRecord<S>>>;
+
+  /** @internal The records from which a digest is computed, if the snapshots of equal states can differ in their bytes. */
+  protected comparedRecords?(state: S): Iterable<SnapshotRecord<S>>;
 
   /** Adds a record of a snapshot to a stage. */
   protected abstract load(stage: S, record: Uint8Array): void;
@@ -530,6 +533,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       hasStateToKeep: () => this.hasStateToKeep?.(),
       load: (stage, record) => this.load(stage, record),
       snapshot: (state, shared = 0) => this.snapshotOfGeneration?.(state, shared) ?? this.snapshot(state),
+      comparedRecords: (state) => this.comparedRecords?.(state),
       stableSnapshotInSteps: (state, shared) => this.stableSnapshotInSteps?.(state, shared),
       merge: (branches) => this.merge(branches),
       mergeInSteps: (branches) => this.mergeInSteps?.(branches),

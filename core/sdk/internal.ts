@@ -17,6 +17,7 @@ export {
 } from '../base/quorum-overlap.js';
 export type { Overlap, QuorumBasis } from '../base/quorum-overlap.js';
 export type { RecoveryPlan } from '../base/recovery-plan.js';
+export { sortedJson } from '../base/sorted-json.js';
 export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { stays } from '../host/departure.js';

@@ -13,10 +13,10 @@ type Part =
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-const encode = (part: Part): Uint8Array => encoder.encode(JSON.stringify(part));
+const plainJson = (part: Part): Uint8Array => encoder.encode(JSON.stringify(part));
 
 /** The state as short records, which are written and read over many turns of the event loop. */
-export function* recordsOf(state: AmfState): Iterable<Uint8Array> {
+export function* recordsOf(state: AmfState, encode = plainJson): Iterable<Uint8Array> {
   const rest = state.withoutStates();
   for (const key of CONFIGURATIONS) {
     for (const application of rest[key]?.applications ?? []) yield encode([key, application]);

@@ -97,7 +97,11 @@ export class DomainState {
   }
 
   encode(): string {
-    return JSON.stringify({ ...this, records: [...this.records], deviceErrors: [...this.deviceErrors] });
+    return JSON.stringify(this);
+  }
+
+  toJSON(): object {
+    return { ...this, records: [...this.records], deviceErrors: [...this.deviceErrors] };
   }
 
   stateOf(nodeId: number): FenceState {
