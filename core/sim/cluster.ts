@@ -329,7 +329,6 @@ export class SimulatedCluster {
 
   /** Stops all nodes. */
   close(): void {
-    this.copyChecks.close();
     for (const node of this.nodes.values()) node.dispose();
   }
 

@@ -1,4 +1,4 @@
-import { inspect, isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual } from 'node:util';
 import type { DefinedEngine } from '../coordination/defined/engine.js';
 import { DefinedState } from '../coordination/defined/state.js';
 import { TIMER_PREFIX } from '../coordination/defined/timers.js';
@@ -6,10 +6,10 @@ import { Transaction, errorText } from '../coordination/defined/transaction.js';
 import { decodeOptional, hashOf, own } from '../coordination/protocol/defined.js';
 import type { Plugin } from '../host/plugin.js';
 import { DEFINITION } from '../protocol/sessions.js';
+import { later } from './copies/ambient.js';
+import { shown } from './copies/structure.js';
 import { SeededUuids } from './seeded-uuids.js';
 
-/** Every field of a date differs after this time. */
-const LATER_MS = 401 * 86_400_000 + 3_661_001;
 /** A state is compared at every revision up to this size, and less often in proportion above. */
 const SMALL_STATE_BYTES = 4096;
 const ignore = (): void => undefined;
@@ -97,24 +97,4 @@ function outcomeOf({ result, writes }: Transaction): object {
     key.startsWith(TIMER_PREFIX) ? hashOf(value) : decodeOptional(value),
   ]);
   return { result: decodeOptional(result), writes: Object.fromEntries(written) };
-}
-
-function shown(value: unknown): string {
-  return inspect(value, { depth: 4, breakLength: Infinity, maxArrayLength: 10, maxStringLength: 80 }).slice(0, 500);
-}
-
-/** Runs `work` with another date, because two runs within a millisecond would hide a use of `Date`. */
-function later<T>(work: () => T): T {
-  const real = Date;
-  const now = (): number => real.now() + LATER_MS;
-  globalThis.Date = new Proxy(real, {
-    apply: () => new real(now()).toString(),
-    construct: (_, args, target) => Reflect.construct(real, args.length === 0 ? [now()] : args, target),
-    get: (_, name) => (name === 'now' ? now : Reflect.get(real, name)),
-  });
-  try {
-    return work();
-  } finally {
-    globalThis.Date = real;
-  }
 }

@@ -144,7 +144,13 @@ export class SimNode {
         }),
         disk: (user) => this.disk.volume.diskOf(user, clock),
         recordDisk: (user) => this.disk.records.diskOf(user, clock),
-        replicaObserver: (user) => copyChecks?.observerOf(this.nodeId, user),
+        replicaObserver: (user) =>
+          copyChecks?.observerOf(
+            this.nodeId,
+            this.position,
+            user,
+            () => this.node?.host.service(user.service)?.plugin.version ?? '',
+          ),
       },
       ...host,
     };

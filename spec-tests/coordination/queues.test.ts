@@ -141,6 +141,7 @@ describe('work queues', () => {
     for (const call of calls) expect(await failure(call)).to.match(/^INVALID_ARGUMENT/);
     expect(() => one.queue('')).to.throw('must not be empty');
     await queue.add(1);
+    cluster.copyChecks.isMuted = true;
     const tables = tablesOf(cluster);
     for (const table of tables) table.bytes = MAX_QUEUED_BYTES;
     expect(await failure(queue.add(2))).to.match(/^LIMIT_EXCEEDED: .*256 MiB/);

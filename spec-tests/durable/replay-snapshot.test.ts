@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DurableLog } from '../../core/replication/storage/durable-log.js';
+import { DEFAULT_LOG_LIMITS, DurableLog, type LogLimits } from '../../core/replication/storage/durable-log.js';
 import { JournalCluster, TINY_LOG } from './journal-cluster.js';
 
 const LINES = 400;
@@ -9,7 +9,7 @@ describe('a node that restarts while a snapshot is due', () => {
   after(() => (DurableLog.prototype.saveSnapshot = saveSnapshot));
 
   it('takes it after the replay, so that it replaces the whole log', async () => {
-    let logLimits = {};
+    let logLimits: Partial<LogLimits> = DEFAULT_LOG_LIMITS;
     const cluster = new JournalCluster({ nodes: [1], journal: () => ({ logLimits }) });
     await cluster.together(1);
     const client = cluster.client(1);

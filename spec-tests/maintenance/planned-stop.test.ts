@@ -38,7 +38,11 @@ class Records extends ReplicatedEngine<{ count: number }> {
 
 describe('a planned stop', () => {
   let cluster: MaintainedCluster;
-  const form = async (options: Options) => (cluster = await MaintainedCluster.formed(options));
+  const form = async (options: Options) => {
+    cluster = await MaintainedCluster.formed(options);
+    // The tests write the records directly.
+    cluster.copyChecks.isMuted = true;
+  };
   const recordsOf = (node: number) => cluster.node(node).host.service('records')!.engine as Records;
   afterEach(() => cluster.close());
 

@@ -54,7 +54,9 @@ export class DurableMode<S> implements ReplicationMode {
   readonly operations: AgreedOperations;
   hooks: DurableHooks<S> | undefined;
   /** Set by a SessionEngine: the records that are equal on all nodes. That engine also tells its clients itself when it does not serve. */
-  sessions: { digestRecords(): Iterable<Uint8Array>; reorder(): boolean } | undefined;
+  sessions: { digestRecords(): Iterable<Uint8Array> } | undefined;
+  /** @internal Set by a SessionEngine: see `DurableService.reorder`. */
+  reorder: (() => boolean) | undefined;
   /** The volatile commands so far that take the ring. */
   multicasts = 0;
   private readonly timekeeper: Timekeeper;
@@ -258,7 +260,7 @@ export class DurableMode<S> implements ReplicationMode {
           listed: agreedNodes(start),
         });
       },
-      reorder: () => this.sessions?.reorder() ?? false,
+      reorder: () => this.reorder?.() ?? false,
       apply: (kind, node, body, revision) => {
         timekeeper.serviceClock.committed();
         if (kind === EntryKind.GONE) return void engine.onGone(Gone.decode(body), node);

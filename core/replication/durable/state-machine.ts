@@ -43,6 +43,8 @@ export interface CurrentEntry {
   /** Its index, or that of the last one if no handler is running. */
   readonly applied: number;
   readonly isApplying: boolean;
+  /** @internal */
+  readonly position: Position;
   /** @internal The id of the state's first history. */
   readonly origin?: number;
   /** A replay has to reproduce this reply. */

@@ -4,13 +4,14 @@ import { durabilityOf } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import type { Client } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
-import { Nothing, ordered, type Operation } from '../../protocol/operations.js';
+import { Nothing, ordered, type Notice, type Operation } from '../../protocol/operations.js';
 import { Notices, Raw, Requests, SESSIONS } from '../../protocol/sessions.js';
 import { AttachRequest, CallBatch, ChangeBatch } from '../../protocol/sessions.proto.js';
 import type { DurableExpiries } from '../deadlines/durable-expiries.js';
 import { DurableEngine } from '../durable/durable-engine.js';
 import { DURABLE } from '../durable/mode.js';
 import { DISKS_FAIL } from '../durable/requests.js';
+import type { ReplicaObserver } from '../observer.js';
 import type { OwnerId } from '../owner.js';
 import { LATER, type Activation, type EngineIdentity, type OrderedContext } from '../replicated-engine.js';
 import { Admission, explained } from './admission.js';
@@ -19,7 +20,7 @@ import type { ClientEnd } from './client-end.js';
 import { ClientEnds } from './client-ends.js';
 import { GrantedSession, explainedDenial } from './granted-session.js';
 import { LoggedCalls } from './logged-calls.js';
-import { Broadcast, Command, Exited } from './messages.proto.js';
+import { Broadcast, Command, Exited, Result } from './messages.proto.js';
 import type { Part, PartFactory, PartHost } from './part.js';
 import { Parts, emptyState, type SessionState } from './parts.js';
 import { SessionTable, checkAttach, type SessionListener } from './table.js';
@@ -91,6 +92,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this[DURABLE]!.replica.causal?.beginMessage(),
   );
   #expectsServices: string | undefined;
+  readonly #observer: ReplicaObserver | undefined;
   /** @internal */
   readonly [SESSIONS] = {
     ends: this.ends,
@@ -109,11 +111,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   constructor(context: PluginContext, identity: Omit<EngineIdentity, 'durable'>, factories: readonly PartFactory[]) {
     super(context, identity, emptyState([]));
+    this.#observer = context.replicaObserver as ReplicaObserver | undefined;
     factories.forEach((create, at) => this.parts.add(create(this.hostOf(context, at) as PartHost<never>)));
     this.state = this.stage();
     const mode = this[DURABLE]!;
     mode.operations.own.calls = this.parts.logged;
-    mode.sessions = { digestRecords: () => this.parts.snapshot(this.state, 0, true), reorder: () => this.#reorder() };
+    mode.sessions = { digestRecords: () => this.comparedRecords(this.state) };
+    mode.reorder = () => this.#reorder();
     this.#admission = new Admission(mode.replica, this.parts, () => this.state.sessions, this.#calls);
     this.serveClients();
     this.serveRing();
@@ -171,6 +175,11 @@ export class SessionEngine extends DurableEngine<SessionState> {
 
   protected snapshot(state: SessionState): Iterable<Uint8Array> {
     return this.parts.snapshot(state);
+  }
+
+  /** @internal */
+  protected override comparedRecords(state: SessionState): Iterable<Uint8Array> {
+    return this.parts.snapshot(state, 0, true);
   }
 
   protected load(stage: SessionState, record: Uint8Array): void {
@@ -321,6 +330,11 @@ export class SessionEngine extends DurableEngine<SessionState> {
     this.#turns.inOrder(this.ends.batchedSteps(steps));
   }
 
+  #notifyOwner<B>(owner: OwnerId, what: Notice<B>, body: B): void {
+    this.#observer?.output(owner, `notice ${what.id}`, what.body, body);
+    this.ends.byOwner.get(owner)?.notify(what, body);
+  }
+
   #grantedOf(end: ClientEnd): GrantedSession {
     if (!this.#granted.has(end)) this.#granted.set(end, new GrantedSession(end, this.parts.rights));
     return this.#granted.get(end)!;
@@ -412,12 +426,13 @@ export class SessionEngine extends DurableEngine<SessionState> {
       startTimer: (session, delayMs) => this.startTimer(SESSION_TIMER + session, delayMs),
       stopTimer: (session) => this.expiries.stop(SESSION_TIMER + session),
       result: (owner, number, result) => {
+        this.#observer?.output(owner, 'the result', Result, result);
         const end = this.ends.byOwner.get(owner);
         if (end === undefined || result.error === '') return end?.changeResult(number, result);
         const shown = explainedDenial(explained(result), number, this.#granted.get(end));
         end.changeResult(number, this.#calls.explained(shown));
       },
-      notify: (owner, what, body) => this.ends.byOwner.get(owner)?.notify(what, body),
+      notify: (owner, what, body) => this.#notifyOwner(owner, what, body),
       resend: (owner) => {
         const end = this.ends.byOwner.get(owner);
         if (end !== undefined) this.sendState(end, true);
@@ -475,7 +490,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
       notify: (to, what, body) => {
         if (!('id' in to)) return (to as ClientEnd).notify(what, body);
         const owner = this.state.sessions.byId.get(to.id)?.owner;
-        if (owner !== undefined) this.ends.byOwner.get(owner)?.notify(what, body);
+        if (owner !== undefined) this.#notifyOwner(owner, what, body);
       },
       session: (id) => {
         const session = this.state.sessions.byId.get(id);
