@@ -1,14 +1,13 @@
-import { CsError, CsErrorCode } from '../base/errors.js';
+import { CsError } from '../base/errors.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { Plugin } from '../host/plugin.js';
 import { DEFAULT_NETMTU } from '../node/node-options.js';
 import type { ChoraleNode } from '../node/node.js';
-import type { ClientConnection } from '../protocol/client-connection.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
-import { DEFINITION } from '../protocol/sessions.js';
 import { DEFAULT_RING_PARAMETERS, type RingParameters } from '../totem/srp/parameters.js';
 import { Conditions, type NetworkFault } from './conditions.js';
 import type { ConfiguredCluster, ConfiguredClusterOptions } from './configured/types.js';
+import { SimConnections } from './connections.js';
 import { CopyChecks } from './copies/checks.js';
 import { simulatedAddress, withCoreServices } from './core-services.js';
 import { minLatencyMs, VirtualNetwork, type Latencies } from './network.js';
@@ -30,12 +29,9 @@ import { VirtualTransport } from './virtual-transport.js';
 export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   /** Ids of the nodes. */
   readonly nodes: readonly number[];
-  /** The plugins of a node; called at each start of the node. */
+  /** The plugins that a node runs besides CPG, quorum, votequorum, cmap and the services of `connect()`; called at each of its starts. */
   readonly plugins: (nodeId: number) => readonly Plugin[];
-  /**
-   * Whether the nodes run the services of a daemon with votequorum: CPG, quorum, cmap and those of `connect()`. Default: true without
-   * `plugins`, with a defined service, or if a plugin requires one of them. Without them every partition is quorate.
-   */
+  /** @deprecated The nodes always run the core services. `true` has no effect, and `false` is refused. */
   readonly coreServices?: boolean;
   /** Whether a run ends when a handler of a defined service is not deterministic, or its replicas differ. Default: true. */
   readonly checkServices?: boolean;
@@ -92,12 +88,10 @@ export class SimulatedCluster {
   private readonly conditions: Conditions;
   /** @internal */
   protected readonly nodes = new Map<number, SimNode>();
-  /** By node. Only those of nodes with the core services: tests from before them expect that a crash leaves connections open. */
-  private readonly connections: ReadonlyMap<number, ServiceConnection[]>;
+  /** @internal */
+  protected readonly connections: SimConnections;
   private readonly lines: string[] = [];
   readonly #onLine: SimulatedClusterOptions['log'];
-  /** The test has not chosen `coreServices`, and has not been warned. */
-  #mayLackQuorum: boolean;
   private cut: NetworkFault | undefined;
   private loss: NetworkFault | undefined;
   private readonly programs: Random;
@@ -113,21 +107,21 @@ export class SimulatedCluster {
   /** `plugins` may be left out, for tests of applications. */
   constructor(options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>);
   constructor(options: SimulatedClusterOptions) {
+    if (options.coreServices === false)
+      throw new TypeError(
+        'simulated nodes always run the core services, so only a majority has quorum: remove "coreServices: false"',
+      );
     this.streams = new VirtualStreams(this.scheduler, options.latencyMs);
     this.#onLine = options.log;
-    this.#mayLackQuorum = options.coreServices === undefined;
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
     const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
-    this.connections = new Map(options.nodes.map((nodeId) => [nodeId, []]));
+    this.connections = new SimConnections(new Random(options.seed ?? 1, 'connections'));
     const environment = new SimulatedEnvironment(options, (problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {
       const given = (options.plugins?.(nodeId) ?? []).map((plugin) => withHandlerFaults(plugin, options.handlerFaults));
       const own = options.checkServices === false ? given : given.map((plugin) => this.serviceChecks.watched(plugin));
-      const wanted =
-        options.coreServices ??
-        (options.plugins === undefined || own.some((plugin) => DEFINITION in plugin) || undefined);
-      return withCoreServices(own, nodeId, options.nodes, wanted);
+      return this.allPlugins(own, nodeId);
     };
     const random = new Random(options.seed ?? 1, 'cluster');
     const distancesMs = options.nodes.map((from) => options.nodes.map((to) => options.distanceMs?.(from, to) ?? 0));
@@ -200,14 +194,19 @@ export class SimulatedCluster {
 
   /** Starts these nodes, or all. Nodes that already run are left alone. */
   start(...nodeIds: number[]): void {
-    for (const nodeId of nodeIds.length > 0 ? nodeIds : this.nodes.keys()) this.simulated(nodeId).start();
+    for (const nodeId of nodeIds.length > 0 ? nodeIds : this.nodes.keys()) {
+      const simulated = this.simulated(nodeId);
+      if (simulated.running) continue;
+      simulated.start();
+      if (simulated.node !== undefined) this.connections.watch(simulated.node);
+    }
     this.check();
   }
 
-  /** Kills a node; its stored state remains. */
+  /** Kills a node; its stored state remains. Its clients get ERR_LIBRARY, in random order. */
   crash(nodeId: number): void {
     this.simulated(nodeId).crash();
-    this.disconnect(nodeId);
+    this.connections.nodeEnded(nodeId);
   }
 
   /** Stops a node's daemon as SIGSTOP does. Its programs keep running, and get no answer. */
@@ -225,36 +224,20 @@ export class SimulatedCluster {
     return this.settled(
       this.simulated(nodeId)
         .leave()
-        .then(() => this.disconnect(nodeId)),
+        .then(() => this.connections.nodeEnded(nodeId)),
     );
   }
 
   /** From now on nodes reach only their own group; a node in no group is isolated. Without groups the partition heals. */
   partition(...groups: number[][]): void {
-    if (groups.length > 0) this.#warnOfMissingQuorum();
     const groupOf = (nodeId: number): number => groups.findIndex((group) => group.includes(nodeId));
     this.cutLinks((a, b) => groups.length > 0 && (groupOf(a) < 0 || groupOf(a) !== groupOf(b)));
   }
 
   /** From now on nothing passes from the nodes `from` to the nodes `to`. It replaces a partition, and `partition()` heals it. */
   block(from: readonly number[], to: readonly number[]): void {
-    this.#warnOfMissingQuorum();
     for (const nodeId of [...from, ...to]) this.simulated(nodeId);
     this.cutLinks((a, b) => from.includes(a) && to.includes(b));
-  }
-
-  /** Such an engine does not imply the core services, because existing tests may rely on a minority that serves. */
-  #warnOfMissingQuorum(): void {
-    if (!this.#mayLackQuorum) return;
-    const unguarded = [...this.nodes.values()]
-      .flatMap(({ node }) => (node === undefined || node.host.service('quorum') ? [] : node.host.services))
-      .find(({ engine }) => Reflect.get(engine, 'servesOnlyWithQuorum') === true);
-    if (unguarded === undefined) return;
-    this.#mayLackQuorum = false;
-    process.emitWarning(
-      `Service ${unguarded.name} requires quorum, but every partition of this SimulatedCluster is quorate: ` +
-        'set "coreServices: true" to count votes as a daemon does, or false to keep it so',
-    );
   }
 
   /** From now on this share of all frames is lost; 0 for none. */
@@ -332,6 +315,11 @@ export class SimulatedCluster {
     for (const node of this.nodes.values()) node.dispose();
   }
 
+  /** @internal A subclass may compose its nodes itself. */
+  protected allPlugins(listed: readonly Plugin[], nodeId: number): readonly Plugin[] {
+    return withCoreServices(listed, nodeId, [...this.nodes.keys()]);
+  }
+
   /** @internal Chorale's own tests use a network with more kinds of fault. */
   protected createNetwork(nodeIds: number[], latencies: Latencies, random: Random): [VirtualNetwork, VirtualHosts] {
     const conditions = new Conditions(nodeIds.length, random.split('conditions'));
@@ -356,27 +344,11 @@ export class SimulatedCluster {
     while (this.realWork.length > 0) await Promise.allSettled(this.realWork.splice(0)).then(turn);
   }
 
-  /** @internal Fails as a connection to a daemon does. */
-  protected connect(nodeId: number, service: string, pid: number): ServiceConnection {
+  /** Fails as a connection to a daemon does. */
+  private connect(nodeId: number, service: string, pid: number): ServiceConnection {
     const { node } = this.simulated(nodeId);
     if (node === undefined) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
-    try {
-      const connection = node.connect(service, { pid, uid: 0, gid: 0 });
-      if (node.host.service('votequorum') !== undefined) this.connections.get(nodeId)!.push(connection);
-      return connection;
-    } catch (error) {
-      const isMissing = error instanceof CsError && error.code === CsErrorCode.ERR_NOT_SUPPORTED;
-      if (!isMissing || node.host.service('votequorum') !== undefined) throw error;
-      const remedy = 'for CPG, quorum, cmap and connect(), create the cluster with "coreServices: true"';
-      throw new CsError('ERR_NOT_SUPPORTED', `node ${nodeId} has no service "${service}"; ${remedy}`);
-    }
-  }
-
-  /** The kernel closes the sockets of a daemon that has ended. */
-  private disconnect(nodeId: number): void {
-    for (const connection of this.connections.get(nodeId)!.splice(0)) {
-      (connection as ClientConnection).ended(new CsError('ERR_LIBRARY', `node ${nodeId} is down`));
-    }
+    return node.connect(service, { pid, uid: 0, gid: 0 });
   }
 
   /** @internal */

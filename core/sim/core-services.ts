@@ -20,19 +20,22 @@ export const simulatedAddress = (nodeId: number): string => `10.0.0.${nodeId & 2
 
 /**
  * The plugins of a node of a SimulatedCluster: the test's own, after the services that applications use on a daemon with votequorum.
- * @param wanted see `SimulatedClusterOptions.coreServices`
+ * One of its own replaces the core service with the same id or name. A core service whose requirement is then missing is left out.
  */
-export function withCoreServices(
-  own: readonly Plugin[],
-  nodeId: number,
-  nodeIds: readonly number[],
-  wanted: boolean | undefined,
-): readonly Plugin[] {
-  const core = coreServices(nodeId, nodeIds).filter(({ service }) => !own.some((one) => one.service.id === service.id));
-  const isRequired = (name: string): boolean => own.some(({ requires }) => requires?.includes(name));
-  return (wanted ?? core.flatMap(provided).some(isRequired)) ? [...core, ...own] : own;
+export function withCoreServices(own: readonly Plugin[], nodeId: number, nodeIds: readonly number[]): Plugin[] {
+  const names = new Set(own.flatMap(provided));
+  const core: Plugin[] = [];
+  for (const plugin of coreServices(nodeId, nodeIds)) {
+    const { service, requires = [] } = plugin;
+    const isReplaced = names.has(service.name) || own.some((one) => one.service.id === service.id);
+    if (isReplaced || !requires.every((name) => names.has(name))) continue;
+    core.push(plugin);
+    names.add(service.name);
+  }
+  return [...core, ...own];
 }
 
+/** Each follows those that it requires. */
 function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
   const entries: ConfigurationEntry[] = [
     { path: 'totem.cluster_name', type: 'str', value: CLUSTER_NAME },

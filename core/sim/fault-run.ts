@@ -22,6 +22,8 @@ const LEAD_MS = 5000;
 /** Ends a workload that polls for something that never happens. */
 const MAX_SLEEPS = 100_000;
 const STEP_MS = 250;
+/** On each node, besides the program of its workload. */
+const IDLE_PROGRAMS = 2;
 /** A deployment is repeated at this interval, until it fails although there was no fault for `CALM_MS` before it. */
 const RETRY_MS = 2000;
 const CALM_MS = 30_000;
@@ -64,7 +66,6 @@ export class FaultRun<T> {
       plugins,
       effects,
       settings,
-      coreServices: true,
       checkServices: isChecked,
       ...(log && { log }),
     });
@@ -86,6 +87,7 @@ export class FaultRun<T> {
       const clients = await simulated.settled(
         Promise.all(programs.map((program) => connect(program, { timeoutMs: Infinity }))),
       );
+      await simulated.settled(Promise.all(nodes.flatMap((node) => this.startIdlePrograms(node))));
       for (const code of initial) await simulated.settled(this.deployments.deploy(nodes[0]!, code));
       const work = Promise.all(clients.map((client, at) => workload(client, tools[at]!)));
       const results = await this.finish(work, 'the workloads', clients);
@@ -94,7 +96,8 @@ export class FaultRun<T> {
       simulated.start();
       await simulated.formed(...nodes);
       if (check !== undefined) await this.awaitEffects(clients[0]!, initial);
-      for (const client of clients) await this.finish(Promise.resolve(check?.(client, results)), 'the check');
+      for (const [at, client] of clients.entries())
+        await this.finish(Promise.resolve(check?.(client, results, tools[at]!)), 'the check');
     } catch (cause) {
       const warnings = new Set(nodes.flatMap((node) => attempt(() => timerWarnings(simulated.node(node))) ?? []));
       throw new Error(
@@ -104,6 +107,15 @@ export class FaultRun<T> {
     } finally {
       simulated.close();
     }
+  }
+
+  /** With further sessions on a node, they attach in another order after each restart. */
+  private startIdlePrograms(node: number): Promise<unknown>[] {
+    return Array.from({ length: IDLE_PROGRAMS }, async () => {
+      const client = await connect(this.simulated.program(node), { timeoutMs: Infinity });
+      // A session begins with its first change. The map is still empty, so this one leaves no trace.
+      return client.map.delete('idle');
+    });
   }
 
   /** Otherwise a check of their results would depend on the seed. Effects that never end are no failure. */
@@ -149,10 +161,12 @@ export class FaultRun<T> {
     return work;
   }
 
-  private toolsOf({ clock, entropy }: SimulatedProgram): WorkloadTools {
+  private toolsOf(program: SimulatedProgram): WorkloadTools {
+    const { clock, entropy } = program;
     const wait = (ms: number) => new Promise<void>((resolve) => clock.timer(resolve).start(ms));
     return {
       seed: this.seed,
+      program,
       random: () => entropy.below(2 ** 32) / 2 ** 32,
       sleep: (ms) => {
         if (!Number.isFinite(ms)) return wait(ms);

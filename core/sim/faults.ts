@@ -1,11 +1,14 @@
 import type { Cluster } from '../coordination/client/cluster.js';
 import type { Plugin } from '../host/plugin.js';
 import { FaultRun } from './fault-run.js';
+import type { SimulatedProgram } from './program.js';
 import { ServiceCodes, isFile, type ServiceCode } from './service-code.js';
 import type { ServiceEnvironmentOptions } from './service-environment.js';
 
 export interface WorkloadTools {
   seed: number;
+  /** The workload's program, as the bindings of a client library. Its handles get ERR_LIBRARY when the node crashes. */
+  program: SimulatedProgram;
   /** Like `Math.random`, from the seed. */
   random(): number;
   /** Waits in virtual time, which does not count towards `timeoutMs`. */
@@ -30,10 +33,10 @@ export interface FaultRunOptions<T> extends ServiceEnvironmentOptions {
   readonly checkServices?: boolean;
   /** Gets each line of the nodes' logs, as in `SimulatedCluster`. */
   readonly log?: (line: string) => void;
-  /** Runs once for each node, all at the same time. Its calls wait through outages. */
+  /** Runs once for each node, all at the same time. The calls of `cluster` wait through outages. */
   workload(cluster: Cluster, tools: WorkloadTools): Promise<T>;
-  /** Runs for each node after the workloads and a restart of all nodes, with the results of the workloads. */
-  check?(cluster: Cluster, results: T[]): unknown;
+  /** Runs for each node after the workloads and a restart of all nodes, with the results of all workloads and the node's tools. */
+  check?(cluster: Cluster, results: T[], tools: WorkloadTools): unknown;
 }
 
 const OPTIONS = [

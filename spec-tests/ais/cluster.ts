@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Capabilities, Plugin, SaError } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { InitCluster, initSettings, type InitSettings } from './init-cluster.js';
 
 let settings: InitSettings | undefined;
@@ -22,7 +23,7 @@ export class AisCluster {
     plugins: readonly Plugin[] | ((nodeId: number) => readonly Plugin[]),
     seed: number,
     capabilities: ((nodeId: number) => Capabilities) | undefined,
-    coreServices: boolean,
+    hasCoreServices: boolean,
     stepsPerTurn: (() => number) | undefined,
   ) {
     const of = typeof plugins === 'function' ? plugins : () => plugins;
@@ -32,9 +33,9 @@ export class AisCluster {
       seed,
       ...(stepsPerTurn && { stepsPerTurn }),
       ...(capabilities && { capabilities }),
-      ...(coreServices && { coreServices }),
     };
-    this.cluster = settings === undefined ? new SimulatedCluster(options) : new InitCluster(options, settings);
+    const Cluster = hasCoreServices ? SimulatedCluster : MinimalCluster;
+    this.cluster = settings === undefined ? new Cluster(options) : new InitCluster(options, settings);
   }
 
   /** Starts these nodes of the cluster, or all. */
@@ -45,14 +46,13 @@ export class AisCluster {
       start = nodes,
       seed = 1,
       capabilities,
-      coreServices = false,
+      hasCoreServices = false,
       stepsPerTurn,
     }: {
       readonly start?: readonly number[];
       readonly seed?: number;
       readonly stepsPerTurn?: () => number;
-      /** With them, a crash also ends the connections of the node's programs. */
-      readonly coreServices?: boolean;
+      readonly hasCoreServices?: boolean;
       /** Asked for when the nodes start. */
       readonly capabilities?: (nodeId: number, ais: AisCluster) => Capabilities;
     } = {},
@@ -62,7 +62,7 @@ export class AisCluster {
       plugins,
       seed,
       capabilities && ((nodeId) => capabilities(nodeId, made)),
-      coreServices,
+      hasCoreServices,
       stepsPerTurn,
     );
     made.cluster.start(...start);

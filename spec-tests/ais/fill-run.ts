@@ -1,9 +1,10 @@
 import type { Capabilities, Plugin, PluginContext } from '../../core/sdk/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import ckpt from '../../plugins/ckpt/index.js';
 import evt from '../../plugins/evt/index.js';
 import lck from '../../plugins/lck/index.js';
 import msg from '../../plugins/msg/index.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { FILLERS, fill } from './fillers.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -37,7 +38,7 @@ class FillRun extends ClusterRun {
     this.service = plugin.service.name as keyof typeof FILLERS;
     this.hasSmallHeap = seed % 5 !== 0;
     const get = (key: string) => (key.endsWith('.max_bytes') ? MIB : undefined);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,

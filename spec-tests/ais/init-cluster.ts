@@ -43,7 +43,7 @@ export class InitCluster extends SimulatedCluster {
       options
         .plugins(node)
         .map((one) => (WITH_QUORUM.includes(one.service.name) ? withRequireQuorum(one, () => requireQuorum) : one));
-    super({ ...options, nodes: [...options.nodes, ...added], parameters, plugins, coreServices: true });
+    super({ ...options, nodes: [...options.nodes, ...added], parameters, plugins });
     this.added = added;
   }
 

@@ -10,12 +10,13 @@ import {
   type ReplicatedEngine,
   type SnapshotRecord,
 } from 'chorale/sdk';
-import { SimulatedCluster, type SimulatedProgram } from 'chorale/testing';
+import type { SimulatedCluster, SimulatedProgram } from 'chorale/testing';
 import { encoded } from '../../core/replication/snapshot-blocks.js';
 import ckptPlugin, { CkptLibrary } from '../../plugins/ckpt/index.js';
 import evtPlugin, { EvtLibrary } from '../../plugins/evt/index.js';
 import lckPlugin, { LckLibrary } from '../../plugins/lck/index.js';
 import msgPlugin, { MsgLibrary } from '../../plugins/msg/index.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { A1, RWC } from './ckpt/cluster.js';
 import { CHAN, published } from './evt/cluster.js';
 import { CREATE as CREATE_RESOURCE, EX, ORPHAN } from './lck/cluster.js';
@@ -94,7 +95,7 @@ describe('a node that joins an SA Forum service with a large state', () => {
   const stateOf = (node: number): string => digestOf(engineOf(node)['snapshot'](engineOf(node)['state']));
 
   async function startHolders(plugin: Plugin): Promise<void> {
-    cluster = new SimulatedCluster({ nodes: [JOINER, HOLDER, DONOR], plugins: () => [plugin], seed: 1, latencyMs: 10 });
+    cluster = new MinimalCluster({ nodes: [JOINER, HOLDER, DONOR], plugins: () => [plugin], seed: 1, latencyMs: 10 });
     cluster.start(HOLDER, DONOR);
     await cluster.formed(HOLDER, DONOR);
   }

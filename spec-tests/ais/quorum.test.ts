@@ -13,7 +13,7 @@ import {
   type Plugin,
   type PluginContext,
 } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { START_WAIT_MS } from '../../core/replication/quorum/service-quorum.js';
 import ckptPlugin, { CkptLibrary, type CkptCallbacks, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
 import type { CkptEngine } from '../../plugins/ckpt/engine.js';
@@ -22,6 +22,7 @@ import lckPlugin, { LckLibrary, LockMode } from '../../plugins/lck/index.js';
 import type { LeaseTimes } from '../../plugins/lck/lease-times.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { A1, RWC, text } from './ckpt/cluster.js';
 import { outcomeName } from './cluster.js';
 import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';
@@ -60,10 +61,9 @@ describe('the SA Forum services and quorum', () => {
   async function start(plugin: Plugin, value?: string): Promise<void> {
     [lines, setting, followers] = [[], value, []];
     const configured = withRequireQuorum(plugin, () => setting, followers);
-    cluster = new SimulatedCluster({
+    cluster = new MinimalCluster({
       nodes: NODES,
       parameters: QUICK_RING,
-      coreServices: false,
       log: (line) => lines.push(line),
       plugins: (node) => [...quorumPlugins(node, new Map(NODES.map((id) => [id, 1]))), configured],
     });

@@ -1,5 +1,5 @@
 import { B_01_01, SA_TIME_END, SA_TIME_ONE_SECOND } from '../../core/sdk/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import { Random } from '../../core/sim/random.js';
 import ckptPlugin, { CkptLibrary, CreationFlags, OpenFlags, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
@@ -11,6 +11,7 @@ import msgPlugin, {
   OpenFlags as MsgOpen,
   type Msg,
 } from '../../plugins/msg/index.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -64,7 +65,7 @@ class RestartRun extends ClusterRun {
     this.nodeIds = Array.from({ length: random.between(2, 5) }, (_, i) => i + 1);
     const votes = new Map(this.nodeIds.map((node) => [node, 1]));
     const quorum = random.chance(0.7);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       plugins: (node) => [...(quorum ? quorumPlugins(node, votes) : []), ...SERVICES],

@@ -1,9 +1,10 @@
 import { definePlugin, type Plugin } from '../../core/sdk/index.js';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { CpgClient, type CpgMembershipEvent } from '../../core/client/cpg/client.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const GROUP = 'group';
 const STEPS = 14;
@@ -40,7 +41,7 @@ class ServiceRun extends ClusterRun {
     const { random } = this;
     this.nodeIds = Array.from({ length: random.between(3, 5) }, (_, i) => i + 1);
     const withOther = new Set(random.shuffled(this.nodeIds).slice(0, random.between(1, this.nodeIds.length - 1)));
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,

@@ -1,11 +1,12 @@
 import { CLIENT_IDS } from '../../core/host/client-hub.js';
 import { B_01_01, SA_TIME_END as END } from '../../core/sdk/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import ckpt, { CkptLibrary, SectionsChosen } from '../../plugins/ckpt/index.js';
 import evt, { EvtLibrary } from '../../plugins/evt/index.js';
 import lck, { LckLibrary, LockFlags, LockMode } from '../../plugins/lck/index.js';
 import msg, { CreationFlags, MsgLibrary, OpenFlags } from '../../plugins/msg/index.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { range } from '../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -33,7 +34,7 @@ class WrapRun extends ClusterRun {
     super();
     this.random = new Random(seed, 'wraps');
     const plugins = () => [ckpt, evt, lck, msg];
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins });
+    this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins });
   }
 
   protected async go(): Promise<void> {

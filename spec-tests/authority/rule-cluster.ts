@@ -5,7 +5,7 @@ import type { Plugin } from '../../core/host/plugin.js';
 import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { QuorumEngine } from '../../core/services/quorum/engine.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { SimulatedProgram } from '../../core/sim/program.js';
 import type { RingParameters } from '../../core/totem/srp/parameters.js';
 import { settlePromises } from '../../core/sim/turn.js';
@@ -15,6 +15,7 @@ import { AmfMachine } from '../ais/amf/machine.js';
 import { StubDaemon } from '../cman/cluster.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from './quorum-device.js';
 import { QuorumDisk } from './quorum-disk.js';
 
@@ -91,10 +92,9 @@ export class RuleCluster {
         ? [cman.get(node)!.control, quorumPlugin(true), cmanPlugin]
         : votequorumPlugins(node, { ...quorum, ...deviceKeys }, votes);
     for (const node of nodes) this.addMachine(node, options.takeoverDelay ?? 0);
-    this.simulated = new SimulatedCluster({
+    this.simulated = new MinimalCluster({
       nodes,
       seed,
-      coreServices: false,
       parameters: { ...QUICK_RING, ...options.parameters },
       plugins: (node) => [...provider(node), coordinationPlugin(), amfPlugin, ...(options.plugins?.(node) ?? [])],
       capabilities: (node) => ({

@@ -1,6 +1,7 @@
 import type { CsError } from '../../core/base/errors.js';
 import type { CmapClient } from '../../core/client/cmap/client.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { clusterMapPlugins, cmapOf } from './cluster-map-plugins.js';
 
 export const NODES = [1, 2, 3];
@@ -18,9 +19,8 @@ export class Bench {
     readonly old = new Set<number>(),
   ) {
     const tell = (node: number, text: string): void => void this.log.push(`${node}: ${text}`);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: NODES,
-      coreServices: false,
       plugins: (node) => clusterMapPlugins(node, NODES, votes, !old.has(node), (text) => tell(node, text)),
     });
   }

@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { definePlugin } from '../../core/sdk/index.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { NODES } from './cluster-map-bench.js';
 import { clusterMapPlugins, cmapOf } from './cluster-map-plugins.js';
 
@@ -29,9 +30,8 @@ describe("a message that follows a cmap client's write", () => {
           return { ...service, priority: 1, version: 0, messages: [read] };
         },
       });
-      cluster = new SimulatedCluster({
+      cluster = new MinimalCluster({
         nodes: NODES,
-        coreServices: false,
         distanceMs: () => 2,
         plugins: (node) => [...clusterMapPlugins(node, NODES, true, true, () => undefined), reader],
       });

@@ -1,9 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { CsErrorCode, type CsError } from '../../core/base/errors.js';
 import { abortable } from '../../core/client/service-client.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { clusterMapPlugins, cmapOf } from './cluster-map-plugins.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -61,11 +62,10 @@ class ClusterMapRun extends ClusterRun {
     this.random = new Random(seed, 'cluster map');
     this.nodeIds = Array.from({ length: this.random.pick([2, 3, 3, 4, 5]) }, (_, at) => at + 1);
     const { nodeIds } = this;
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: false,
       plugins: (node) => clusterMapPlugins(node, nodeIds, this.votes, this.durable.has(node)),
     });
   }

@@ -6,11 +6,12 @@ import {
   type ReloadOrder,
   type ServiceEngine,
 } from 'chorale/sdk';
-import { SimulatedCluster, type SimulatedClusterOptions, type SimulatedConnection } from 'chorale/testing';
+import type { SimulatedCluster, SimulatedClusterOptions, SimulatedConnection } from 'chorale/testing';
 import { quorumPlugin, type QuorumEngine } from '../../core/services/quorum/index.js';
 import cman, { CmanClient, CmanError } from '../../plugins/cman/index.js';
 import { packet, PacketReader, type Packet } from '../../plugins/cman/libcman/packet.js';
 import { machineOf } from '../sim/harness/machines.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 type Keys = Record<string, string | number>;
 type Plugins = readonly Plugin[] | ((nodeId: number) => readonly Plugin[]);
@@ -116,7 +117,7 @@ export class CmanCluster {
       const all = { 'totem.cluster_name': 'alpha', 'totem.config_version': 1, ...configured, ...keys };
       this.daemons.set(id, new StubDaemon(id, all, () => this.simulated.node(id).host.prepareStop()));
     }
-    this.simulated = new SimulatedCluster({
+    this.simulated = new MinimalCluster({
       ...options,
       nodes,
       log: (line) => void (line.includes('warning') && this.warnings.push(line)),

@@ -3,12 +3,13 @@ import { openCmap } from '../../core/client/cmap/index.js';
 import { openConfdb, type ConfdbObject } from '../../core/client/confdb/index.js';
 import { cfgPlugin } from '../../core/services/cfg/index.js';
 import { confdbPlugin } from '../../core/services/confdb/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { outcome, programOf } from '../access/granted.js';
 import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const ATOMIC = 'confdb: each increment gets a number of its own';
 const AGREES = 'confdb: the tree has the keys and values of cmap';
@@ -31,11 +32,10 @@ class ConfdbRun extends ClusterRun {
   constructor(seed: number) {
     super();
     this.random = new Random(seed, 'confdb');
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: false,
       plugins: (node) => [
         ...clusterMapPlugins(node, this.nodeIds, true, seed % 2 === 1),
         cfgPlugin({} as never, {} as never),

@@ -17,10 +17,11 @@ import {
 import { cfgPlugin, type CfgActions } from '../../core/services/cfg/index.js';
 import { ValueType, type CmapEngine } from '../../core/services/cmap/index.js';
 import { confdbPlugin } from '../../core/services/confdb/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { outcome, programOf, rule } from '../access/granted.js';
 import { clusterMapPlugins } from '../cluster-map/cluster-map-plugins.js';
 import { all } from '../services/client-bench.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const NODES = [1, 2, 3];
 const { OK, ERR_ACCESS, ERR_INVALID_PARAM } = CsErrorCode;
@@ -63,7 +64,7 @@ describe('the confdb service', () => {
           ? [confdbPlugin(() => ({ keys: {}, environment: ['started', { BINDPWD: 'sesame' }, []] }))]
           : []),
       ];
-      cluster = new SimulatedCluster({ nodes: NODES, coreServices: false, plugins, stepsPerTurn: () => 7 });
+      cluster = new MinimalCluster({ nodes: NODES, plugins, stepsPerTurn: () => 7 });
       cluster.start();
       await cluster.formed(...NODES);
       file = documentOf('a', 'b');

@@ -17,7 +17,7 @@ describe('docs/reference/plugins/session-engine.md', () => {
     const file = join(ROOT, `.docs-${process.pid}-serial.ts`);
     writeFileSync(file, /```js\n\/\/ serial.mjs\n([^]*?)```/.exec(page)![1]!);
     const serial = (await import(file).finally(() => rmSync(file))) as Serial;
-    const cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [serial.default], coreServices: true });
+    const cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [serial.default] });
     try {
       cluster.start();
       const client = await cluster.settled(serial.openSerial(cluster.program(1)));

@@ -66,7 +66,6 @@ class StandbyRun extends ClusterRun {
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: true,
       checkServices: false,
       plugins: (node) => [this.deployer.pluginOf(node)],
       capabilities: (node) => this.capabilitiesOf(node),

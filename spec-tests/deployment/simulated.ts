@@ -142,7 +142,6 @@ export class DeployingCluster extends Deployer {
       nodes,
       seed,
       parameters: QUICK_RING,
-      coreServices: true,
       plugins: (nodeId) => [this.pluginOf(nodeId), ...files],
       capabilities: (nodeId) => this.capabilitiesOf(nodeId),
     });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 
-/** The pages whose example needs no daemon. */
+/** The pages whose example needs no daemon. One may import a file of an earlier page. */
 const PAGES = [
   'concepts/guarantees.md',
   'reference/client/embedded.md',

@@ -54,7 +54,7 @@ class FullLineRun extends ClusterRun {
     this.cluster = new FaultyCluster({
       nodes: this.nodeIds,
       seed,
-      ...('plugin' in this.layout && { coreServices: true, plugins: () => [USERS_PLUGIN] }),
+      ...('plugin' in this.layout && { plugins: () => [USERS_PLUGIN] }),
       distanceMs: (from, to) => (from !== to && [from, to].includes(size) ? distanceMs : 0),
     });
     this.cluster.useLongFrames();

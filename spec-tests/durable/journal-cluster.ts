@@ -5,9 +5,9 @@ import { SaError, definePlugin, type Operation, type Plugin, type ServiceConnect
 import { Icmap, StatisticsMap, cmapPlugin, type ConfigurationEntry } from '../../core/services/cmap/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { simulatedAddress, stoppedClock } from '../../core/sim/core-services.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import {
   JOURNAL,
   Operations,
@@ -82,7 +82,7 @@ export class JournalClient {
   }
 }
 
-export class JournalCluster extends SimulatedCluster {
+export class JournalCluster extends MinimalCluster {
   private readonly clients: [node: number, client: JournalClient][] = [];
 
   constructor(options: JournalClusterOptions) {
@@ -92,7 +92,6 @@ export class JournalCluster extends SimulatedCluster {
       seed,
       distanceMs,
       parameters: QUICK_RING,
-      coreServices: false,
       plugins: (node) => pluginsOf(node, options),
     });
   }

@@ -154,7 +154,7 @@ describe('a plugin with sessions and a mistake', () => {
   });
   let cluster: SimulatedCluster;
   beforeEach(() => {
-    cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [plugin], coreServices: true });
+    cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [plugin] });
     tolerateMistakes(cluster);
     cluster.start();
     return cluster.formed(1, 2, 3);

@@ -54,7 +54,6 @@ export class EffectWorld extends ClusterRun {
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: true,
       plugins: (node): Plugin[] => [
         this.deployer.pluginOf(node),
         maintenancePlugin(() => this.cluster.node(node).host),

@@ -1,12 +1,13 @@
 import type { PeerState, PeerStates } from '../../core/base/peer-states.js';
 import { followVoters } from '../../core/daemon/embedded/expected-votes.js';
 import type { CapabilityUser } from '../../core/host/capabilities.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { withCoreServices } from '../../core/sim/core-services.js';
 import { Random } from '../../core/sim/random.js';
 import { JournalClient } from '../durable/journal-cluster.js';
 import { JOURNAL, journalPlugin, type Tip } from '../durable/journal.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const ONE_CLUSTER = 'resize: empty nodes found no second cluster';
 const SERVES = 'resize: a majority of the listed nodes serves';
@@ -24,12 +25,11 @@ class ResizeRun extends ClusterRun {
     super();
     this.random = new Random(seed, 'resize');
     this.nodeIds = [1, 2, 3, 4, 5, 6].slice(0, 3 + (seed % 4));
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: false,
-      plugins: (node) => withCoreServices([journalPlugin({})], node, this.lists.get(node)!, true),
+      plugins: (node) => withCoreServices([journalPlugin({})], node, this.lists.get(node)!),
       capabilities: (node) => ({ peerStates: (user) => this.peerStates(node, user) }),
     });
   }

@@ -9,6 +9,7 @@ import { configurationOf } from '../../plugins/fence/configuration/document.js';
 import { FenceEngine } from '../../plugins/fence/engine.js';
 import fencePlugin, { openFence, type FenceClient } from '../../plugins/fence/index.js';
 import { bootMachine, machineOf } from '../sim/harness/machines.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -92,11 +93,10 @@ export class FenceCluster {
 
   constructor(private options: FenceClusterOptions = {}) {
     this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
-    this.cluster = new (options.simulator ?? SimulatedCluster)({
+    this.cluster = new (options.simulator ?? ((options.hasQuorum ?? true) ? SimulatedCluster : MinimalCluster))({
       nodes: this.ids,
       seed: options.seed ?? 1,
       log: (line) => void this.log.push(line),
-      coreServices: options.hasQuorum ?? true,
       parameters: options.parameters ?? DEFAULT_RING_PARAMETERS,
       plugins: (nodeId) => [
         ...(options.plugins?.(nodeId) ?? []),

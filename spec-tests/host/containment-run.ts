@@ -9,9 +9,9 @@ import { runningHost, startingHost } from '../../core/config/running-host.js';
 import { Inbox } from '../../core/host/turns/inbox.js';
 import { ServiceTurns, TurnScheduler, turnsOf } from '../../core/host/turns/scheduler.js';
 import { WorkLimit } from '../../core/host/turns/work-limit.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Scheduler } from '../../core/sim/scheduler.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { notingPlugin, type NotingEngine } from './plugins.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -30,7 +30,7 @@ async function configFor(user: string, host: Environment, line = '') {
 
 /** Loads the engine on one of two nodes, and resolves to its failure once the other serves again. */
 async function failureOf(change: (engine: NotingEngine, clock: VirtualClock) => void): Promise<string> {
-  const cluster = new SimulatedCluster({ nodes: [1, 2], coreServices: false, latencyMs: 50 });
+  const cluster = new MinimalCluster({ nodes: [1, 2], latencyMs: 50 });
   // The simulator would fail the run at the isolation.
   const observer = cluster['observer'];
   const problem = observer.problem.bind(observer);

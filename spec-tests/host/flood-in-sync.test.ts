@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { definePlugin, type MessageView, type PluginContext, type ServiceEngine } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const SERVICE = { id: 59, name: 'flood' };
 const nothing = (): void => undefined;
@@ -59,7 +59,7 @@ async function floodThroughJoin(hooks: Pick<ServiceEngine, 'sync'>, refillsAtDel
       return { ...SERVICE, ...ENGINE, messages: [flood.receive], ...hooks };
     },
   });
-  const cluster = new SimulatedCluster({ nodes: [1, 2, 3], plugins: () => [other, plugin], latencyMs: 2, seed: 7 });
+  const cluster = new MinimalCluster({ nodes: [1, 2, 3], plugins: () => [other, plugin], latencyMs: 2, seed: 7 });
   cluster.start(1, 2);
   await cluster.formed(1, 2);
   const flood = floods.get(1)!;

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import type { ServiceRing } from '../../core/host/service-engine.js';
 import { definePlugin } from '../../core/sdk/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const NODES = [1, 2, 3];
 const service = { id: 50, name: 'farewell' };
@@ -29,9 +30,8 @@ async function receivers(
       };
     },
   });
-  const cluster = new SimulatedCluster({
+  const cluster = new MinimalCluster({
     nodes: NODES,
-    coreServices: false,
     distanceMs: () => 2,
     plugins: () => [plugin],
   });

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { notingPlugin, type NotingEngine } from './plugins.js';
 
 type SyncProcess = (engine: NotingEngine, elapsedMs: number) => boolean;
@@ -10,7 +11,7 @@ describe('an engine whose synchronization lasts', () => {
 
   /** Loads one engine for each function, on nodes 1 and 2. Resolves to their failures once the ring serves again. */
   async function failuresOf(limitMs: number, ...hooks: SyncProcess[]) {
-    cluster = new SimulatedCluster({ nodes: [1, 2], coreServices: false, latencyMs: 10, plugins: () => [] });
+    cluster = new MinimalCluster({ nodes: [1, 2], latencyMs: 10, plugins: () => [] });
     // The simulator would fail the run at the isolation.
     const observer = cluster['observer'];
     const problem = observer.problem.bind(observer);

@@ -1,8 +1,9 @@
 import { Caller } from '../../bench/turns/caller.js';
 import { Fn } from '../../core/replication/engine-wire.js';
 import { MAX_ANNOUNCED } from '../../core/replication/expiries.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { Tally, tallyPlugin, type TallyEngine } from './tally.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -26,7 +27,7 @@ class TurnsRun extends ClusterRun {
     this.random = new Random(seed, 'turns');
     this.isDurable = seed % 2 === 0;
     const plugins = [tallyPlugin(this.isDurable)];
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       plugins: () => plugins,

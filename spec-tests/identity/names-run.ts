@@ -66,7 +66,6 @@ class NamesRun extends ClusterRun {
       nodes: this.nodeIds,
       seed,
       plugins,
-      coreServices: true,
       parameters: QUICK_RING,
     });
   }

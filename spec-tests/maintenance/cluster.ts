@@ -6,9 +6,9 @@ import { maintenanceOf } from '../../core/services/maintenance/contract.js';
 import type { MaintenanceEngine } from '../../core/services/maintenance/engine.js';
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { monitoring } from '../../core/services/maintenance/monitoring.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 export const MOVE_MS = 500;
 
@@ -56,7 +56,7 @@ export interface Options {
   readonly capabilities?: () => Capabilities;
 }
 
-export class MaintainedCluster extends SimulatedCluster {
+export class MaintainedCluster extends MinimalCluster {
   readonly nodeIds: number[];
 
   constructor({ size, quorum = {}, votes, old = [], plugins, ...rest }: Options) {
@@ -65,7 +65,6 @@ export class MaintainedCluster extends SimulatedCluster {
     super({
       ...rest,
       nodes,
-      coreServices: false,
       parameters: QUICK_RING,
       plugins: (node) => [
         ...votequorumPlugins(node, quorum, new Map(nodes.map((id) => [id, votes?.[id - 1] ?? 1]))),

@@ -19,10 +19,11 @@ import {
 import { maintenancePlugin } from '../../core/services/maintenance/index.js';
 import { quorumPlugin, type QuorumEngine } from '../../core/services/quorum/index.js';
 import { votequorumPlugin } from '../../core/services/votequorum/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Conditions, NetworkFault } from '../../core/sim/conditions.js';
 import { Random } from '../../core/sim/random.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 export const HOSTS = [1, 2, 3, 4, 5, 6];
@@ -85,7 +86,7 @@ export class ManagedCluster {
     const file = { version: 1, nodes: HOSTS.slice(0, size).map(activeNode), labels: [] };
     for (const { nodeId } of file.nodes) this.host(nodeId).file = file;
     this.random = new Random(seed, 'files');
-    this.sim = new SimulatedCluster({
+    this.sim = new MinimalCluster({
       nodes: HOSTS,
       seed,
       parameters: QUICK_RING,

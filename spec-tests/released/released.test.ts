@@ -90,6 +90,7 @@ const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 /** Changes of abstract methods that old implementations fit: a further argument, and a wider result. */
 const STILL_IMPLEMENTED = [
+  'FaultRunOptions check?(2): WorkloadTools has to be given now',
   'ReplicatedEngine ownersGone(1): boolean has to be given now',
   'ReplicatedEngine snapshot(): Iterable<Uint8Array>, now Iterable<SnapshotRecord<S>>',
 ];

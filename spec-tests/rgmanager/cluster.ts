@@ -27,6 +27,7 @@ import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.j
 import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
 import { bootMachine, machineOf } from '../sim/harness/machines.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { verifiedAgents } from './verified-agents.js';
 
 type Attributes = Readonly<Record<string, string>>;
@@ -134,10 +135,9 @@ export class ManagerCluster {
     this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
     this.resources = new Map(this.ids.map((id) => [id, new Set()]));
     this.configure(options.rm);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new ((options.hasQuorum ?? true) ? SimulatedCluster : MinimalCluster)({
       nodes: this.ids,
       seed: options.seed ?? 1,
-      coreServices: options.hasQuorum ?? true,
       parameters: QUICK_RING,
       plugins: (nodeId) => [
         ...(options.quorum ? votequorumPlugins(nodeId, options.quorum, new Map(this.ids.map((id) => [id, 1]))) : []),

@@ -11,8 +11,9 @@ import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { SatelliteCpgEngine } from '../../core/satellites/engine/cpg-engine.js';
 import { SATELLITE_LINKS, satellitesPlugin, type SatellitesEngine } from '../../core/satellites/engine/index.js';
 import type { SatelliteRecord } from '../../core/satellites/protocol/satellites.proto.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { SimulatedLinks } from './simulated-links.js';
 import { VirtualClock } from '../../core/sim/virtual-clock.js';
 import type { VirtualStreams } from '../../core/sim/virtual-streams.js';
@@ -133,7 +134,7 @@ export class SatelliteCluster extends Satellites {
 
   constructor(nodes: readonly number[] = [1, 2, 3], seed = 1, times = TIMES, tokenOnDemand = true) {
     super(nodes, seed, times);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes,
       seed,
       parameters: { ...QUICK_RING, tokenOnDemand },

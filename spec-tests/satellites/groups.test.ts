@@ -6,8 +6,8 @@ import { EntryType, EntryWriter, entriesOf } from '../../core/satellites/link/en
 import { writeChange } from '../../core/satellites/link/group-entries.js';
 import type { SatelliteCpgEngine } from '../../core/satellites/engine/cpg-engine.js';
 import { satelliteCpgPlugin, type SatellitesEngine } from '../../core/satellites/engine/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { MessageView } from '../../core/base/message-view.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { SatelliteCluster, TIMES } from './cluster.js';
 import { Member } from './member.js';
 import { fiveWithASatellite, run } from './group-setup.js';
@@ -145,7 +145,7 @@ describe('satellites: process groups', () => {
   });
 
   it('has nothing to do with the ring that a satellite has for itself, whenever that forms again', async () => {
-    const alone = new SimulatedCluster({ nodes: [1001], plugins: () => [satelliteCpgPlugin()] });
+    const alone = new MinimalCluster({ nodes: [1001], plugins: () => [satelliteCpgPlugin()] });
     alone.start();
     await alone.formed(1001);
     const cpg = alone.node(1001).host.service('cpg')!.engine as SatelliteCpgEngine;

@@ -1,9 +1,10 @@
 // @simulation
 import { expect } from 'chai';
 import { B_01_01, type Plugin, type ServiceRing } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { Chunk, Hello } from '../../core/replication/messages.proto.js';
 import { Random } from '../../core/sim/random.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { RegisterLibrary, registerPlugin, type Register, type RegisterEngine } from './register.js';
 import { seeds } from '../support/effort.js';
 
@@ -24,7 +25,7 @@ class LargeState {
   /** `release`: what node 3's hello lacks, as that of an earlier release. */
   constructor(nodes: readonly number[], seed = 1, release: Partial<Hello> = {}) {
     const plugins = (nodeId: number): Plugin[] => [this.plugin(nodeId === 3 ? release : {})];
-    this.cluster = new SimulatedCluster({ nodes, plugins, seed });
+    this.cluster = new MinimalCluster({ nodes, plugins, seed });
   }
 
   async start(...nodes: number[]): Promise<Register> {

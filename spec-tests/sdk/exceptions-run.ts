@@ -5,6 +5,7 @@ import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { notingPlugin } from '../host/plugins.js';
 import { Tags, openHandle, tagsPlugin, type Handle } from '../satellites/user-plugins.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { range } from '../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -24,11 +25,10 @@ class ExceptionsRun extends ClusterRun {
     const requireQuorum = seed % 2 === 0;
     this.random = new Random(seed, 'exceptions');
     this.corrected = tagsPlugin({ requireQuorum });
-    this.cluster = new SimulatedCluster({
+    this.cluster = new (requireQuorum ? SimulatedCluster : MinimalCluster)({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      coreServices: requireQuorum,
       plugins: () => [tagsPlugin({ requireQuorum, fails: (hook, nodeId) => this.fails(hook, nodeId) })],
       stepsPerTurn: (nodeId) => 7 * nodeId,
     });

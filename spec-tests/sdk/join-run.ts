@@ -1,11 +1,12 @@
 import { definePlugin, type MessageReceiver, type Plugin, type PluginContext, type ServiceRing } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { sameBytes } from '../../core/base/bytes.js';
 import { turnsOf } from '../../core/host/turns/scheduler.js';
 import { MAX_BACKLOG_BYTES } from '../../core/replication/backlog.js';
 import { Fn } from '../../core/replication/engine-wire.js';
 import { Random } from '../../core/sim/random.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { CellsClient, CellsEngine, SERVICE } from './join-service.js';
 
 const EQUAL = 'join: all members end with the same state';
@@ -88,7 +89,7 @@ class JoinRun extends ClusterRun {
       service: SERVICE,
       create: (context) => this.createEngine(context, defersMessages),
     });
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       plugins: (node) => (this.byLoading && this.joiners.includes(node) ? [] : [this.plugin]),

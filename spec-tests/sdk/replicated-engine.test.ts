@@ -1,7 +1,8 @@
 // @simulation
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_ONE_SECOND } from 'chorale/sdk';
-import { SimulatedCluster, type SimulatedProgram } from 'chorale/testing';
+import type { SimulatedCluster, SimulatedProgram } from 'chorale/testing';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import {
   RegisterLibrary,
   registerPlugin,
@@ -27,7 +28,7 @@ class Registers {
     without: readonly number[] = [],
   ) {
     const plugin = registerPlugin((nodeId, engine) => this.engines.set(nodeId, engine));
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes,
       plugins: (nodeId) => (without.includes(nodeId) ? [] : [plugin]),
       seed,

@@ -2,8 +2,9 @@ import { CsErrorCode } from '../../core/base/errors.js';
 import { cfgPlugin, KeyIds, type CfgEngine, type KeyId, type ReloadProgress } from '../../core/services/cfg/index.js';
 import { cmapPlugin, Icmap } from '../../core/services/cmap/index.js';
 import { StatisticsMap } from '../../core/services/cmap/statistics.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Conditions, NetworkFault } from '../../core/sim/conditions.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { FakeClock } from '../support/fake-clock.js';
 
 /** How often a daemon polls its sockets for the keys that it has seen. */
@@ -30,7 +31,7 @@ export class KeyedCluster {
     seed = 1,
   ) {
     for (const nodeId of nodes) this.files.set(nodeId, first);
-    this.sim = new SimulatedCluster({ nodes, seed, plugins: (nodeId) => this.pluginsOf(nodeId) });
+    this.sim = new MinimalCluster({ nodes, seed, plugins: (nodeId) => this.pluginsOf(nodeId) });
     this.conditions = (this.sim as unknown as { conditions: Conditions }).conditions;
   }
 

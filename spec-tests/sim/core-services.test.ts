@@ -2,9 +2,12 @@ import { expect } from 'chai';
 import { openCmap } from 'chorale/cmap';
 import { openCpg, type CpgEvent } from 'chorale/cpg';
 import { openQuorum } from 'chorale/quorum';
-import { definePlugin } from 'chorale/sdk';
+import { type Plugin, definePlugin } from 'chorale/sdk';
 import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
 import { openVotequorum } from 'chorale/votequorum';
+import { cpgPlugin } from '../../core/services/cpg/index.js';
+import { quorumPlugin } from '../../core/services/quorum/index.js';
+import { quorumPlugins } from '../ais/quorum-plugins.js';
 
 describe('the core services of a SimulatedCluster', () => {
   let cluster: SimulatedCluster;
@@ -16,14 +19,13 @@ describe('the core services of a SimulatedCluster', () => {
     await cluster.formed(1, 2, 3);
   }
 
-  const pluginThatRequires = (...requires: string[]) =>
+  const probe = (service = { id: 60, name: 'probe' }) =>
     definePlugin({
       name: 'probe',
       version: '1.0.0',
       sdk: 1,
-      service: { id: 60, name: 'probe' },
-      requires,
-      create: () => ({ name: 'probe', id: 60, priority: 1, version: 1, messages: [] }),
+      service,
+      create: () => ({ ...service, priority: 1, version: 1, messages: [] }),
     });
 
   it('delivers CPG messages between programs, and reports a killed one', async () => {
@@ -75,19 +77,26 @@ describe('the core services of a SimulatedCluster', () => {
     expect(await openQuorum(cluster.program(2)).catch(String)).to.match(/CS_ERR_LIBRARY.*node 2 is down/);
   });
 
-  it('runs none of them beside plugins, and says how to get them', async () => {
-    await formed({ plugins: () => [pluginThatRequires()] });
-    expect(await openCpg(cluster.program(1)).catch(String)).to.contain('coreServices: true');
-  });
-
-  for (const [why, options] of Object.entries({
-    'on request': { plugins: () => [pluginThatRequires()], coreServices: true },
-    'if a plugin requires one': { plugins: () => [pluginThatRequires('quorum')] },
+  const votes = new Map([1, 2, 3].map((nodeId) => [nodeId, 1]));
+  for (const [what, plugins] of Object.entries<(nodeId: number) => Plugin[]>({
+    'a plugin': () => [probe()],
+    'CPG and quorum from the test': () => [cpgPlugin(), quorumPlugin(true)],
+    'votequorum from the test': (nodeId) => quorumPlugins(nodeId, votes),
+    'a plugin with the name of one': () => [probe({ id: 60, name: 'cpg' })],
+    'a plugin with the id of one': () => [probe({ id: 43, name: 'probe' })],
   })) {
-    it(`runs them beside plugins ${why}`, async () => {
-      await formed(options);
-      const quorum = await cluster.settled(openQuorum(cluster.program(1)));
-      expect(await cluster.settled(quorum.quorate())).to.equal(true);
+    it(`counts votes beside ${what}`, async () => {
+      await formed({ plugins });
+      cluster.partition([1], [2, 3]);
+      await cluster.formed(1);
+      await cluster.formed(2, 3);
+      const clients = await cluster.settled(Promise.all([1, 2].map((nodeId) => openQuorum(cluster.program(nodeId)))));
+      expect(await cluster.settled(Promise.all(clients.map((one) => one.quorate())))).to.deep.equal([false, true]);
     });
   }
+
+  it('accepts "coreServices: true", and refuses false', async () => {
+    await formed({ plugins: () => [probe()], coreServices: true });
+    expect(() => new SimulatedCluster({ nodes: [1], coreServices: false })).to.throw('remove "coreServices: false"');
+  });
 });

@@ -7,6 +7,7 @@ import { MemoryWorkload } from '../procedures/simulated/workloads/memory.js';
 import type { WorkloadCluster, WorkloadNode } from '../procedures/simulated/workloads/workload.js';
 import { CheckpointWriters } from './checkpoint-writers.js';
 import { Effects } from './effects.js';
+import { LastingPrograms } from './lasting-programs.js';
 import { OrderedClients } from './ordered-clients.js';
 
 const CHECK_MS = 250;
@@ -16,6 +17,7 @@ export class Clients implements WorkloadCluster {
   readonly outages: Outages;
   readonly writers: CheckpointWriters;
   readonly effects: Effects;
+  readonly lasting: LastingPrograms;
   commandCount = 0;
   private readonly durable: DurableWorkload;
   private readonly memory: MemoryWorkload;
@@ -31,6 +33,7 @@ export class Clients implements WorkloadCluster {
     this.ordered = new OrderedClients(this, outages);
     this.writers = new CheckpointWriters(this, outages);
     this.effects = new Effects(world);
+    this.lasting = new LastingPrograms(world);
     const timer = world.clock.timer(() => {
       timer.start(CHECK_MS);
       this.durable.check();
@@ -59,7 +62,7 @@ export class Clients implements WorkloadCluster {
     this.world.observer.violate(property, text);
   }
 
-  /** Starts the programs of a host whose daemon has started. They end with it. */
+  /** Starts the programs of a host whose daemon has started. All but the lasting ones end with it. */
   async begin(host: Host, ended: Promise<void>): Promise<void> {
     const { cluster, hosts } = this.world;
     const daemon = viewOf(host);
@@ -80,6 +83,7 @@ export class Clients implements WorkloadCluster {
     this.ordered.begin(daemon, client, this.effects);
     this.memory.begin(daemon, program);
     this.writers.begin(daemon, cluster.program(host.id));
+    this.lasting.begin(host);
   }
 
   /** The programs that have not been served since that time. */

@@ -155,6 +155,7 @@ class WholeHost extends Host {
 
   override powerOff(): void {
     super.powerOff();
+    this.world.clients.lasting.end(this);
     this.hasSecond = false;
   }
 

@@ -1,9 +1,8 @@
-import { CsError } from '../../base/errors.js';
 import type { NodeConfig } from '../../config/model.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import { importServices } from '../../daemon/node-plugins.js';
 import { type PluginImporter, importPlugin } from '../../host/import-plugin.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
+import type { Plugin } from '../../host/plugin.js';
 import type { SimulatedCluster } from '../cluster.js';
 import { SimulatedDeployments } from '../deployments.js';
 import { BOOT_MS, SimMachine } from '../machine/machine.js';
@@ -64,7 +63,7 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
     constructor(loader: ConfigLoader, text: string, listed: readonly NodeConfig[], options: ConfiguredClusterOptions) {
       const nodeIds = listed.map(({ nodeId }) => nodeId);
       // With `capabilities`, promises settle after every event, which the daemon's asynchronous parts need.
-      super({ ...options, nodes: nodeIds, coreServices: false, capabilities: options.capabilities ?? (() => ({})) });
+      super({ ...options, nodes: nodeIds, capabilities: options.capabilities ?? (() => ({})) });
       this.nodeIds = nodeIds;
       const checks = options.checkServices === false ? undefined : this.serviceChecks;
       const deployments = new SimulatedDeployments(this, (engine) => checks?.watch(engine));
@@ -81,6 +80,7 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
         machine.configuration = text;
         this.hosts.set(nodeId, {
           simNode,
+          connections: this.connections,
           machine,
           loader,
           deployments,
@@ -176,9 +176,9 @@ function withMachines(Base: typeof SimulatedCluster): MachineClusterClass {
       this.updateLinks();
     }
 
-    protected override connect(nodeId: number, service: string, pid: number): ServiceConnection {
-      if (!this.simulated(nodeId).running) throw new CsError('ERR_LIBRARY', `node ${nodeId} is down; start it first`);
-      return this.daemon(nodeId).connect(service, pid);
+    /** The file decides the other services. */
+    protected override allPlugins(listed: readonly Plugin[]): readonly Plugin[] {
+      return listed;
     }
 
     /** The time after which the ring gives a silent node up. A file may make that longer than the usual limit of a wait. */

@@ -1,4 +1,3 @@
-import { CsError } from '../../base/errors.js';
 import type { PeerState } from '../../base/peer-states.js';
 import type { Environment } from '../../config/environment.js';
 import type { LoadedConfig } from '../../config/load.js';
@@ -13,9 +12,8 @@ import type { PluginImporter } from '../../host/import-plugin.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { Logging } from '../../log/logging.js';
 import { ChoraleNode, type NodeBindings } from '../../node/node.js';
-import type { ClientConnection } from '../../protocol/client-connection.js';
 import { NOT_MANAGED } from '../../protocol/management.js';
-import type { ServiceConnection } from '../../protocol/service-connection.js';
+import type { SimConnections } from '../connections.js';
 import type { SimulatedDeployments } from '../deployments.js';
 import type { SimMachine } from '../machine/machine.js';
 import type { ServiceCodes } from '../service-code.js';
@@ -31,6 +29,7 @@ const POLL_MS = 20;
 /** The dependencies of a node's daemons. */
 export interface DaemonHost {
   readonly simNode: SimNode;
+  readonly connections: SimConnections;
   readonly machine: SimMachine;
   readonly environment: Environment;
   readonly loader: ConfigLoader;
@@ -57,7 +56,6 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
   /** Set if it has decided to exit, with its ring at that time. */
   exit: { readonly reason: string; readonly members: readonly number[]; readonly ringSeq: number } | undefined;
   private isStopping = false;
-  private readonly connections: ClientConnection[] = [];
 
   constructor(
     readonly host: DaemonHost,
@@ -97,11 +95,12 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
     new Promise((resolve) => this.process.clock.timer(resolve).start(milliseconds));
 
   async start(): Promise<void> {
-    const { simNode } = this.host;
+    const { simNode, connections } = this.host;
     try {
       const bindings = { ...this.process, ...(await this.build(partsOf(this), 'create')) } as NodeBindings;
       const plugins = [...bindings.plugins, ...simNode.dependencies.plugins(simNode.life!)];
       this.attach((simNode.node = new ChoraleNode({ ...bindings, plugins })));
+      connections.watch(this.node);
       for (const part of this.parts) await part.start?.();
     } catch (error) {
       if (simNode.running) simNode.crash();
@@ -124,12 +123,6 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
     if (this.host.simNode.paused || !this.accepts(asker)) return 'unknown';
     const hasState = this.stateSources.get(service) ?? (() => this.storedServices.includes(service));
     return hasState() === false ? 'empty' : 'state';
-  }
-
-  connect(service: string, pid: number): ServiceConnection {
-    const connection = this.node.connect(service, { pid, uid: 0, gid: 0 });
-    this.connections.push(connection as ClientConnection);
-    return connection;
   }
 
   reload(): Promise<string> {
@@ -193,12 +186,10 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
   }
 
   private exited(): void {
-    const { simNode, machine } = this.host;
+    const { simNode, connections, machine } = this.host;
     this.isRunning = false;
     for (const part of this.parts.toReversed()) void part.stop?.();
-    // The kernel closes the sockets of a process that ends.
-    for (const connection of this.connections)
-      connection.ended(new CsError('ERR_LIBRARY', `node ${simNode.nodeId} is down`));
+    connections.nodeEnded(simNode.nodeId);
     machine.daemonEnded();
   }
 }

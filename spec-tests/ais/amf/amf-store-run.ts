@@ -1,5 +1,5 @@
 import { AisLibrary, B_01_01 } from '../../../core/sdk/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { OpenAmf } from '../../../plugins/amf/cli/open.js';
 import { Document } from '../../../plugins/amf/configuration/document.js';
@@ -9,6 +9,7 @@ import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { AgentMachine } from '../../ais/amf/agent-machine.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 
 const KEPT = 'amf store: an acknowledged application is kept';
 const LOCKED = 'amf store: a locked application does not start';
@@ -46,7 +47,7 @@ class StoreRun extends ClusterRun {
       machine.activated = (name) => void (this.locked.has(name) && this.violate(LOCKED, `${name} on node ${node}`));
       this.machines.set(node, machine);
     }
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,

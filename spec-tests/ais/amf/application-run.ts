@@ -1,6 +1,6 @@
 import { B_01_01 } from '../../../core/sdk/index.js';
 import { Random } from '../../../core/sim/random.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import amfPlugin, {
   AdminOperation,
   AmfLibrary,
@@ -11,6 +11,7 @@ import amfPlugin, {
 import { AmfMachine, type ComponentProgram } from '../../ais/amf/machine.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 
 const STEPS = 16;
 /** The longest time that a killed process takes to exit. */
@@ -49,7 +50,7 @@ class ApplicationRun extends ClusterRun {
       this.machines.set(nodeId, machine);
     }
     const votes = new Map(this.nodeIds.map((nodeId) => [nodeId, 1]));
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,

@@ -1,11 +1,12 @@
 import type { Departure, DepartureAnswer } from 'chorale/sdk/engine';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { B_01_01, definePlugin } from 'chorale/sdk';
 import { maintenancePlugin } from '../../../core/services/maintenance/index.js';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
 import amfPlugin, { HaState, type AdminOperation, type AmfTree } from '../../../plugins/amf/index.js';
 import { nameOf } from '../../../plugins/amf/states.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { libraries } from '../libraries.js';
 import { olderPlugin } from '../older.js';
 import { quorumPlugins } from '../quorum-plugins.js';
@@ -49,10 +50,9 @@ export class HandoverCluster {
   /** `old` are nodes of release 0.4.0. */
   constructor(application: object, { old = [] as readonly number[], seed = 1, takeoverDelay = 0 } = {}) {
     const file = JSON.stringify({ startupTimeout: 500, takeoverDelay, applications: { app: application } });
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: NODES,
       seed,
-      coreServices: false,
       parameters: QUICK_RING,
       plugins: (id) => [
         ...quorumPlugins(id, new Map(NODES.map((node) => [node, 1]))),

@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import type { Plugin } from 'chorale/sdk';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { STORE, storePlugin, type AmfStore } from '../../../plugins/amf/storage/store.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { modelM } from './cluster.js';
 import { AmfMachine } from './machine.js';
 
@@ -25,7 +26,7 @@ describe('AMF without a nodelist', () => {
     [[1, 2], [3]],
   ]) {
     it(`stores one configuration after the nodes have started as ${JSON.stringify(groups)}`, async () => {
-      const cluster: SimulatedCluster = new SimulatedCluster({
+      const cluster: SimulatedCluster = new MinimalCluster({
         nodes,
         plugins: () => [amfPlugin, storePlugin].map(withoutNodelist),
         capabilities: (node) => new AmfMachine(node, () => cluster, JSON.stringify(modelM())).boot(),

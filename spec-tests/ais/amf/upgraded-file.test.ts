@@ -7,10 +7,11 @@ import type { Machine } from '../../../core/base/machine.js';
 import type { Store } from '../../../core/base/store.js';
 import { MachineStore, StoredFiles } from '../../../core/daemon/machine/machine-store.js';
 import type { Files, PluginContext } from '../../../core/sdk/engine/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import amfPlugin from '../../../plugins/amf/index.js';
 import { storePlugin } from '../../../plugins/amf/storage/store.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { quorumPlugins } from '../quorum-plugins.js';
 import { AgentMachine } from './agent-machine.js';
 
@@ -48,7 +49,7 @@ describe("AMF: corosync.conf's section at an upgrade", function () {
         amfPlugin.create!(Object.create(context, { store: { value: store } }) as PluginContext),
     };
     const machine = new AgentMachine(1, () => cluster, '');
-    const cluster: SimulatedCluster = new SimulatedCluster({
+    const cluster: SimulatedCluster = new MinimalCluster({
       nodes: [1],
       seed: 1,
       parameters: QUICK_RING,

@@ -1,6 +1,6 @@
 import { connectLocally } from '../../../core/host/local-connection.js';
 import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import ckptPlugin, {
   CkptLibrary,
@@ -11,6 +11,7 @@ import ckptPlugin, {
   type CkptCheckpoint,
 } from '../../../plugins/ckpt/index.js';
 import { quorumPlugins } from '../../ais/quorum-plugins.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { range } from '../../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
@@ -56,7 +57,7 @@ class CheckpointRun extends ClusterRun {
     this.creationFlags = KINDS[seed % KINDS.length]!;
     this.nodeIds = range(1, random.between(3, 5));
     const votes = new Map(this.nodeIds.map((node) => [node, 1]));
-    this.cluster = new SimulatedCluster({
+    this.cluster = new MinimalCluster({
       nodes: this.nodeIds,
       seed,
       parameters: { ...QUICK_RING, tokenOnDemand: random.chance(0.7), hostTimeoutMs: random.pick([0, 400]) },

@@ -1,5 +1,5 @@
 import { B_01_01, DispatchFlags, SA_TIME_END } from '../../../core/sdk/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import evtPlugin, {
   ChannelOpenFlags,
@@ -12,6 +12,7 @@ import evtPlugin, {
 } from '../../../plugins/evt/index.js';
 import { HeldRequests } from '../../ais/held-requests.js';
 import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 
 const STEPS = 60;
 /** More events than the queue of a subscriber that does not dispatch can hold. */
@@ -44,7 +45,7 @@ class EventRun extends ClusterRun {
   constructor(seed: number) {
     super();
     this.random = new Random(seed, 'events');
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins: () => [evtPlugin] });
+    this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, plugins: () => [evtPlugin] });
   }
 
   protected async go(): Promise<void> {

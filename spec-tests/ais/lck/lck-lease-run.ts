@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { B_01_01, DispatchFlags, SA_TIME_END, type LibraryBindings, type Plugin } from 'chorale/sdk';
 import type { ServiceConnection } from '../../../core/protocol/service-connection.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import type { VirtualClock } from '../../../core/sim/virtual-clock.js';
 import { DEFAULT_RING_PARAMETERS } from '../../../core/totem/srp/parameters.js';
@@ -10,6 +10,7 @@ import { libraries } from '../../ais/libraries.js';
 import { quorumPlugins, withRequireQuorum } from '../../ais/quorum-plugins.js';
 import { SatelliteProgram } from '../../coordination/satellite-program.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 
 const TOLD = 'lck: a holder is told before the next one starts';
 const KEEPS = 'lck: a holder keeps its lock while its node is a member';
@@ -120,7 +121,7 @@ class LeaseRun extends ClusterRun {
       ...quorumPlugins(node, votes),
       withRequireQuorum(lckPlugin, () => setting),
     ];
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters, plugins });
+    this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, parameters, plugins });
   }
 
   protected async go(): Promise<void> {

@@ -1,7 +1,8 @@
 import { B_01_01, SA_TIME_END } from '../../../core/sdk/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags } from '../../../plugins/msg/index.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { range } from '../../support/effort.js';
 import { ClusterRun, type ServiceRunResult } from '../../sim/cluster-run.js';
 
@@ -24,7 +25,7 @@ class MsgReaderRun extends ClusterRun {
     super();
     this.creationFlags = seed % 2 === 0 ? CreationFlags.PERSISTENT : 0;
     this.random = new Random(seed, 'readers');
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins: () => [msgPlugin] });
+    this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, plugins: () => [msgPlugin] });
   }
 
   protected async go(): Promise<void> {

@@ -5,9 +5,10 @@ import { TunnelEnds } from '../../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
 import { weightOf } from '../../../core/satellites/link/tunnel-entries.js';
 import { B_01_01, SA_TIME_END, type Plugin, type SaError } from '../../../core/sdk/index.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags, type MsgQueue } from '../../../plugins/msg/index.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { range } from '../../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
@@ -40,7 +41,7 @@ class MsgStopRun extends ClusterRun {
     this.random = new Random(seed, 'stops');
     this.ending = ENDINGS[seed % ENDINGS.length]!;
     const plugins = (node: number) => [node === 1 ? other : msgPlugin];
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins });
+    this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins });
   }
 
   protected async go(): Promise<void> {

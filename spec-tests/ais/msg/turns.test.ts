@@ -63,7 +63,7 @@ class Run {
 describe('a queue whose readers take turns', () => {
   for (const seed of seeds(48, [27])) {
     it(`loses no acknowledged message but the one that a reader is receiving when its daemon dies (seed ${seed})`, async () => {
-      const all = await MsgCluster.of(NODES, { seed, coreServices: true });
+      const all = await MsgCluster.of(NODES, { seed, hasCoreServices: true });
       const { cluster } = all.ais;
       const random = new Random(seed, 'turns');
       const run = new Run(all, random);

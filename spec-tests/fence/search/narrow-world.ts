@@ -24,7 +24,6 @@ export async function narrowWorld(setting: Setting, log?: Log): Promise<World> {
   const cluster: QuickCluster = new QuickCluster({
     nodes: nodesOf(setting),
     seed: setting.seed,
-    coreServices: false,
     parameters: ringParametersOf(setting),
     plugins: (id) => world.host(id).plugins(polls),
     capabilities: (id) => world.host(id).capabilities(),

@@ -1,11 +1,11 @@
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { settlePromises } from '../../../core/sim/turn.js';
+import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 
 /** More events than this within a virtual millisecond indicate an endless loop. */
 const MAX_BATCH = 100_000;
 
 /** A cluster whose promises settle once in a virtual millisecond, and without a turn of the event loop. */
-export class QuickCluster extends SimulatedCluster {
+export class QuickCluster extends MinimalCluster {
   protected readonly batchMs: number = 1;
 
   override async run(milliseconds: number): Promise<void> {
