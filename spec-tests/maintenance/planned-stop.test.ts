@@ -42,6 +42,7 @@ describe('a planned stop', () => {
     cluster = await MaintainedCluster.formed(options);
     // The tests write the records directly.
     cluster.copyChecks.isMuted = true;
+    return cluster;
   };
   const recordsOf = (node: number) => cluster.node(node).host.service('records')!.engine as Records;
   afterEach(() => cluster.close());
