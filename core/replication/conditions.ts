@@ -28,8 +28,8 @@ export const REPLICATION = defineConditions({
   },
   'durable-states-differ': {
     severity: 'critical',
-    text: 'service {name} has diverged, since {difference}; choose one, and run on the others: chorale plugin repair {name} --from NODE',
-    notes: 'See [nodes that differ](data/diverged-state.md#nodes-that-differ).',
+    text: 'service {name} has diverged, since {difference}, and does not serve here; {remedy}',
+    notes: 'No state has a majority: see [nodes that differ](data/diverged-state.md#nodes-that-differ).',
   },
   'durable-replay-differs': {
     severity: 'critical',

@@ -31,6 +31,7 @@ export interface JournalClusterOptions {
   readonly quorum?: QuorumKeys;
   /** The nodelist's votes as a node sees them, or an empty map for no nodelist. Without a provider they may change at any time. */
   readonly votes?: (node: number) => ReadonlyMap<number, number>;
+  readonly checkServices?: boolean;
   /** Takes the place of the journal. */
   readonly plugin?: (node: number) => Plugin;
   /** Undefined: the node does not run the service. */
@@ -92,6 +93,7 @@ export class JournalCluster extends MinimalCluster {
       seed,
       distanceMs,
       parameters: QUICK_RING,
+      ...(options.checkServices === false && { checkServices: false }),
       plugins: (node) => pluginsOf(node, options),
     });
   }

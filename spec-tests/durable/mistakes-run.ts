@@ -6,6 +6,8 @@ import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 const Property = {
   AGREED: 'mistakes: an operation that a voter lacks is refused',
   DETECTED: 'mistakes: a node that differs from the majority stops',
+  DISPUTED: 'mistakes: without a majority, no node that differs serves',
+  RESUMED: 'mistakes: a state that gains a majority serves again',
   REPAIRED: 'mistakes: a repair gives the state of the majority',
   NO_ALARM: 'mistakes: equal states raise no alarm',
   HISTORY: 'mistakes: new code does not change history',
@@ -40,7 +42,8 @@ class MistakesRun extends ClusterRun {
     await cluster.together(...nodeIds);
     await this.whileBusy(1, () => cluster.run(1500));
     await this.allAgree(Property.NO_ALARM);
-    for (const episode of [...random.shuffled([this.diverge, this.rewriteHistory, this.failEntry]), this.upgrade]) {
+    const episodes = [this.diverge, this.dispute, this.rewriteHistory, this.failEntry];
+    for (const episode of [...random.shuffled(episodes), this.upgrade]) {
       const [one, other] = random.shuffled(nodeIds);
       if (this.violations.length === 0) await episode.call(this, one!, other!);
     }
@@ -64,6 +67,42 @@ class MistakesRun extends ClusterRun {
     await this.whileBusy(other, async () => this.expect(Property.REPAIRED, await cluster.repair(node), undefined));
     if (random.chance(0.5)) await this.restart(node);
     await this.allAgree(Property.REPAIRED);
+  }
+
+  /** The members have no majority while `absent` is down. Its own replay then decides, but not its copy of a snapshot. */
+  private async dispute(right: number, absent: number): Promise<void> {
+    const { cluster, random, nodeIds } = this;
+    const members = nodeIds.filter((node) => node !== absent);
+    // One vote short of a majority of all nodes, and none of the members.
+    const wrong = members.filter((node) => node !== right).slice(Math.floor(nodeIds.length / 2) - 1);
+    const isShort = 2 * (members.length - wrong.length) <= members.length;
+    if (!isShort) wrong.push(members.find((node) => node !== right && !wrong.includes(node))!);
+    await this.stop(absent);
+    await cluster.run(COMPARED_MS);
+    for (const node of wrong) cluster.corrupt(node, node);
+    await cluster.ask(right, Quota.take, 0);
+    await cluster.run(COMPARED_MS);
+    if (random.chance(0.5)) {
+      cluster.crash(right);
+      await cluster.together(...members);
+    }
+    await this.allRefuse(members);
+    if (random.chance(0.5)) cluster.disk(absent).clear();
+    await cluster.together(...nodeIds);
+    await cluster.run(2 * COMPARED_MS);
+    const hasCopied = cluster.hasLoadedSnapshot(absent);
+    if (hasCopied || !isShort) await this.allRefuse(nodeIds);
+    else this.expect(Property.RESUMED, await cluster.ask(right, Quota.used), this.used);
+    for (const node of hasCopied ? [...wrong, absent] : wrong)
+      this.expect(Property.REPAIRED, await cluster.repair(node, { from: right }), undefined);
+    await cluster.run(COMPARED_MS);
+    await this.allAgree(Property.REPAIRED);
+  }
+
+  private async allRefuse(nodes: readonly number[]): Promise<void> {
+    for (const node of nodes)
+      for (const operation of [Quota.take, Quota.used, Quota.usedStale])
+        this.expect(Property.DISPUTED, await this.cluster.ask(node, operation), /has diverged.*plugin repair/);
   }
 
   private async rewriteHistory(node: number): Promise<void> {

@@ -12,6 +12,8 @@ import { aborted, failure, scenario } from '../coordination/scenario.js';
 import type { QuorumKeys } from './journal-cluster.js';
 import { COMPARED_MS, POISON, Quota, QuotaCluster, tolerateMistakes, type Release } from './quota.js';
 
+const ALWAYS_COMPACTS = { snapshotAfterBytes: 1, retainedBytes: 0 };
+
 describe('a durable plugin with a mistake', () => {
   let cluster: QuotaCluster;
   afterEach(() => cluster.close());
@@ -20,6 +22,18 @@ describe('a durable plugin with a mistake', () => {
     cluster = new QuotaCluster({ nodes, quorum }, release);
     await cluster.together(...nodes);
     await cluster.ask(1, Quota.take, 50);
+  }
+
+  async function differ(node: number): Promise<void> {
+    cluster.corrupt(node);
+    await cluster.ask(node, Quota.take, 0);
+    await cluster.run(COMPARED_MS);
+  }
+
+  async function allServe(nodes: number[], used: number): Promise<void> {
+    await cluster.run(COMPARED_MS);
+    for (const node of nodes)
+      expect([await cluster.ask(node, Quota.take, 0), cluster.warnings(node)]).to.deep.equal([used, '']);
   }
 
   it('refuses an invalid request before it is logged', async () => {
@@ -49,18 +63,47 @@ describe('a durable plugin with a mistake', () => {
   });
 
   for (const quorum of [{}, { two_node: 1 }, { auto_tie_breaker: 1 }]) {
-    it(`warns on two nodes that differ, and repairs the chosen one, with ${JSON.stringify(quorum)}`, async () => {
+    it(`stops two nodes that differ until one is repaired, with ${JSON.stringify(quorum)}`, async () => {
       await start([1, 2], quorum);
       expect(await cluster.repair(1)).to.include('has not diverged');
-      cluster.corrupt(1);
-      await cluster.run(COMPARED_MS);
-      for (const node of [1, 2]) expect(cluster.warnings(node)).to.include('node 1 and node 2 have different states');
-      expect(await cluster.ask(2, Quota.take, 1)).to.equal(51);
-      expect(await cluster.repair(1)).to.equal(undefined);
-      await cluster.run(COMPARED_MS);
-      expect([await cluster.ask(1, Quota.used), cluster.warnings(1), cluster.warnings(2)]).to.deep.equal([51, '', '']);
+      await differ(1);
+      for (const node of [1, 2]) {
+        expect(cluster.warnings(node)).to.match(/^[^\n]*node 1 and node 2 have different states[^\n]*--from NODE$/);
+        for (const operation of [Quota.take, Quota.used, Quota.usedStale])
+          expect(await cluster.ask(node, operation, 1)).to.match(/TRY_AGAIN.*plugin repair journal --from NODE/);
+      }
+      expect(await cluster.repair(2, { keep: true })).to.include('--from 2');
+      expect(await cluster.repair(1, { from: 2 })).to.equal(undefined);
+      await allServe([1, 2], 50);
     });
   }
+
+  it('keeps refusing after its rival has left and after a restart, until its state is kept', async () => {
+    await start([1, 2], { two_node: 1, wait_for_all: 0 }, { logLimits: ALWAYS_COMPACTS });
+    await differ(2);
+    cluster.crash(2);
+    await cluster.together(1);
+    await cluster.run(COMPARED_MS);
+    expect(await cluster.ask(1, Quota.take, 1)).to.include('run on node 1: chorale plugin repair journal --keep');
+    await cluster.upgrade(1, {});
+    expect(await cluster.ask(1, Quota.usedStale)).to.include('--keep');
+    expect(await cluster.repair(1, { keep: true })).to.equal(undefined);
+    await allServe([1], 50);
+  });
+
+  it('does not count a copy of a snapshot as a vote', async () => {
+    await start([1, 2, 3], {}, { logLimits: ALWAYS_COMPACTS });
+    cluster.crash(3);
+    await cluster.together(1, 2);
+    for (let count = 0; count < 20; count++) await cluster.ask(1, Quota.take, 1);
+    await differ(1);
+    await cluster.together(1, 2, 3);
+    expect(await cluster.ask(3, Quota.take, 1)).to.include('has diverged');
+    await cluster.run(COMPARED_MS);
+    for (const node of [1, 2, 3]) expect(await cluster.ask(node, Quota.take, 1)).to.include('--from NODE');
+    for (const node of [1, 3]) expect(await cluster.repair(node, { from: 2 })).to.equal(undefined);
+    await allServe([1, 2, 3], 70);
+  });
 
   it('lets the operator choose among three states', async () => {
     await start([1, 2, 3]);
@@ -69,12 +112,12 @@ describe('a durable plugin with a mistake', () => {
     expect(await cluster.repair(1)).to.include('one of nodes 2, 3 with --from');
     for (const node of [1, 2]) {
       expect(await cluster.repair(node, { from: 3 })).to.equal(undefined);
-      expect(await cluster.ask(node, Quota.used)).to.equal(50);
     }
+    await allServe([1, 2, 3], 50);
   });
 
   it('counts the disk of a stopped node, and takes no snapshot from it', async () => {
-    await start([1, 2, 3], {}, { logLimits: { snapshotAfterBytes: 1, retainedBytes: 0 } });
+    await start([1, 2, 3], {}, { logLimits: ALWAYS_COMPACTS });
     cluster.corrupt(1);
     await cluster.run(COMPARED_MS);
     cluster.crash(3);

@@ -1,6 +1,7 @@
 import { repairState, skipEntry } from '../../core/daemon/durable-repair.js';
 import type { RepairOptions } from '../../core/host/durability.js';
 import type { HostedService } from '../../core/host/hosted-service.js';
+import { DURABLE } from '../../core/replication/durable/mode.js';
 import {
   DurableEngine,
   definePlugin,
@@ -67,6 +68,13 @@ class QuotaEngine extends DurableEngine<State> {
     if (release.hasRefund) this.serve(Quota.refund, (given) => this.add(-given));
   }
 
+  /** A member has sent it a snapshot. */
+  hasCopied = false;
+
+  protected override stateReplaced(): void {
+    this.hasCopied ||= this[DURABLE]!.replica['epoch']?.isCatchingUp === true;
+  }
+
   get used(): number {
     return this.state.get('a') ?? 0;
   }
@@ -80,10 +88,8 @@ class QuotaEngine extends DurableEngine<State> {
     return new Map();
   }
 
-  /** The order of the records depends on the node. */
   protected *snapshot(state: State): Iterable<Uint8Array> {
-    for (const entry of this.nodeId % 2 === 0 ? [...state].reverse() : state)
-      yield record.encode(this.release.hasNewFormat ? [...entry, 'bytes'] : entry);
+    for (const entry of state) yield record.encode(this.release.hasNewFormat ? [...entry, 'bytes'] : entry);
   }
 
   protected load(stage: State, bytes: Uint8Array): void {
@@ -119,7 +125,7 @@ export class QuotaCluster extends JournalCluster {
     /** By node: the version that it starts with. */
     readonly installed = new Map<number, Release>(),
   ) {
-    super({ ...options, plugin: (node) => quotaPlugin({ ...common, ...installed.get(node) }) });
+    super({ ...options, checkServices: false, plugin: (node) => quotaPlugin({ ...common, ...installed.get(node) }) });
     tolerateMistakes(this);
   }
 
@@ -135,6 +141,10 @@ export class QuotaCluster extends JournalCluster {
   ask(node: number, operation: Operation<number, number>, request = 0): Promise<number | string> {
     const call = async (): Promise<number> => this.client(node).call(operation, request);
     return this.settled(call().catch((error: Error) => error.message));
+  }
+
+  hasLoadedSnapshot(node: number): boolean {
+    return (this.hosted(node).engine as QuotaEngine).hasCopied;
   }
 
   /** Changes the state of one node, as a nondeterministic handler would. */

@@ -50,6 +50,7 @@ export class Candidacy<S> {
       ...standingOf(this.copy, this.sources.handover.isStopping),
       acceptsLoss: this.accepted !== undefined,
       hasDiverged,
+      isDisputed: this.sources.divergence.dispute !== undefined,
     };
   }
 
@@ -57,6 +58,7 @@ export class Candidacy<S> {
     const { context, service } = this.copy;
     const standing = (this.reported = this.standing());
     const { quorumVotes, restartQuorumVotes } = context.cluster!.rules();
+    const { dispute } = this.sources.divergence;
     this.epochLease.reporting(standing.resigns);
     this.reportedVote = this.epochLease.vote;
     this.copy.noteNewcomer();
@@ -65,6 +67,7 @@ export class Candidacy<S> {
       ...this.copy.report(),
       ...this.sources.founding.report(),
       ...(this.copy.charter && { charter: this.copy.charter }),
+      ...(dispute && { dispute }),
       knowsCharters: true,
       round: this.sources.rounds.current!,
       member: {

@@ -1,4 +1,5 @@
-import { nodeList } from '../../base/node-list.js';
+import { COST_PER_MS, STEP_PAUSE_MS } from '../comparison/digest-steps.js';
+import { verdictOf, type Verdict } from '../comparison/verdict.js';
 import type { DigestReader } from './digest.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint, Comparison, Member } from './messages.proto.js';
@@ -6,17 +7,14 @@ import { codeName } from './operations.js';
 
 /** The first comparison of an epoch waits this long too, so that it does not compete with a failover. */
 const MIN_INTERVAL_MS = 500;
-/** The interval grows with the cost of a digest, so that digests take about 1 % of a CPU. */
-const COST_PER_MS = 2500;
-const STEP_PAUSE_MS = 10;
 
 export interface ComparisonsOptions<S> {
   readonly copy: LocalCopy<S>;
   readonly reader: DigestReader<S>;
   readonly members: readonly Member[];
   send(comparison: Comparison): void;
-  /** `difference` is undefined if all digests are equal. `outvotedBy`: the majority, if this node is not part of it. */
-  compared(difference: string | undefined, outvotedBy?: readonly number[]): void;
+  /** Called if this node has taken part. */
+  compared(verdict: Verdict, own: Checkpoint): void;
 }
 
 /** Compares the states of an epoch's members. A request's place in the total order defines the entry at which all take a digest. */
@@ -25,7 +23,7 @@ export class Comparisons<S> {
   private readonly codes: Map<number, string>;
   private number = 0;
   /** Set while a comparison runs. */
-  private digests: Map<number, number | undefined> | undefined;
+  private answers: Map<number, Comparison> | undefined;
   private own: Checkpoint | undefined;
   private dueAt: number;
 
@@ -34,18 +32,20 @@ export class Comparisons<S> {
     this.dueAt = options.copy.context.clock.now() + MIN_INTERVAL_MS;
   }
 
-  /** Call it periodically while this node serves. */
+  /** Call it periodically while this node takes part. */
   requestIfDue(): void {
-    const { machine, context } = this.options.copy;
-    if (!machine.isUsed || machine.applied === this.own?.index || context.clock.now() < this.dueAt) return;
+    const { machine, metadata, context } = this.options.copy;
+    const isNeeded = machine.isUsed || metadata.dispute !== undefined;
+    if (!isNeeded || machine.applied === this.own?.index || context.clock.now() < this.dueAt) return;
     this.dueAt = Infinity;
     this.options.send({ number: this.number + 1, request: true });
   }
 
-  /** @param isServing this node's log is the epoch's, and its state is not known to differ */
-  receive({ number, request, digest }: Comparison, sender: number, isServing: boolean): void {
-    if (request && number === this.number + 1) return this.begin(isServing);
-    if (!request && this.digests?.set(sender, digest).size === this.codes.size) this.judge(this.digests);
+  /** @param takesPart this node's log is the epoch's, and its state is not known to be wrong */
+  receive(comparison: Comparison, sender: number, takesPart: boolean): void {
+    const { number, request } = comparison;
+    if (request && number === this.number + 1) return this.begin(takesPart);
+    if (!request && this.answers?.set(sender, comparison).size === this.codes.size) this.judge(this.answers);
   }
 
   close(): void {
@@ -53,37 +53,32 @@ export class Comparisons<S> {
     this.options.reader.cancel();
   }
 
-  private begin(isServing: boolean): void {
+  private begin(takesPart: boolean): void {
     const { copy, reader } = this.options;
     const answer = (own: Checkpoint | undefined): void => {
       this.own = own;
-      this.options.send({ number: this.number, request: false, ...(own && { digest: own.compared }) });
+      const result = own && { digest: own.compared, ...(copy.metadata.isCopy === true && { isCopy: true }) };
+      this.options.send({ number: this.number, request: false, ...result });
     };
     this.number++;
-    this.digests = new Map();
+    this.answers = new Map();
     this.dueAt = Infinity;
-    if (isServing) copy.machine.at(copy.log.lastIndex, () => reader.read(STEP_PAUSE_MS, answer));
+    if (takesPart) copy.machine.at(copy.log.lastIndex, () => reader.read(STEP_PAUSE_MS, answer));
     else answer(undefined);
   }
 
-  private judge(digests: ReadonlyMap<number, number | undefined>): void {
+  private judge(received: ReadonlyMap<number, Comparison>): void {
     const { options, codes, own } = this;
     const { members, copy } = options;
-    const { nodeId, clock } = copy.context;
-    this.digests = undefined;
+    const { clock } = copy.context;
+    this.answers = undefined;
     this.dueAt = clock.now() + Math.max(MIN_INTERVAL_MS, (own?.cost ?? 0) / COST_PER_MS);
     if (own === undefined) return;
-    const byDigest = new Map<number, number[]>();
-    for (const node of codes.keys()) {
-      const digest = digests.get(node);
-      if (digest !== undefined) byDigest.set(digest, [...(byDigest.get(digest) ?? []), node]);
-    }
-    // Another version may serialize the same state differently, so its digest counts only where it equals one of this version.
-    const groups = [...byDigest.values()].filter((nodes) => nodes.some((node) => codes.get(node) === own.code));
-    const majority = groups.find((nodes) => 2 * nodes.length > members.length);
-    const difference = `${groups.map(nodeList).join(' and ')} have different states at revision ${own.revision}`;
-    if (majority?.includes(nodeId) === false) return options.compared(difference, majority);
-    copy.replay.store(own);
-    options.compared(groups.length > 1 && majority === undefined ? difference : undefined);
+    const answers = [...codes].map(([node, code]) => {
+      const { digest, isCopy = false } = received.get(node) ?? {};
+      return { node, code, digest, isCopy };
+    });
+    const electorate = new Set([...members.map(({ node }) => node), ...(copy.metadata.dispute?.rivals ?? [])]);
+    options.compared(verdictOf(answers, own.code, electorate.size), own);
   }
 }

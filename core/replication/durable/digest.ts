@@ -3,15 +3,11 @@ import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import type { TurnTask } from '../../base/turns.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
-import { StateDigest } from '../digest.js';
-import { encoded } from '../snapshot-blocks.js';
+import { digestInSteps } from '../comparison/digest-steps.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Checkpoint } from './messages.proto.js';
 import { codeName } from './operations.js';
 
-/** The work of one step, about a millisecond, in bytes of records, each of which also has a fixed cost. */
-const STEP_COST = 256 * 1024;
-const RECORD_COST = 512;
 const MAX_SAMPLE_BYTES = 256;
 const NO_SAMPLE = new Uint8Array(0);
 
@@ -77,25 +73,13 @@ export class DigestReader<S> {
   private *steps(): Generator<void, Checkpoint> {
     const { position, revision, replies, keepsOrder } = this.copy.machine;
     const { records, stable } = this.copy.service.snapshot(true);
-    const deadlines = this.copy.service.expiries.replicated();
-    const digest = new StateDigest();
-    let [cost, pauseAt] = [0, STEP_COST];
-    let last: Uint8Array = NO_SAMPLE;
-    for (last of encoded(records)) {
-      digest.addRecord(last);
-      cost += RECORD_COST + last.length;
-      if (cost < pauseAt) continue;
-      pauseAt = cost + STEP_COST;
+    const steps = digestInSteps(records, this.copy.service.expiries.replicated());
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
       if (!stable) this.release ??= this.copy.machine.hold();
       yield;
     }
-    for (const deadline of deadlines) {
-      digest.addDeadline(deadline);
-      cost += RECORD_COST;
-      if (cost < pauseAt) continue;
-      pauseAt = cost + STEP_COST;
-      yield;
-    }
+    const { digest, cost, last } = step.value;
     const sample = last.length > MAX_SAMPLE_BYTES ? NO_SAMPLE : new Uint8Array(last);
     const code = codeName(this.copy.service.operations.own);
     const compared = keepsOrder ? digest.whole : digest.sum;

@@ -2,21 +2,27 @@ import { nodeList } from '../../base/node-list.js';
 import type { RepairOptions } from '../../host/durability.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
-import { unavailable, type Availability } from './availability.js';
+import { Remedies } from '../comparison/remedies.js';
+import { differenceOf, type Verdict } from '../comparison/verdict.js';
+import { recovering, unavailable, type Availability } from './availability.js';
 import { Comparisons } from './comparisons.js';
 import { DigestReader } from './digest.js';
+import { Disputes } from './dispute.js';
 import type { Plan } from './election.js';
 import type { LocalCopy } from './local-copy.js';
-import { Comparison, Fetch, Part } from './messages.proto.js';
+import { Comparison, Fetch, Part, type Checkpoint, type Dispute } from './messages.proto.js';
 import type { DurableService } from './service.js';
 import { StagedSnapshot } from './snapshots.js';
-import { COMPARISON, EPOCH_BYTES, Fn, NOWHERE, PAIR_BYTES, STOPPED_RUN, doubleAt, pair } from './wire.js';
+import { COMPARISON, EPOCH_BYTES, Fn, NOWHERE, PAIR_BYTES, STOPPED_RUN, doubleAt, pair, type Report } from './wire.js';
+
+const COMPARING = recovering('the members are comparing their states');
 
 export interface DivergenceListener {
   /** `refusal` has changed. */
   changed(): void;
   /** A snapshot is about to replace the state. */
   replacing(): void;
+  requestRound(): void;
 }
 
 interface Transfer<S> {
@@ -26,12 +32,12 @@ interface Transfer<S> {
 }
 
 /**
- * Stops a node whose state differs from the majority's, and repairs it. Its log is still right, so it stays a member and a voter:
- * only its clients are refused, and a repair replaces only the state.
+ * Stops a node whose state is outvoted or disputed (comparison/verdict.ts), and repairs it. Its log is still right, so it stays a member
+ * and a voter: only its clients are refused, and a repair replaces only the state.
  */
 export class Divergence<S> {
-  /** The result of the last comparison, if it has found a difference and no majority. */
-  difference: string | undefined;
+  private readonly remedies: Remedies;
+  private readonly disputes: Disputes<S>;
   private majority: readonly number[] = [];
   private plan: Plan | undefined;
   private comparisons: Comparisons<S> | undefined;
@@ -47,6 +53,8 @@ export class Divergence<S> {
     private readonly listener: DivergenceListener,
   ) {
     this.reader = new DigestReader(copy);
+    this.remedies = new Remedies(service.name, context.nodeId);
+    this.disputes = new Disputes(copy, this.remedies);
   }
 
   /** Why this node refuses its clients. */
@@ -54,29 +62,48 @@ export class Divergence<S> {
     const { stopped } = this.copy;
     const { nodeId } = this.context;
     if (this.repairing !== undefined) return unavailable('conflict', `the state of node ${nodeId} is being repaired`);
-    if (stopped === undefined) return undefined;
-    return unavailable('conflict', `node ${nodeId} has diverged, since ${stopped}; run there: ${this.command}`);
+    if (stopped !== undefined) return unavailable('conflict', this.remedies.refusal(stopped, this.remedies.take()));
+    const { dispute } = this;
+    if (dispute === undefined) return undefined;
+    if (this.disputes.awaitsComparison) return COMPARING;
+    return unavailable('conflict', this.remedies.refusal(dispute.cause, this.disputes.remedy));
+  }
+
+  /** Set if that is the only reason for which this node has stopped. */
+  get dispute(): Dispute | undefined {
+    return this.copy.stopped === undefined ? this.disputes.current : undefined;
+  }
+
+  /** How to end `dispute`. */
+  get remedy(): string {
+    return this.disputes.remedy;
   }
 
   /** This node's state is known or suspected to differ. */
   get isSuspect(): boolean {
-    return (this.copy.stopped ?? this.copy.replay.doubt ?? this.difference) !== undefined;
+    return (this.copy.stopped ?? this.copy.replay.doubt ?? this.dispute) !== undefined;
   }
 
-  /** The other members that have diverged. */
+  /** The other members that need a repair. Within a dispute, that is the operator's choice. */
   get stoppedNodes(): number[] {
-    return this.others.filter(({ run }) => run === STOPPED_RUN).map(({ node }) => node);
+    const stopped = this.others.filter(({ run }) => run === STOPPED_RUN).map(({ node }) => node);
+    return stopped.filter((node) => this.dispute === undefined || !this.disputes.isDisputed(node));
   }
 
-  beginEpoch(plan: Plan): void {
+  roundEnded(reports: readonly Report[]): void {
+    this.disputes.roundEnded(reports);
+  }
+
+  beginEpoch(plan: Plan, reports: readonly Report[]): void {
     const { copy, reader, outbox } = this;
     this.plan = plan;
+    this.disputes.beginEpoch(plan, reports);
     this.comparisons = new Comparisons({
       copy,
       reader,
       members: plan.start.members,
       send: (comparison) => outbox.send(Fn.BARRIER, pair(plan.epoch, COMPARISON, Comparison.encode(comparison))),
-      compared: (difference, outvotedBy) => this.compared(difference, outvotedBy),
+      compared: (verdict, own) => this.compared(verdict, own),
     });
   }
 
@@ -88,12 +115,12 @@ export class Divergence<S> {
 
   /** Call it periodically while the epoch serves. */
   proceed(): void {
-    if (this.refusal === undefined) this.comparisons!.requestIfDue();
+    if (this.takesPart) this.comparisons?.requestIfDue();
     else if (this.repairing !== undefined && this.transfer === undefined) this.fetch();
   }
 
   onComparison(comparison: Comparison, sender: number, isServing: boolean): void {
-    this.comparisons!.receive(comparison, sender, isServing && this.refusal === undefined);
+    this.comparisons?.receive(comparison, sender, isServing && this.takesPart);
   }
 
   repair(options: RepairOptions, done: (error?: string) => void): void {
@@ -103,8 +130,10 @@ export class Divergence<S> {
     if (options.keep !== true) this.repairing = { ...options, done };
     else if (isDiscarding || this.copy.isLoading || this.copy.damage !== undefined)
       return done('the state of this node is incomplete, so leave out --keep');
-    else if ((this.copy.stopped ?? this.copy.replay.doubt) === undefined)
-      return done(`to keep this state, run on the other nodes: ${this.command} --from ${this.context.nodeId}`);
+    else if (this.disputes.presentRivals.length === 0) {
+      this.disputes.end();
+      this.accept(done);
+    } else if ((this.copy.stopped ?? this.copy.replay.doubt) === undefined) return done(this.remedies.keepRefused);
     else this.accept(done);
     this.listener.changed();
   }
@@ -133,41 +162,51 @@ export class Divergence<S> {
     if (part.snapshot!.index > this.copy.log.lastIndex) return this.fetch();
     const { done } = this.repairing!;
     const { committed } = machine;
+    // A comparison that is running may have read the old state. The next epoch has a new one.
+    this.comparisons?.close();
+    this.comparisons = undefined;
+    this.listener.requestRound();
     this.listener.replacing();
     machine.install(staged, part.snapshot!.index);
+    this.disputes.repairedFrom(sender);
     this.accept(done);
     this.endTransfer();
     machine.commit(committed);
     this.listener.changed();
   }
 
-  private get command(): string {
-    return `chorale plugin repair ${this.service.name}`;
+  private get takesPart(): boolean {
+    return this.copy.stopped === undefined && this.repairing === undefined;
   }
 
   private get others(): Plan['start']['members'] {
     return this.plan?.start.members.filter(({ node }) => node !== this.context.nodeId) ?? [];
   }
 
-  private compared(difference: string | undefined, outvotedBy: readonly number[] | undefined): void {
-    if (outvotedBy !== undefined) {
-      this.difference = undefined;
-      this.majority = outvotedBy;
-      this.copy.stop(difference!);
-      this.copy.store({ stopped: difference! });
-      return this.listener.changed();
+  private compared(verdict: Verdict, own: Checkpoint): void {
+    const { majority } = verdict;
+    if (majority?.includes(this.context.nodeId) === false) {
+      const difference = `${differenceOf(verdict)} at revision ${own.revision}`;
+      this.majority = majority;
+      this.copy.stop(difference);
+      this.copy.store({ stopped: difference });
+      this.disputes.end();
+    } else {
+      const hadDispute = this.dispute !== undefined;
+      this.disputes.compared(verdict, own.revision);
+      this.copy.replay.store(own);
+      if (!hadDispute && this.dispute === undefined) return;
     }
-    if (difference !== undefined && this.difference === undefined)
-      this.context.log.log('error', `Service ${this.service.name} has diverged: ${difference}; see chorale status`);
-    this.difference = difference;
+    this.listener.changed();
   }
 
   private fetch(): void {
     const { epoch, source: elected } = this.plan!;
     // A node of release 0.3 answers only if its log was adopted.
-    const able = this.others.filter(({ node, run, code }) => run !== STOPPED_RUN && (code ?? node === elected));
-    const nodes = able.map(({ node }) => node);
-    const isAmbiguous = this.difference !== undefined && nodes.length > 1;
+    const serving = this.others.filter(({ node, run, code }) => run !== STOPPED_RUN && (code ?? node === elected));
+    const disputed = this.others.filter(({ node }) => this.disputes.isDisputed(node));
+    const nodes = [...serving, ...disputed].map(({ node }) => node);
+    const isAmbiguous = (this.dispute !== undefined || serving.length === 0) && nodes.length > 1;
     const preferred = nodes.find((node) => this.majority.includes(node)) ?? nodes[0];
     const source = this.repairing!.from ?? (isAmbiguous ? undefined : preferred);
     if (nodes.length === 0)
@@ -187,7 +226,7 @@ export class Divergence<S> {
       'notice',
       `Service ${this.service.name} is repaired at revision ${this.copy.machine.revision}`,
     );
-    this.repairing = this.difference = undefined;
+    this.repairing = undefined;
     this.copy.accept(done);
   }
 

@@ -6,7 +6,10 @@ import { Metadata } from './messages.proto.js';
  * @param original the log's earlier metadata, which says how it is replayed
  */
 export function restoredMetadata(promised = 0, original: Uint8Array = new Uint8Array(0)): Uint8Array {
-  return Metadata.encode({ ...Metadata.decode(original), promised, intact: false, restored: true, backup: 0 });
+  const metadata = Metadata.decode(original);
+  // To restore a state is to choose it.
+  delete metadata.dispute;
+  return Metadata.encode({ ...metadata, promised, intact: false, restored: true, backup: 0 });
 }
 
 /** Orders two versions of one node's log. */

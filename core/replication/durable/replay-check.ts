@@ -64,8 +64,8 @@ export class ReplayCheck<S> {
   }
 
   private get mayStore(): boolean {
-    const { stopped, damage, log } = this.copy;
-    return (stopped ?? damage ?? this.doubt) === undefined && log.health.state === 'ok';
+    const { stopped, metadata, damage, log } = this.copy;
+    return (stopped ?? metadata.dispute ?? damage ?? this.doubt) === undefined && log.health.state === 'ok';
   }
 
   /** The states differ in their bytes. That proves a changed history only if the format is the same and the replies differ too. */

@@ -19,9 +19,12 @@ export type Standing = Pick<
   | 'storing'
   | 'acceptsLoss'
 > &
-  Required<Pick<Report, 'configured'>> & { hasDiverged: boolean };
+  Required<Pick<Report, 'configured'>> & { hasDiverged: boolean; isDisputed: boolean };
 
-export function standingOf<S>(copy: LocalCopy<S>, isStopping: boolean): Omit<Standing, 'acceptsLoss' | 'hasDiverged'> {
+export function standingOf<S>(
+  copy: LocalCopy<S>,
+  isStopping: boolean,
+): Omit<Standing, 'acceptsLoss' | 'hasDiverged' | 'isDisputed'> {
   const { nodeId, cluster, quorum } = copy.context;
   const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = cluster!.rules();
   // A majority goes on without a disk. Only unanimous voters have to be replaced.

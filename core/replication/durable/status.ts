@@ -43,15 +43,18 @@ export function statusOf<S>(
   const { log, machine, damage } = copy;
   const { health, sizes } = log;
   const voters = machine.start?.voters;
-  const { stoppedNodes, difference } = divergence;
+  const { stoppedNodes, dispute, remedy } = divergence;
   const { doubt } = copy.replay;
   const code = codeOf(availability);
   const warnings: Condition[] = [];
   if (stoppedNodes.length > 0)
     warnings.push(REPLICATION.raise('durable-diverged', { name, nodes: nodeList(stoppedNodes) }));
-  if (difference !== undefined) warnings.push(REPLICATION.raise('durable-states-differ', { name, difference }));
+  if (dispute !== undefined)
+    warnings.push(REPLICATION.raise('durable-states-differ', { name, difference: dispute.cause, remedy }));
   if (doubt !== undefined) warnings.push(REPLICATION.raise('durable-replay-differs', { name, doubt }));
-  if (needsOperator(availability, isUsed)) warnings.push(REPLICATION.raise(code!, { name, cause: availability.text }));
+  const isExplained = dispute !== undefined && availability.text === divergence.refusal?.text;
+  if (needsOperator(availability, isUsed) && !isExplained)
+    warnings.push(REPLICATION.raise(code!, { name, cause: availability.text }));
   else if (epoch?.canCommit === false && isUsed)
     warnings.push(REPLICATION.raise('durable-refuses-changes', { name, cause: DISKS_FAIL }));
   if (isUsed && !isTwoNode && availability.state === 'serving' && voters?.unanimous && voters.tieRule === undefined)

@@ -2,6 +2,8 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 
 const AGREED = ['mistakes: an operation'];
 const DETECTED = ['mistakes: a node that differs'];
+const DISPUTED = ['mistakes: without a majority'];
+const RESUMED = ['mistakes: a state that gains'];
 const REPAIRED = ['mistakes: a repair'];
 const NO_ALARM = ['mistakes: equal states'];
 const HISTORY = ['mistakes: new code'];
@@ -12,19 +14,11 @@ const mutation = mutationsOf('mistakes', 'core/replication/durable', 'mistakes')
 /** Bugs in the defences against a plugin's mistakes (docs/reference/data/diverged-state.md). */
 export const mistakeMutations: readonly Mutation[] = [
   mutation(
-    'digest-depends-on-order',
-    'the order of the records does not matter',
-    'digest.ts',
-    '(digest + hashOf(last)) >>> 0',
-    'hashOf(last, digest)',
-    NO_ALARM,
-  ),
-  mutation(
     'compares-other-versions',
     'a new format of the records stops no node',
-    'comparisons.ts',
-    'codes.get(node) === own.code',
-    'codes.has(node)',
+    '../comparison/verdict.ts',
+    'answer.code === code',
+    "answer.code !== ''",
     [...NO_ALARM, ...AGREED],
   ),
   mutation(
@@ -46,16 +40,40 @@ export const mistakeMutations: readonly Mutation[] = [
   mutation(
     'minority-serves',
     'a node that differs from the majority stops',
-    'comparisons.ts',
-    'majority?.includes(nodeId) === false',
+    'divergence.ts',
+    'majority?.includes(this.context.nodeId) === false',
     'false',
     DETECTED,
+  ),
+  mutation(
+    'rivals-serve',
+    'without a majority, no node that differs serves',
+    'dispute.ts',
+    'verdict.majority !== undefined || rivals.length === 0',
+    'true',
+    DISPUTED,
+  ),
+  mutation(
+    'copy-votes',
+    "a copy of one side's snapshot gives that side no majority",
+    'replica.ts',
+    'copy.store({ isCopy: true });',
+    '',
+    DISPUTED,
+  ),
+  mutation(
+    'majority-ends-no-dispute',
+    'a returning node that replays its own log ends a dispute',
+    'dispute.ts',
+    'verdict.majority !== undefined || rivals.length === 0',
+    '(verdict.majority !== undefined && current === undefined) || rivals.length === 0',
+    RESUMED,
   ),
   mutation(
     'restart-ends-the-stop',
     'a node stays stopped until it is repaired',
     'divergence.ts',
-    'this.copy.store({ stopped: difference! });',
+    'this.copy.store({ stopped: difference });',
     '',
     DETECTED,
   ),

@@ -1,0 +1,44 @@
+import type { Steps } from '../../base/turns.js';
+import { StateDigest } from '../digest.js';
+import type { Deadline } from '../expiries.js';
+import { encoded, type SnapshotRecord } from '../snapshot-blocks.js';
+
+/** The work of one step, about a millisecond, in bytes of records, each of which also has a fixed cost. */
+const STEP_COST = 256 * 1024;
+const RECORD_COST = 512;
+/** The interval between comparisons grows with the cost of a digest, so that digests take about 1 % of a CPU. */
+export const COST_PER_MS = 2500;
+/** A digest in the background leaves the CPU idle for this long between its steps. */
+export const STEP_PAUSE_MS = 10;
+
+export interface Digested {
+  readonly digest: StateDigest;
+  readonly cost: number;
+  /** The last record, which may be a view of the state's own memory. */
+  readonly last: Uint8Array;
+}
+
+/** Computes the digest of a snapshot. A small one takes a single step. */
+export function* digestInSteps<S>(
+  records: Iterable<SnapshotRecord<S>>,
+  deadlines: Iterable<Deadline>,
+): Steps<Digested> {
+  const digest = new StateDigest();
+  let [cost, pauseAt] = [0, STEP_COST];
+  let last: Uint8Array = new Uint8Array(0);
+  const endsStep = (bytes: number): boolean => {
+    cost += RECORD_COST + bytes;
+    if (cost < pauseAt) return false;
+    pauseAt = cost + STEP_COST;
+    return true;
+  };
+  for (last of encoded(records)) {
+    digest.addRecord(last);
+    if (endsStep(last.length)) yield;
+  }
+  for (const deadline of deadlines) {
+    digest.addDeadline(deadline);
+    if (endsStep(0)) yield;
+  }
+  return { digest, cost, last };
+}
