@@ -1,4 +1,5 @@
 import type { RepairOptions } from '../host/durability.js';
+import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
 import type { PluginHost } from '../host/plugin-host.js';
 import { durableService } from './accept-loss.js';
 
@@ -12,11 +13,18 @@ export function skipEntry(host: PluginHost, name: string, revision: number): voi
   host.restart(name);
 }
 
-/** Resolves when this node has stored the state that ends its divergence. */
+/** Resolves when this node has the state that ends its divergence. */
 export function repairState(host: PluginHost, name: string, options: RepairOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     const done = (error?: string): void =>
       error === undefined ? resolve() : reject(new Error(`service ${name} is not repaired: ${error}`));
+    const named = host.service(name);
+    const replica = named && inMemoryReplicaOf(named.engine);
+    if (named !== undefined && replica !== undefined) {
+      if (replica.copies === undefined) return done(OLD_SDK);
+      if (!named.running) return done(`it does not run; run: chorale plugin restart ${name}`);
+      return named.runCallback('a repair', () => replica.copies!.repair(options, done));
+    }
     const { state, durability } = durableService(host, name);
     if (durability.failures === undefined) return done(OLD_SDK);
     if (state === 'failed') {

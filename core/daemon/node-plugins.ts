@@ -5,6 +5,7 @@ import type { ClusterConfig, ServiceConfig } from '../config/model.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import type { RepairOptions, Upgrade } from '../host/durability.js';
+import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
 import { attempt } from '../base/errors.js';
 import type { PluginImporter } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
@@ -405,6 +406,8 @@ export class NodePlugins {
       if (service === undefined) return 'was unloaded meanwhile';
       const { failure, remedy, ready, durability } = service;
       if (failure !== undefined) return `failed in ${failure}${remedy === undefined ? '' : `; ${remedy}`}`;
+      const copies = inMemoryReplicaOf(service.engine)?.copies;
+      if (ready && copies?.hasDiverged === true) return `has a warning: ${copies.conditions[0]!.text}`;
       const { state = 'serving', text, diverged, warnings } = durability?.status ?? {};
       const isLate = performance.now() > (durability === undefined ? deadline : Math.max(deadline, recoversBy));
       const { isMigrating, problem, warning } = this.upgradeOf(name) ?? {};

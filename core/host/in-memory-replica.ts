@@ -1,4 +1,6 @@
+import type { Condition } from '../base/conditions.js';
 import type { MessageView } from '../base/message-view.js';
+import type { RepairOptions } from './durability.js';
 import type { ServiceEngine } from './service-engine.js';
 
 /**
@@ -9,6 +11,17 @@ export type CopyStatus =
   | { readonly kind: 'dispensable' }
   | { readonly kind: 'latest' }
   | { readonly kind: 'outdated'; readonly holders: readonly number[] };
+
+/** The comparisons of this node's copy of a state with those of the other members. */
+export interface CopyComparisons {
+  /** Of the plugin. Only members with the same one are compared. */
+  version: string;
+  /** This node's copy is known to differ from another one. */
+  readonly hasDiverged: boolean;
+  readonly conditions: readonly Condition[];
+  /** Ends a divergence of this node's copy. */
+  repair(options: RepairOptions, done: (error?: string) => void): void;
+}
 
 /** The members of a `ReplicatedEngine` in memory that the host uses, beside the hooks that a subclass may define. */
 export interface InMemoryReplica {
@@ -29,6 +42,8 @@ export interface InMemoryReplica {
   keptState?(): unknown;
   /** Lets an engine that has not started begin with the state of its predecessor. */
   inherit?(kept: unknown): void;
+  /** Missing up to the SDK of release 0.7.0. */
+  readonly copies?: CopyComparisons;
 }
 
 /** Two copies of the SDK agree on this key. */

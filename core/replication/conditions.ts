@@ -78,6 +78,21 @@ export const REPLICATION = defineConditions({
     text: 'service {name} is unavailable: {cause}',
     notes: 'The node has quorum, but CKPT, EVT, LCK or MSG [waits](ais/common.md#when-a-quorate-node-waits).',
   },
+  'memory-diverged': {
+    severity: 'critical',
+    text: 'service {name} has diverged on {nodes}; run there: chorale plugin repair {name}',
+    notes: 'Its [state in memory](data/diverged-state.md#state-in-memory) does not serve there.',
+  },
+  'memory-states-differ': {
+    severity: 'critical',
+    text: 'service {name} has diverged, since {difference}, and does not serve here; {remedy}',
+    notes: 'See [state in memory](data/diverged-state.md#state-in-memory).',
+  },
+  'memory-merge-failed': {
+    severity: 'critical',
+    text: 'service {name} has diverged, since {difference} after a merge; report it, and run: chorale plugin repair {name}',
+    notes: 'The [manager](data/diverged-state.md#the-managers) goes on.',
+  },
   'quorum-not-required': {
     severity: 'info',
     text: 'service {name} would serve without quorum on {nodes}; set ais.require_quorum there, or finish the upgrade',

@@ -5,7 +5,7 @@ import type { Steps } from '../base/turns.js';
 import { bodyOf } from '../protocol/packet.js';
 import type { QuorateRing } from './branch-order.js';
 import { Fn } from './engine-wire.js';
-import { Gone, Hello, type History } from './messages.proto.js';
+import { Gone, Hello, type Divergence, type History } from './messages.proto.js';
 import type { EnginePort } from './mode.js';
 import { encoded } from './snapshot-blocks.js';
 import { NO_STATE } from './transfer/hellos.js';
@@ -25,6 +25,7 @@ export interface KeptState<S> extends StateRank {
   readonly deadlines: () => Iterable<Uint8Array>;
   readonly sequence: number;
   readonly history: History | undefined;
+  readonly divergence?: Divergence | undefined;
 }
 
 /** The state goes through a snapshot, because its objects may refer to the old engine and its code. */

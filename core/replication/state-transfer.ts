@@ -1,6 +1,7 @@
 import { formatRingId, type RingId } from '../base/ring.js';
 import type { PluginContext } from '../host/plugin.js';
 import type { QuorateRing } from './branch-order.js';
+import type { CopyCheck } from './comparison/copy-check.js';
 import type { StateRank } from './kept-state.js';
 import type { MemoryMode } from './memory-mode.js';
 import { Hello } from './messages.proto.js';
@@ -51,7 +52,7 @@ export class StateTransfer<S> {
     private readonly source: Pick<
       MemoryMode<S>,
       'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions'
-    >,
+    > & { readonly copies: Pick<CopyCheck<S>, 'divergence' | 'hello' | 'transferBegins'> },
   ) {}
 
   get current(): RingTransfer<S> | undefined {
@@ -69,11 +70,15 @@ export class StateTransfer<S> {
     this.noteQuorum();
     // A node that started while no holder of the state was reachable is not a side of a partition until its state changes.
     if (this.source.isUntouched) this.provenance = { lineage: NO_STATE };
+    // See `DivergedMembers`.
+    if (this.source.copies.divergence !== undefined) this.provenance = { ...this.provenance, lineage: NO_STATE };
     let { lineage } = this.provenance;
     // Only members that leave a ring together have delivered the same messages, so the lineage now names them.
     if (lineage !== NO_STATE) lineage += `|${transitional.join()}`;
     // A handler may have thrown on only some of those members, whose states then differ from the others'.
     if (lineage !== NO_STATE) lineage += this.source.exceptions?.lineageSuffix ?? '';
+    const suffix = this.source.copies.transferBegins();
+    if (lineage !== NO_STATE) lineage += suffix;
     this.provenance = { ...this.provenance, lineage };
     const start = { ringId, members, lineage, encodeHello: () => this.encodeHello(ringId) };
     const transfer = new RingTransfer(this.context, this.engine, this.source, start);
@@ -87,9 +92,10 @@ export class StateTransfer<S> {
     return { since, lastQuorate };
   }
 
-  /** The engine begins with the state of its predecessor, which no other member is known to share. */
+  /** No other member is known to share the engine's state: it is that of its predecessor, or the operator has chosen it. */
   inherit({ since, lastQuorate }: StateRank): void {
     this.provenance = { lineage: `${this.context.nodeId}/${this.engine.run}`, since, lastQuorate };
+    this.setAside = undefined;
   }
 
   /** Ends the transfer. All members then have the same state, or fetch it, so they take the ring's id as their lineage. */
@@ -169,6 +175,7 @@ export class StateTransfer<S> {
       ...(since !== undefined && { since }),
       ...(quorum && { history: quorum.history }),
       ...(this.source.exceptions && { reportsExceptions: true }),
+      ...this.source.copies.hello,
       catchesUp: true,
       fetches: true,
       clients: engine.clients.byOwner.size,

@@ -3,6 +3,7 @@ import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js
 import { PROCESS_METRICS } from '../../core/monitoring/http/metrics/process-metrics.js';
 import { REQUEST_METRICS } from '../../core/monitoring/http/metrics/request-metrics.js';
 import { DURABLE_METRICS } from '../../core/monitoring/overview/durable-views.js';
+import { MEMORY_DIVERGED } from '../../core/monitoring/overview/memory-views.js';
 import type { PluginMetric } from '../../core/host/plugin-monitoring.js';
 import { BUDGET_METRICS } from '../../core/coordination/budget/monitoring.js';
 import { TIMER_METRICS } from '../../core/coordination/defined/timer-metrics.js';
@@ -20,7 +21,7 @@ const ofService = (service: string, metrics: readonly PluginMetric<never>[]) =>
 export const ALL_METRICS = [
   ...NODE_METRICS,
   ...RINGS_METRICS,
-  ...DURABLE_METRICS.map((one) => ({ ...one, samples: () => [] })),
+  ...[...DURABLE_METRICS, MEMORY_DIVERGED].map((one) => ({ ...one, samples: () => [] })),
   ...ofService('coordination', [jobsMetric, ...BUDGET_METRICS]),
   ...ofService('myservice', [...USAGE_METRICS, ...TIMER_METRICS, ...BUDGET_METRICS]),
   ...ofService('maintenance', maintenance.metrics!),

@@ -27,7 +27,8 @@ function receiver(load: () => void = () => undefined): StateTransfer<object> {
     load,
   };
   const expiries = new Expiries({ clock: new ManualClock(), rank: () => 0, announce: () => undefined });
-  const source = { sequence: 0, isUntouched: true, resends: false, mayCatchUp: false, expiries };
+  const copies = { divergence: undefined, hello: { settled: [] }, transferBegins: () => '' };
+  const source = { sequence: 0, isUntouched: true, resends: false, mayCatchUp: false, expiries, copies };
   const transfer = new StateTransfer(context as unknown as PluginContext, engine as EnginePort<object>, source);
   transfer.begin([1], [1, 2], RING);
   transfer.current!.onHello({ ...Hello.decode(EMPTY), ...RING, lineage: 'a' }, 2);

@@ -60,7 +60,7 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
   withJson(
     plugin
       .command('repair')
-      .description("replace this node's diverged state of a durable service with that of the majority")
+      .description("replace this node's diverged state of a service with that of the majority")
       .argument('<service>', 'service name')
       .option('--from <node>', 'take the state of the node with this id', positive)
       .addOption(new Option('--keep', "accept this node's state as it is").conflicts('from')),

@@ -10,7 +10,7 @@ import type { RateHistory } from '../overview/rate-history.js';
 import type { QuorumConfig } from '../../config/model.js';
 import type { HttpAnswers } from './http-service.js';
 import type { OverviewMetric } from './metrics/overview-metric.js';
-import { durableMetrics, operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
+import { durableMetrics, memoryMetrics, operate, pageStates, pluginMetrics, pluginRoutes } from './plugin-answers.js';
 import type { ClusterSnapshot, Part } from './queries.js';
 
 /** Entries per list on the page. The limit bounds the time that a snapshot blocks the ring. */
@@ -67,7 +67,12 @@ function nodeSnapshot({ host }: ChoraleNode, source: NodeOverview, metrics: read
     overview,
     durations: source.history.durations,
     linkFailures: source.linkHistory.failures,
-    pluginMetrics: [...ofParts, ...durableMetrics(host.services), ...pluginMetrics(host.services)],
+    pluginMetrics: [
+      ...ofParts,
+      ...durableMetrics(host.services),
+      ...memoryMetrics(host.services),
+      ...pluginMetrics(host.services),
+    ],
   };
 }
 

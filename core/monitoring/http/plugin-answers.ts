@@ -7,6 +7,7 @@ import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { DURABLE_METRICS, durableStatusOf } from '../overview/durable-views.js';
+import { MEMORY_DIVERGED, copiesOf } from '../overview/memory-views.js';
 import { guarded, synchronous } from '../overview/plugin-views.js';
 import type { Sample } from './metrics/exposition.js';
 import type { Operation, PluginRoutes, SampledMetric } from './queries.js';
@@ -46,6 +47,14 @@ export function durableMetrics(services: readonly HostedService[]): SampledMetri
     ...metric,
     samples: statuses.map(({ labels, status }) => [labels, of(status)]),
   }));
+}
+
+export function memoryMetrics(services: readonly HostedService[]): SampledMetric[] {
+  const samples = services.flatMap((service): Sample[] => {
+    const copies = copiesOf(service);
+    return copies === undefined ? [] : [[{ service: service.name }, Number(copies.hasDiverged)]];
+  });
+  return [{ ...MEMORY_DIVERGED, samples }];
 }
 
 function checked(samples: readonly Sample[]): Sample[] {
