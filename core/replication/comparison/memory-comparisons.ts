@@ -111,8 +111,10 @@ export class MemoryComparisons<S> {
   /** The engine's messages wait for these steps. With a stable snapshot they only copy references. */
   private *read(): Steps {
     const { engine, expiries } = this.options;
-    const stable = engine.stableSnapshotInSteps(engine.state(), this.generation);
-    const records = stable === undefined ? engine.snapshot(engine.state(), this.generation) : yield* stable;
+    const state = engine.state();
+    const compared = engine.comparedRecords(state);
+    const stable = compared === undefined ? engine.stableSnapshotInSteps(state, this.generation) : undefined;
+    const records = stable === undefined ? (compared ?? engine.snapshot(state, this.generation)) : yield* stable;
     const digesting = this.answerAfter(digestInSteps(records, expiries.replicated()));
     if (stable === undefined) return yield* digesting;
     this.background = this.orNoDigest(digesting);

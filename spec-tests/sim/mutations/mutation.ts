@@ -75,6 +75,7 @@ export interface Mutation {
     | 'sole-writer'
     | 'executor'
     | 'mistakes'
+    | 'memory-copies'
     | 'joins'
     | 'ais-quorum'
     | 'stale-writer'

@@ -82,6 +82,7 @@ const SCENARIOS: Record<
   names: async (seed) => (await import('../../identity/names-run.js')).runNames(seed),
   pin: async (seed) => (await import('../../identity/pin-run.js')).runPin(seed),
   mistakes: async (seed) => (await import('../../durable/mistakes-run.js')).runMistakes(seed),
+  'memory-copies': async (seed) => (await import('../../sdk/copies-run.js')).runCopies(seed),
   authority: async (seed) => (await import('../../authority/authority-run.js')).runAuthority(seed),
   liveness: async (seed) => (await import('../../authority/authority-run.js')).runAuthority(seed, true),
   access: async (seed) => (await import('../../access/access-run.js')).runAccess(seed),

@@ -10,6 +10,7 @@ const HISTORY = ['mistakes: new code'];
 const SKIPPED = ['mistakes: a skipped'];
 
 const mutation = mutationsOf('mistakes', 'core/replication/durable', 'mistakes');
+const inMemory = mutationsOf('mistakes', 'core/replication', 'memory-copies');
 
 /** Bugs in the defences against a plugin's mistakes (docs/reference/data/diverged-state.md). */
 export const mistakeMutations: readonly Mutation[] = [
@@ -116,5 +117,21 @@ export const mistakeMutations: readonly Mutation[] = [
     'skipped: service.failures.skipped,',
     'skipped: [],',
     SKIPPED,
+  ),
+  inMemory(
+    'ring-hides-a-difference',
+    'a copy in memory stays stopped on a new ring',
+    'comparison/diverged-members.ts',
+    'obstacle !== undefined || !divergence.takes',
+    'false',
+    ['copies: a copy without'],
+  ),
+  inMemory(
+    'diverged-copy-is-sent',
+    'a diverged copy reaches no other member',
+    'state-transfer.ts',
+    'this.source.copies.divergence !== undefined',
+    'false',
+    ['copies: the majority', 'copies: after a repair'],
   ),
 ];
