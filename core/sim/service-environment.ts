@@ -52,9 +52,8 @@ export class SimulatedEnvironment {
   private replacement(service: string, name: string, nodeId: number, clock: Clock): Effect['run'] {
     const run = own(own(this.options.effects, service), name);
     if (run === undefined) this.report(`the option "effects" lacks { ${service}: { ${name} } }: add a replacement`);
-    // A copy of the context would read its signal, after which a late result does not count.
     return (context, ...args) =>
-      run?.(Object.assign(context, { nodeId, sleep: (ms: number) => sleep(clock, ms, context.signal) }), ...args);
+      run?.({ ...context, nodeId, sleep: (ms: number) => sleep(clock, ms, context.signal) }, ...args);
   }
 }
 

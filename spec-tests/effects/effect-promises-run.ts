@@ -42,7 +42,7 @@ async function results(world: EffectWorld): Promise<void> {
     late: { timeoutMs: 1000, run: ({ wait }) => wait(1001 + world.random.below(900)) },
     aware: {
       timeoutMs: 1000,
-      run: ({ wait, signal }) => wait(1100).then(() => signal.aborted),
+      run: ({ wait, signal }) => wait(1100).then(() => void signal.aborted),
     },
   });
   await world.start('work', ...Object.keys(values));
@@ -51,7 +51,7 @@ async function results(world: EffectWorld): Promise<void> {
   const { dated, ...others } = await world.outcomes();
   world.expect('a Date is stored', dated, values['dated']);
   const found = [others, world.attempts.length, world.engine(1).current.timers.failedCount];
-  world.expect('a run that has returned is final', found, [{ aware: true, late: 'done' }, 5, 2]);
+  world.expect('a run that has returned is final', found, [{ aware: 'done', late: 'done' }, 5, 2]);
 }
 
 async function plannedWork(world: EffectWorld): Promise<void> {

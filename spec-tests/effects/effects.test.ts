@@ -112,12 +112,63 @@ describe('an effect', () => {
     expect(await call('outcome')).to.deep.equal(['string', '1970-01-01T00:00:00.000Z']);
   });
 
-  it('has timed out if it returns nothing after its signal', async () => {
-    const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(null)));
-    await form(shop({ run, done: keep, timeoutMs: 100, backoffMs: 10, attempts: 2 }));
+  for (const result of [undefined, null, false]) {
+    it(`has succeeded if it returns ${result} after its signal`, async () => {
+      const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(result)));
+      const done: Effect['done'] = (context, given) => keep(context, String(given));
+      await form(shop({ run, done, failed: keep, timeoutMs: 100, backoffMs: 10 }));
+      await call('start');
+      expect([runs.length, await call('outcome')]).to.deep.equal([1, [String(result)]]);
+    });
+  }
+
+  // The first attempt is given up after 300 ms. The second runs from 1300 to 1600 ms, and the third would begin at 3600 ms.
+  for (const [lateMs, count] of [
+    [300, 1],
+    [800, 1],
+    [1350, 2],
+    [1500, 2],
+    [2500, 2],
+  ] as const) {
+    it(`has succeeded if it returns after ${lateMs} ms, although no thread could stop it`, async () => {
+      const run: Effect['run'] = ({ attempt }) =>
+        new Promise(
+          (resolve) =>
+            attempt === 1 &&
+            cluster!
+              .program(1)
+              .clock.timer(resolve as () => void)
+              .start(lateMs),
+        );
+      const done: Effect['done'] = (context) => keep(context, 'done');
+      await form(shop({ run, done, failed: keep, timeoutMs: 100 }), { nodes: [1, 2, 3] });
+      await call('start');
+      await cluster!.run(5000);
+      expect([runs.length, await call('outcome')]).to.deep.equal([count, ['done']]);
+    });
+  }
+
+  it('has succeeded if it returns while no node has quorum', async () => {
+    let finish!: (result: string) => void;
+    const run = () => new Promise((resolve) => (finish = resolve));
+    const cluster = await form(shop({ run, done: keep }), { nodes: [1, 2, 3] });
     await call('start');
-    expect((await failed())[0]!.error).to.include('TimeoutError');
-    expect([runs.length, await call('outcome')]).to.deep.equal([2, undefined]);
+    cluster.partition([1], [2], [3]);
+    await cluster.until(() => runs[0]!.signal.aborted, 'the signal');
+    finish('receipt');
+    await cluster.run(3000);
+    cluster.partition();
+    await cluster.formed(1, 2, 3);
+    await cluster.run(1000);
+    expect([runs.length, await call('outcome')]).to.deep.equal([1, ['receipt']]);
+  });
+
+  it('is not repeated for a late result that cannot be stored', async () => {
+    const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(new Map())));
+    await form(shop({ run, done: keep, failed: keep, timeoutMs: 100, backoffMs: 10 }));
+    await call('start');
+    expect((await failed())[0]!.error).to.include('has done its work');
+    expect([runs.length, await call('outcome')]).to.deep.equal([1, undefined]);
   });
 
   it('stores the causes of an error that has no message', async () => {

@@ -17,7 +17,6 @@ export type WrapEffect = (name: string, run: Effect['run']) => Effect['run'];
 interface Run {
   readonly controller: AbortController;
   readonly context: EffectContext;
-  hasTakenSignal?: true;
   exit?: string;
   missingSetting?: string;
 }
@@ -67,10 +66,7 @@ export class EffectHost {
       id: effectId!,
       key: start.key,
       attempt: (timer.attempts ?? 0) + 1,
-      get signal() {
-        run.hasTakenSignal = true;
-        return controller.signal;
-      },
+      signal: controller.signal,
       settings: start.guardsSettings ? guardedSettings((setting) => (run.missingSetting ??= setting)) : settings,
       log: this.log.of(timer.name),
     };
@@ -91,7 +87,6 @@ export class EffectHost {
     const result: unknown = await this.wrap(name, effect.run.bind(effect))(run.context, ...args);
     // A run that was interrupted may have caught that, and returned without its work.
     if (run.exit ?? run.missingSetting) return failureOf(run.exit, run);
-    if (run.hasTakenSignal && (result ?? null) === null) run.controller.signal.throwIfAborted();
     return { hasReturned: true, ...(effect.done && stored(result, path)) };
   }
 }

@@ -1,4 +1,5 @@
 import type { Timer } from '../../../base/clock.js';
+import { hasFailed } from '../../protocol/defined.js';
 import { Invocation } from '../../protocol/defined.proto.js';
 import { effectOf } from '../../protocol/timer-call.js';
 import type { DefinedEngine } from '../engine.js';
@@ -17,6 +18,7 @@ interface Run extends Work, Pick<Order, 'stamp' | 'index'> {
   isOverdue: boolean;
   /** An encoded `EffectEnd`. */
   end?: Uint8Array;
+  hasReturned?: boolean;
 }
 
 /** This node's runs. It keeps each one, and then its end, until the log has moved the timer on, whichever node is the executor. */
@@ -99,6 +101,7 @@ export class EffectMember {
     const before = this.held.get(key);
     if (before?.stamp === stamp) return this.sendEnd(before);
     const invocation = Invocation.view(timer);
+    if (before !== undefined && completes(before, invocation)) return this.hold({ ...before, stamp, index });
     const name = effectOf(invocation)?.name ?? '';
     const { effects, version } = this.ability;
     if (node !== this.surveyor.node || !effects.includes(name) || version !== needed) return this.askForSurvey();
@@ -127,7 +130,9 @@ export class EffectMember {
   timerWritten(key: string): void {
     const run = this.held.get(key);
     // An order can overtake the entry that starts its timer.
-    if (run !== undefined && this.runs.index > run.index && this.runs.stampOf(key) !== run.stamp) this.drop(run);
+    if (run === undefined || this.runs.index <= run.index || this.runs.stampOf(key) === run.stamp) return;
+    this.drop(run);
+    this.offerReturn(run);
   }
 
   timersReplaced(): void {
@@ -141,13 +146,29 @@ export class EffectMember {
   }
 
   private ended(run: Run, end: EffectEnd): void {
-    if (this.held.get(run.key) !== run) return;
-    if (end.missingSetting !== undefined) {
-      this.runs.settings.missed(end.missingSetting, run.key);
-      return this.giveBack(run);
-    }
-    run.end = EffectEnd.encode(end);
-    this.sendEnd(run);
+    const isAwaited = this.held.get(run.key) === run && run.end === undefined;
+    const ended = { ...run, end: EffectEnd.encode(end), hasReturned: end.hasReturned === true };
+    if (!isAwaited) return this.offerReturn(ended);
+    if (end.missingSetting === undefined) return this.hold(ended);
+    this.runs.settings.missed(end.missingSetting, run.key);
+    this.giveBack(run);
+  }
+
+  /** A run that has returned has done the work, so its end also stands for a later attempt of its effect. */
+  private offerReturn(run: Run): void {
+    const { runs, host } = this;
+    const stamp = run.hasReturned ? runs.stampOf(run.key) : undefined;
+    if (stamp === undefined || !completes(run, Invocation.view(host.current.keys.get(run.key)!.value))) return;
+    const other = this.held.get(run.key);
+    // An order can overtake the entry that starts another effect under this key.
+    if (other !== undefined && !completes(run, Invocation.view(other.timer))) return;
+    if (other !== undefined) this.drop(other);
+    this.hold({ ...run, stamp, index: runs.index });
+  }
+
+  private hold(ended: Run): void {
+    this.held.set(ended.key, ended);
+    this.sendEnd(ended);
   }
 
   private sendEnd({ key, stamp, end }: Run): void {
@@ -184,4 +205,10 @@ export class EffectMember {
     this.lastReport = JSON.stringify(report);
     this.runs.send({ report: { ...report, ...more } });
   }
+}
+
+/** Whether the run has returned, and the timer is one of the same effect that waits for a further attempt. */
+function completes(run: Run, timer: Invocation): boolean {
+  if (!run.hasReturned || timer.history?.hasReturned || hasFailed(timer)) return false;
+  return effectOf(timer)?.id === effectOf(Invocation.view(run.timer))?.id;
 }

@@ -27,7 +27,7 @@ export interface Work {
   runsAlone: boolean;
   /** It goes on although it was aborted. */
   overdue(): void;
-  /** Its code no longer runs. */
+  /** Its code no longer runs. Without a thread the code cannot be stopped, so a return may follow the failure. */
   ended(end: EffectEnd): void;
 }
 
@@ -60,6 +60,8 @@ export class EffectThread {
   isRetired = false;
   private isKilled = false;
   private readonly runs = new Map<number, Run>();
+  /** The aborted runs that were left when the thread was ended. */
+  private readonly givenUp = new Map<number, Work>();
   private readonly thread: Thread;
   private readonly unsent = new Set<Work>();
   private readonly aborts: EffectAbort[] = [];
@@ -194,6 +196,7 @@ export class EffectThread {
     else if (event.kind === 'effect-exited' && run) this.exited(run, event.cause);
     else if (event.kind === 'effect-ended' && run)
       this.end(run, run.phase === 'running' || event.hasReturned ? event : run.failure);
+    else if (event.kind === 'effect-ended' && event.hasReturned) this.givenUp.get(event.run)?.ended(event);
   }
 
   /** The start of the thread and its import are not the effects' time. */
@@ -220,8 +223,10 @@ export class EffectThread {
     const wasBlocked = this.sent !== undefined;
     this.retire();
     for (const run of runs) {
-      if (run.phase !== 'running') this.end(run, run.failure && { runsAlone: wasBlocked, ...run.failure });
-      else if (error !== undefined && runs.length === 1) this.end(run, { error, runsAlone: true });
+      if (run.phase !== 'running') {
+        this.givenUp.set(run.run, run.work);
+        this.end(run, run.failure && { runsAlone: wasBlocked, ...run.failure });
+      } else if (error !== undefined && runs.length === 1) this.end(run, { error, runsAlone: true });
       else {
         this.remove(run);
         run.work.runsAlone ||= !isPlanned;

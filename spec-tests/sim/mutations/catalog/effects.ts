@@ -198,8 +198,8 @@ export const effectMutations: readonly Mutation[] = [
     'a run that has returned is final',
     'distrust-a-late-result',
     'defined/effects/host.ts',
-    ' && (result ?? null) === null',
-    '',
+    'return { hasReturned: true,',
+    'run.controller.signal.throwIfAborted();\n    return { hasReturned: true,',
   ),
   inScenario(
     'the end of a thread delays no other',
