@@ -32,6 +32,8 @@ export class Bridge implements DurableListener {
   readonly differing = new Set<string>();
   /** This node has all acknowledged changes, apart from those of a membership change in progress. */
   isCurrent = false;
+  /** The durable map has yet to return from its start. The copy's file is written late, so neither has the latest values. */
+  isStarting = true;
   private readonly exporter: Exporter;
   private readonly timer: Timer;
   private readonly importer: Importer;
@@ -65,9 +67,16 @@ export class Bridge implements DurableListener {
     return this.status === 'unavailable' ? [...this.differing].find((key) => this.needsImport(key)) : undefined;
   }
 
+  /** Where the durable map cannot serve at all, reads of the copy need not wait for its start. */
+  get readRoom(): DurableKeys['readRoom'] {
+    const { durable } = this;
+    return this.isStarting || !durable.isStarting || durable.isOvertaken ? durable.readRoom : undefined;
+  }
+
   start(): void {
     this.durable.listener = this;
     this.compareAll();
+    this.followStart();
   }
 
   close(): void {
@@ -140,7 +149,8 @@ export class Bridge implements DurableListener {
   /** The ring, its quorum or the status of the durable map has changed. */
   statusChanged(): void {
     const { status } = this;
-    if (!this.copy.mayChange()) this.isCurrent = false;
+    this.followStart();
+    if (!this.copy.mayChange() || this.isStarting) this.isCurrent = false;
     else if (status === 'serving') this.isCurrent = true;
     else if (status === 'unavailable' && this.copy.agreement() !== undefined) this.isCurrent = this.mayFallBack;
     this.importer.reset();
@@ -153,6 +163,13 @@ export class Bridge implements DurableListener {
     const { count, shared } = this.durable.keys;
     const { marker } = this.copy.map();
     return { durable: { status: this.status, count, marker, shared, differing: this.differing.size } };
+  }
+
+  private followStart(): void {
+    const { isStarting, availability } = this.durable;
+    if (!this.isStarting || (isStarting && (availability.isLoading || this.status !== 'unavailable'))) return;
+    this.isStarting = false;
+    this.copy.publish();
   }
 
   private route(key: string): Route {

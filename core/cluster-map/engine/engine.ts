@@ -29,6 +29,9 @@ export const CLUSTER_MAP_SERVICE_ID = SERVICE_IDS.clustermap;
 /** The maximum of pending changes. Each client has at most one. */
 const MAX_PENDING = 1000;
 
+/** Refuses the reads of stored keys that are not published yet, which would otherwise seem not to exist. */
+const HIDDEN: SharedKeys['readRoom'] = { isOutOfReach: true, whenRoom: () => undefined, whenApplied: () => undefined };
+
 export interface ClusterMapDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
@@ -153,7 +156,10 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   get readRoom(): SharedKeys['readRoom'] {
-    return this.dependencies.durable?.readRoom;
+    const room = this.bridge?.readRoom;
+    if (room !== undefined || this.stopped || this.published.isShown) return room;
+    const hasKeys = this.map.size.keys + (this.dependencies.durable?.keys.size ?? 0) > 0;
+    return hasKeys ? HIDDEN : undefined;
   }
 
   owns(key: string): boolean {
@@ -277,7 +283,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
 
   /** Publishes one key, or all. */
   private publish(key?: string): void {
-    if (!this.open) return;
+    if (!this.open || this.bridge?.isStarting) return;
     if (key !== undefined) this.published.changed(key);
     else this.published.show(new Set([...this.map.entries.keys(), ...(this.bridge?.differing ?? [])]));
   }

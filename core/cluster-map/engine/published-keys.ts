@@ -8,6 +8,8 @@ const REVISION = `${STATE}revision`;
 
 /** Publishes the cluster's keys in this node's cmap, where clients read and track them. */
 export class PublishedKeys {
+  /** All keys have been published at least once. */
+  isShown = false;
   /** The keys still to be published. */
   private rest: string[] = [];
   private shown: Set<string> | undefined;
@@ -29,6 +31,7 @@ export class PublishedKeys {
     this.task = turns.task(() => {
       const key = this.rest.pop();
       if (key !== undefined) this.changed(key);
+      this.isShown ||= this.isWhole;
       if (this.isWhole && this.isLate) whole();
       return !this.isWhole;
     });

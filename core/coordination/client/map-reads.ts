@@ -12,7 +12,7 @@ export async function readRange(
   range: Range,
   options: WaitOptions & { readonly stale?: boolean | undefined },
 ): Promise<Omit<Page, 'more'>> {
-  let page = await link.call(options.stale === true ? MapOperations.readStale : MapOperations.read, range, options);
+  let page = await (options.stale === true ? readStale(link, range, options) : link.call(MapOperations.read, range, options));
   if (!page.more) return page;
   const latest = new Map<string, Item>();
   const take = ({ items }: Page): void => {
@@ -33,6 +33,18 @@ export async function readRange(
     }
   }
   return { items: [...latest.values()].filter(exists).sort((a, b) => (a.key < b.key ? -1 : 1)), revision };
+}
+
+/** The client may have moved to a node that is behind, or its node may have crashed before its disk had a change that it had applied. */
+async function readStale(link: SessionClient, range: Range, options: WaitOptions): Promise<Page> {
+  const order = WatchOrder.of(link);
+  const { announcedRevision } = order;
+  const page = await link.call(MapOperations.readStale, range, options);
+  if (page.revision >= announcedRevision) return page;
+  const current = await link.call(MapOperations.read, range, options);
+  // A cluster that has lost its state has lower revisions.
+  order.announcedRevision = Math.min(order.announcedRevision, current.revision);
+  return current;
 }
 
 /** The iteration ends when the signal aborts or the client is closed. */

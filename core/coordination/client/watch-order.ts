@@ -39,6 +39,8 @@ function positionIn(progress: Progress | undefined, service: string | undefined)
 export class WatchOrder implements MessageGate {
   /** The node has confirmed a subscription. Until then no value has a message to wait for. */
   hasSubscribed = false;
+  /** The map's revision at the last message that the program has got. */
+  announcedRevision = 0;
   /** Called when the waiting messages exceed the limit for unread ones. */
   overflow: (() => void) | undefined;
   private readonly cursors = new Set<Cursor>();
@@ -179,7 +181,7 @@ export class WatchOrder implements MessageGate {
   }
 
   passed({ body }: OutputEntry): void {
-    this.messages.shift();
+    this.announcedRevision = this.messages.shift()?.revision ?? this.announcedRevision;
     this.bytes -= MESSAGE_BYTES + body.length;
   }
 

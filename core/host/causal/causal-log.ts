@@ -13,6 +13,8 @@ export interface LogOwner {
   readonly entryFunction: number;
   /** `current`: it lacks at most the latest changes. `returning`: it catches up after a start or an outage. */
   standing(): 'current' | 'returning' | 'unavailable';
+  /** `incomplete`: the copy from the disk is lost or damaged, or may lack changes that the node had applied before its start. */
+  storedCopy(): 'loading' | 'incomplete' | 'complete';
   /** The last entry that it could apply without a further message. */
   committed(): number;
   /** Whether the leader of the current epoch has sent this entry, and it has yet to arrive. */
@@ -71,7 +73,8 @@ export class CausalLog {
     private readonly isDeferring: () => boolean,
     readonly runsPluginHandlers: boolean,
   ) {
-    this.missing = new MissingEntries(order.waits, () => owner.standing() === 'unavailable');
+    const isOutOfReach = (): boolean => owner.standing() === 'unavailable' && owner.storedCopy() !== 'loading';
+    this.missing = new MissingEntries(order.waits, isOutOfReach);
     order.unidentified.add(this);
   }
 
@@ -88,6 +91,11 @@ export class CausalLog {
     return this.missing.room;
   }
 
+  /** See `MissingEntries.isStarting`. */
+  get isStarting(): boolean {
+    return this.missing.isStarting;
+  }
+
   get isOvertaken(): boolean {
     return this.missing.overtaken !== undefined || this.missing.isUndecided;
   }
@@ -101,6 +109,9 @@ export class CausalLog {
     const standing = this.owner.standing();
     if (standing === 'unavailable') this.missing.becameUnavailable();
     if (standing === 'current') this.claim();
+    if (!this.isStarting || standing === 'returning') return;
+    // A stale read must work without quorum, if the disk has all that it can show.
+    if (standing === 'current' || this.owner.storedCopy() === 'complete') this.missing.started();
   }
 
   /** Returns a function that has `attempt` repeated until it returns true. */

@@ -26,6 +26,8 @@ export class MissingEntries {
   overtaken: LogPosition | undefined;
   /** It is not known yet whether entries were overtaken, so all reads wait for `decide`. */
   isUndecided = false;
+  /** The copy may be older than the one that this node showed before its start, so all reads wait for `started`. */
+  isStarting = true;
   /** The end of the log that an epoch has adopted. Those entries have no stamps, so any of them may have been overtaken. */
   private adopted: LogPosition | undefined;
   private readonly rooms = new Fifo<Room>();
@@ -37,7 +39,7 @@ export class MissingEntries {
   ) {}
 
   get room(): ReadRoom | undefined {
-    if (this.isUndecided) return (this.undecided ??= this.newRoom(NO_POSITION));
+    if (this.isUndecided || this.isStarting) return (this.undecided ??= this.newRoom(NO_POSITION));
     const { needed: position, rooms } = this;
     if (position === undefined) return undefined;
     const last = rooms.length > 0 ? rooms.at(rooms.length - 1) : undefined;
@@ -47,15 +49,14 @@ export class MissingEntries {
     return room;
   }
 
-  /** The missing entries are known now, so the reads that have waited for that wait only for them. */
   decide(): void {
-    const { undecided: room, needed } = this;
     this.isUndecided = false;
-    this.undecided = undefined;
-    if (room === undefined) return;
-    if (needed === undefined) return this.open(room);
-    room.position = needed;
-    this.rooms.push(room);
+    this.resolveUndecided();
+  }
+
+  started(): void {
+    this.isStarting = false;
+    this.resolveUndecided();
   }
 
   overtake(position: LogPosition): void {
@@ -94,8 +95,18 @@ export class MissingEntries {
   }
 
   close(): void {
-    this.isUndecided = false;
+    this.isUndecided = this.isStarting = false;
     if (this.undecided !== undefined) this.retry(this.undecided);
+  }
+
+  /** Once the missing entries are known, the reads that have waited for that wait only for them. */
+  private resolveUndecided(): void {
+    const { undecided: room, needed } = this;
+    if (room === undefined || this.isUndecided || this.isStarting) return;
+    this.undecided = undefined;
+    if (needed === undefined) return this.open(room);
+    room.position = needed;
+    this.rooms.push(room);
   }
 
   private get needed(): LogPosition | undefined {

@@ -2,6 +2,7 @@ import type { LogOwner } from '../../host/causal/causal-log.js';
 import type { Epoch } from './epoch.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Requests } from './requests.js';
+import { isUse } from './usage.js';
 import { Fn } from './wire.js';
 
 const FUNCTIONS: ReadonlySet<number> = new Set(Object.values(Fn));
@@ -16,6 +17,10 @@ export function logOwnerOf<S>(copy: LocalCopy<S>, requests: Requests, epochOf: (
     standing: () => {
       if (requests.availability.state === 'unavailable') return 'unavailable';
       return requests.mayServe ? 'current' : 'returning';
+    },
+    storedCopy: () => {
+      if (copy.isLoading) return 'loading';
+      return copy.metadata.intact && !hasOpenChanges(copy) ? 'complete' : 'incomplete';
     },
     committed: () => machine.committed,
     isInTransit: ({ epoch, index }) => {
@@ -32,4 +37,11 @@ export function logOwnerOf<S>(copy: LocalCopy<S>, requests: Requests, epochOf: (
     },
     resume: () => machine.resume(),
   };
+}
+
+/** The disk gets the commit index late, so the node may have applied these entries before it crashed. */
+function hasOpenChanges<S>({ log, machine, service }: LocalCopy<S>): boolean {
+  for (let index = machine.completed + 1; index <= log.lastIndex; index++)
+    if (isUse(service.name, log.entry(index))) return true;
+  return false;
 }

@@ -189,19 +189,13 @@ export class DurableMode<S> implements ReplicationMode {
     this.operations.own.operations.push(operation);
   }
 
-  /** A state that has diverged is not readable, and one that a message has overtaken is not readable yet. */
+  /** A state that has diverged is not readable, and one that is being restored or that a message has overtaken is not readable yet. */
   checkReadable(): void {
     const refusal = this.replica.divergenceText;
     if (refusal !== undefined && this.sessions === undefined)
       throw new SaError('ERR_TRY_AGAIN', `service ${this.engine.name} is unavailable: ${refusal}`);
     const room = this.sessions === undefined ? this.readRoom : undefined;
-    if (room?.isOutOfReach) {
-      const { text } = this.replica.requests.availability;
-      throw new SaError(
-        'ERR_TRY_AGAIN',
-        `service ${this.engine.name} lacks a change here, and is unavailable: ${text}`,
-      );
-    }
+    if (room?.isOutOfReach) throw new SaError(...this.replica.requests.refusal);
     if (room !== undefined) throw new RequestPostponed(room);
   }
 

@@ -23,7 +23,7 @@ export class Requests {
   readonly reads: Reads;
   /** Reads that also show the ring to be whole. A quorum's answers do not show that changes can be committed. */
   readonly probes: Reads;
-  availability: Availability = recovering('the service is starting');
+  availability: Availability = { ...recovering('the service is starting'), isLoading: true };
   /** False from the start, and from any time that the service is unavailable, until it serves. */
   mayServe = false;
   canCommit = true;
@@ -65,13 +65,14 @@ export class Requests {
     else this.probes.add({ run, fail });
   }
 
-  update(availability: Availability, canCommit: boolean): void {
+  update(availability: Availability, canCommit: boolean, isLoading = false): void {
     const before = this.availability;
     const couldCommit = this.canCommit;
-    this.availability = availability;
+    this.availability = isLoading ? { ...availability, isLoading } : availability;
     this.canCommit = canCommit;
     if (couldCommit && !canCommit) this.proposals.refuseAll('ERR_NO_SPACE', DISKS_FAIL);
-    if (availability.state === before.state && availability.text === before.text) return;
+    const isSame = availability.state === before.state && availability.text === before.text;
+    if (isSame && isLoading === (before.isLoading ?? false)) return;
     if (availability.state !== 'recovering') this.mayServe = availability.state === 'serving';
     // The engine reports a loss before its clients see any other effect of it.
     this.service.availabilityChanged();
@@ -81,7 +82,8 @@ export class Requests {
     this.probes.failAll();
   }
 
-  private get refusal(): [SaErrorName, string] {
+  /** Only while the service is unavailable. */
+  get refusal(): [SaErrorName, string] {
     const { reason, text } = this.availability;
     return [ERROR_OF[reason!], `service ${this.service.name} is unavailable: ${text}`];
   }

@@ -44,7 +44,7 @@ export class ClientWrites {
     const room = this.shared?.readRoom;
     if (room === undefined || !this.shared!.owns(key)) return;
     if (!room.isOutOfReach) throw new RequestPostponed(room);
-    throw new CsError('ERR_TRY_AGAIN', 'this node lacks a change of the map, and cannot fetch it; see chorale status');
+    throw new CsError('ERR_TRY_AGAIN', 'this node may lack changes of the map, and cannot fetch them; see chorale status');
   }
 
   permits(client: Client, key: string, map: KeyMap = this.icmap): boolean {

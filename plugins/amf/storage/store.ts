@@ -65,6 +65,7 @@ export class AmfStore extends DurableEngine<State> {
   }
 
   get condition(): Availability {
+    if (this.availability.isLoading) return { state: 'recovering', text: 'this node is reading its state from disk' };
     if (this.canCommit || this.availability.state !== 'serving') return this.availability;
     return { state: 'unavailable', reason: 'disks', text: 'the disks of too many nodes are full or failing' };
   }

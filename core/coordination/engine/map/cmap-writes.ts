@@ -58,6 +58,15 @@ export class CmapWrites {
     return this.host.readRoom;
   }
 
+  /** See `CausalLog.isStarting`. */
+  get isStarting(): boolean {
+    return !this.isStopped && this.host.causal?.isStarting === true;
+  }
+
+  get isOvertaken(): boolean {
+    return this.host.causal?.isOvertaken === true;
+  }
+
   /** The number of nodes that the cluster should have. */
   get configuredNodes(): number {
     const rules = this.host.context.cluster?.rules();

@@ -1,0 +1,137 @@
+import { expect } from 'chai';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { CausalCluster, register, type Program } from '../host/causal-cluster.js';
+import { Operations } from './journal.js';
+
+const KEY = 'cluster.mode';
+const CHANGES = 30;
+const NODES = [1, 2, 3];
+/** Longer than the delay with which an idle log stores its commit index. */
+const IDLE_MS = 500;
+
+describe('the local reads of a restarted node', () => {
+  let world: CausalCluster;
+  let cluster: SimulatedCluster;
+  let program: Program;
+  afterEach(() => cluster.close());
+
+  beforeEach(async () => {
+    world = new CausalCluster({ nodes: NODES, stepsPerTurn: () => 2 });
+    ({ cluster } = world);
+    cluster.start();
+    await cluster.formed(...NODES);
+    program = await cluster.settled(world.programOn(1));
+    for (let value = 1; value <= CHANGES; value++) await cluster.settled(change(value));
+  });
+
+  async function change(value: number): Promise<void> {
+    await program.client.service(register).set(String(value));
+    await program.journal!.append(String(value));
+    await program.client.map.set(KEY, String(value));
+  }
+
+  /** Reads through each interface for this long, and returns their distinct results. Failures are left out. */
+  async function results(ms: number): Promise<Record<string, number[]>> {
+    const found = { map: new Set<number>(), cmap: new Set<number>(), plugin: new Set<number>() };
+    const end = cluster.now + ms;
+    const repeat = async (values: Set<number>, read: () => Promise<unknown>): Promise<void> => {
+      for (; cluster.now < end; await world.sleep(5))
+        await read().then(
+          (value) => values.add(Number(value ?? 0)),
+          ({ message }: Error) => message.includes('NOT_EXIST') && values.add(0),
+        );
+    };
+    void world.programOn(1).then(({ client, cmap, journal }) => {
+      void repeat(found.map, () => client.map.get(KEY, { stale: true }).then(({ value }) => value));
+      void repeat(found.cmap, () => cmap!.get(KEY, 'string'));
+      void repeat(found.plugin, () => journal!.call(Operations.readStale, null).then(({ length }) => length));
+    });
+    await cluster.run(ms);
+    return Object.fromEntries(Object.entries(found).map(([name, values]) => [name, [...values]]));
+  }
+
+  const crashAll = (): void => NODES.forEach((node) => cluster.crash(node));
+  const latest = { map: [CHANGES], cmap: [CHANGES], plugin: [CHANGES] };
+  const none = { map: [], cmap: [], plugin: [] };
+
+  it('wait for the replay, and then need no quorum', async () => {
+    await cluster.run(IDLE_MS);
+    crashAll();
+    cluster.disk(1).trouble = 'slow';
+    cluster.start(1);
+    expect(await results(20_000)).to.deep.equal({ ...latest, cmap: [] });
+  });
+
+  it('show only the latest values when all nodes start together', async () => {
+    crashAll();
+    cluster.start();
+    expect(await results(10_000)).to.deep.equal(latest);
+  });
+
+  it('need quorum if the log ends with changes whose commit it has not stored', async () => {
+    crashAll();
+    cluster.start(1);
+    expect(await results(5000)).to.deep.equal(none);
+    cluster.start(2);
+    expect(await results(10_000)).to.deep.equal(latest);
+  });
+
+  it('need no quorum after a planned stop', async () => {
+    for (const node of [3, 2, 1]) await cluster.leave(node);
+    cluster.start(1);
+    expect(await results(5000)).to.deep.equal({ ...latest, cmap: [] });
+  });
+
+  it('do not take a lost disk for an empty state', async () => {
+    cluster.crash(1);
+    cluster.disk(1).clear();
+    cluster.disk(1).volume.clear();
+    cluster.partition([1], [2, 3]);
+    cluster.start(1);
+    expect(await results(5000)).to.deep.equal(none);
+    cluster.partition();
+    expect(await results(10_000)).to.deep.equal(latest);
+  });
+
+  it('wait while a restarted plugin replays its log', async () => {
+    const { host } = cluster.node(1);
+    host.restart('journal', host.service('journal')!.plugin);
+    expect(host.service('journal')!.dump()).to.equal('the node is reading its state from disk');
+    expect(await results(5000)).to.deep.equal(latest);
+  });
+
+  it('keep a change that preceded a message, although the disk has never got it', async () => {
+    const { client } = program;
+    const news = client.topic('news').subscribe();
+    await cluster.run(IDLE_MS);
+    cluster.disk(1).trouble = 'hangs';
+    await cluster.settled(client.map.set(KEY, 'announced').then(() => client.topic('news').publish(1)));
+    await cluster.settled(news.next());
+    crashAll();
+    cluster.disk(1).trouble = undefined;
+    cluster.start(1);
+    const read = client.map.get(KEY, { stale: true, timeoutMs: 60_000 });
+    await cluster.run(5000);
+    cluster.start(2, 3);
+    expect((await cluster.settled(read)).value).to.equal('announced');
+  });
+
+  it('give no watch an earlier value', async () => {
+    const seen = new Set<unknown>();
+    const { client } = program;
+    const follow = async (watch: AsyncIterable<{ value: unknown } | string | undefined>): Promise<void> => {
+      for await (const item of watch) seen.add(typeof item === 'object' ? item.value : item);
+    };
+    void follow(client.map.watch(KEY));
+    void follow(client.service(register).get.watch());
+    await cluster.run(20);
+    crashAll();
+    cluster.start(1);
+    await cluster.run(5000);
+    cluster.start(2, 3);
+    await cluster.run(5000);
+    await cluster.settled(client.service(register).set('last'));
+    await cluster.run(100);
+    expect([...seen]).to.deep.equal([String(CHANGES), 'last']);
+  });
+});
