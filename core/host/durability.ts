@@ -152,6 +152,8 @@ export interface Durability {
   /** @internal Missing in a plugin that brings the SDK of release 0.4.0. */
   checkDeparture?(departure: Departure): DepartureAnswer;
   readonly failures?: EntryFailures;
+  /** @internal The state is empty or in the middle of the replay, so nothing may show it. */
+  readonly isLoading?: boolean;
   /** Stores a digest of the state, against which the next engine checks its replay. */
   checkpoint?(done: () => void): void;
   /** Ends a divergence of this node's state. */
