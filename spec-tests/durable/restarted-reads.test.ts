@@ -41,7 +41,9 @@ describe('the local reads of a restarted node', () => {
           ({ message }: Error) => message.includes('NOT_EXIST') && values.add(0),
         );
     };
-    void world.programOn(1).then(({ client, cmap, journal }) => {
+    // A node that has just started refuses connections.
+    const connect = (): Promise<Program> => world.programOn(1).catch(() => world.sleep(1).then(connect));
+    void connect().then(({ client, cmap, journal }) => {
       void repeat(found.map, () => client.map.get(KEY, { stale: true }).then(({ value }) => value));
       void repeat(found.cmap, () => cmap!.get(KEY, 'string'));
       void repeat(found.plugin, () => journal!.call(Operations.readStale, null).then(({ length }) => length));
