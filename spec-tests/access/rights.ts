@@ -17,7 +17,7 @@ export const CALL_RIGHTS: Readonly<Record<string, Rows>> = {
   topics: { write: 'publish', read: 'subscribe', service: 'unsubscribe progress' },
   members: { service: 'next' },
   defined: {
-    service: 'change read wait',
+    service: 'change read wait progress',
     token: 'keyed spelling',
     operator: 'failedTimers inspect',
     admin: 'repairTimer',

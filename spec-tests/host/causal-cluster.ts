@@ -32,6 +32,7 @@ export const register = defineService({
   },
   reads: {
     get: ({ state }) => state.get('value') as string | undefined,
+    unused: ({ state }) => state.get('unused') as string | undefined,
     /** The last value with each first word. */
     bySource: ({ state }) => Object.values((state.get('sources') ?? {}) as Record<string, string>),
   },

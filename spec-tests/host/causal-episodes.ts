@@ -2,6 +2,7 @@ import { MessageView } from '../../core/base/message-view.js';
 import { MAX_HELD_BYTES } from '../../core/host/causal/held-messages.js';
 import { MAX_BUSY_MS, MAX_MISSING_MS } from '../../core/host/causal/waits.js';
 import { LINKS } from '../../core/coordination/client/cluster.js';
+import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { LockOperations } from '../../core/coordination/protocol/locks.js';
 import { Fn } from '../../core/replication/durable/wire.js';
 import { SESSIONS, type SessionEngine } from '../../core/replication/sessions/session-engine.js';
@@ -14,6 +15,8 @@ import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-ru
 const BOUNDED = 'causal order: a service that is behind delays others only for a limited time';
 const SYNCHRONY = 'causal order: a message that waits stays in its configuration';
 const SLACK_MS = 20;
+/** By the manual. */
+const MAX_WATCH_DELAY_MS = 50;
 const MAX_TRANSIT_MS = 2 * (QUICK_RING.tokenMs + QUICK_RING.consensusMs);
 /** A delay beyond every limit for a service that is behind. */
 const LONG_MS = 4200;
@@ -41,17 +44,20 @@ export const EPISODES = [
   'lostQuorum',
   'sharedFrame',
   'replacedResults',
-  'forgottenResults',
+  'skippedResults',
   'handlerBeforeCrash',
   'handlerBeforeNewRing',
   'lossBehindMessage',
   'proposerAhead',
-  'lagAfterBurst',
+  'stalledWatch',
   'emptyReceiver',
   'returningWatch',
   'returningDefinedWatch',
   'restartedWatch',
   'interruptedReturn',
+  'idleWatch',
+  'restoredResult',
+  'crashAfterMessage',
 ] as const;
 
 /** The schedules that chance would rarely find. Node 1 leads and sends, and node 3 receives. */
@@ -372,13 +378,40 @@ class Episode extends ClusterRun {
     await this.expectSeen(await this.outrunWatch(0), '0,1,told 1,2,told 2,3,told 3');
   }
 
-  async forgottenResults(): Promise<void> {
-    await this.expectSeen(await this.outrunWatch(6000), '0,3,told 1,told 2,told 3');
+  /** The publications have waited so long that only the latest result is worth reading. */
+  async skippedResults(): Promise<void> {
+    await this.expectSeen(await this.outrunWatch(SLACK_MS), '0,3,told 1,told 2,told 3');
   }
 
-  /** The limit of a watch's lag also holds when no further change comes. */
-  async lagAfterBurst(): Promise<void> {
-    await this.expectSeen(await this.outrunWatch(6000, 3), '0,3,told 1,told 2,told 3');
+  async stalledWatch(): Promise<void> {
+    await this.expectSeen(await this.outrunWatch(MAX_WATCH_DELAY_MS), '0,told 1,told 2,told 3,3');
+  }
+
+  /** The service changes, but not in a key of the watch. */
+  async idleWatch(): Promise<void> {
+    const { sender, receiver } = this;
+    const seen = await this.follow(receiver.client.service(register).unused.watch());
+    const { runner } = this.registerEngine.reads;
+    runner.run = () => this.violate(CAUSAL, 'a watch whose keys were not written has read again');
+    await sender.client.service(register).set('1');
+    await sender.client.topic('prices').publish(1);
+    await this.expectSeen(seen, '0,told 1');
+  }
+
+  /** The result changes and changes back before the watch reads. */
+  async restoredResult(): Promise<void> {
+    const { sender, receiver, world } = this;
+    const { set } = sender.client.service(register);
+    const { ends } = this.registerEngine[SESSIONS];
+    const seen = await this.follow(receiver.client.service(register).get.watch());
+    await set('1').then(() => world.sleep(SLACK_MS));
+    ends.isPaused = true;
+    await set('2');
+    await sender.client.topic('prices').publish(2);
+    await set('1').then(() => world.sleep(1));
+    ends.isPaused = false;
+    await receiver.client.service(register).get();
+    await this.expectSeen(seen, '0,1,2,told 2,1');
   }
 
   /** The leader's entries never reach the receiver. One is so large that the ring carries it, and all follow a change of the map. */
@@ -463,6 +496,25 @@ class Episode extends ClusterRun {
     await this.expectSeen(seen, '0,told 2');
   }
 
+  /** The receiver crashes before its logs have stored the last commit, and starts without quorum. */
+  async crashAfterMessage(): Promise<void> {
+    const { cluster, world } = this;
+    await this.change();
+    await this.message();
+    await world.sleep(SLACK_MS);
+    cluster.crash(3);
+    this.part([3]);
+    cluster.start(3);
+    await world.sleep(LONG_MS);
+    const { client, journal } = await world.programOn(3);
+    const reads = await Promise.allSettled([
+      client.map.get(KEY, { stale: true, timeoutMs: 500 }).then(({ value }) => Number(value)),
+      journal!.call(Operations.readStale, null).then(({ length }) => length),
+    ]);
+    if (reads.some((read) => read.status === 'fulfilled' && read.value !== this.changes))
+      this.violate(CAUSAL, 'a restarted node shows a copy from before a message');
+  }
+
   /** The receiver misses the price 1, and its catch-up waits for the result. The price 2 is set and published meanwhile. */
   private async returnLate(service: string, set: (price: number) => Promise<unknown>): Promise<() => void> {
     const { world } = this;
@@ -497,17 +549,21 @@ class Episode extends ClusterRun {
     return this.message();
   }
 
-  private async outrunWatch(pauseMs: number, pauseAfter = 2): Promise<unknown[]> {
+  private get registerEngine(): DefinedEngine {
+    return this.cluster.node(3).host.service('register')!.engine as DefinedEngine;
+  }
+
+  private async outrunWatch(pauseMs: number): Promise<unknown[]> {
     const { sender, receiver, world } = this;
     const { get } = receiver.client.service(register);
     const seen = await this.follow(get.watch());
-    const { ends } = (this.cluster.node(3).host.service('register')!.engine as SessionEngine)[SESSIONS];
+    const { ends } = this.registerEngine[SESSIONS];
     ends.isPaused = true;
     for (const price of [1, 2, 3]) {
       await sender.client.service(register).set(String(price));
       await sender.client.topic('prices').publish(price);
-      if (price === pauseAfter) await world.sleep(pauseMs);
     }
+    await world.sleep(pauseMs);
     ends.isPaused = false;
     for (let round = 0; round < 5; round++)
       if ((await get()) !== '3') this.violate(CAUSAL, "a read shows a watch's earlier state");

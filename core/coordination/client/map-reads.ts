@@ -72,7 +72,9 @@ export function watchRange<T>(
           yield convert(item);
           order.awaited(cursor);
         }
-        order.polling(cursor, page.revision);
+        cursor.maybeSlow = page.more === true;
+        order.reached(cursor, page.revision);
+        order.polling(cursor);
         page = await poll(link, { ...range, after: page.revision, wait: true }, polling);
       }
     } finally {
@@ -86,7 +88,7 @@ async function firstPage(
   range: Range,
   afterRevision: number | undefined,
   options: WaitOptions,
-): Promise<Omit<Page, 'more'>> {
+): Promise<Omit<Page, 'more'> & Partial<Page>> {
   if (afterRevision !== undefined) return pollCurrent(link, { ...range, after: afterRevision, wait: false }, options);
   const page = await readRange(link, range, options);
   page.items.sort((a, b) => a.revision - b.revision);

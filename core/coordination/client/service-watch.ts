@@ -1,7 +1,7 @@
 import type { SessionClient } from '../../client/session/session-client.js';
 import { DefinedOperations, decodeOptional, hashOf } from '../protocol/defined.js';
 import type { Invocation } from '../protocol/defined.proto.js';
-import type { Cursor, WatchOrder } from './watch-order.js';
+import type { WatchOrder } from './watch-order.js';
 
 interface WatchedRead {
   readonly service: string;
@@ -21,34 +21,53 @@ interface Reading {
 export async function* watchRead(order: WatchOrder, watched: WatchedRead, signal: AbortSignal): AsyncIterable<unknown> {
   const { service, link, invocation } = watched;
   const cursor = order.open(service, link);
+  /** The last result that the program has, and its hash. */
+  let shown: Reading | undefined;
   let known: number | undefined;
-  /** A read at an earlier position could show an older state than the program has seen. */
-  let earliest = 0;
+  /** The node has served without a break since the last linearizable read, so its copy has all that the program has seen. */
+  let trustsCopy = false;
+  const removals = (['disconnected', 'unavailable'] as const).map((event) => link.on(event, () => (trustsCopy = false)));
 
-  async function readLatest(): Promise<Reading> {
+  async function readLinearizable(): Promise<Reading> {
     const from = order.lowerBound(cursor);
+    trustsCopy = true;
     const result = await watched.read(known === undefined);
     return { result, from, to: await order.upperBound(cursor) };
   }
 
-  async function readAt(position: number): Promise<Reading> {
-    const request = { ...invocation, position: Math.max(position, earliest), startsWatch: known === undefined };
-    // The node may lack the code, and a handler may throw in that state. The latest result then decides whether the watch fails.
+  /** Undefined if the node lacks the code, or the handler throws in that state. The latest result decides whether the watch fails. */
+  async function readAt(position: number): Promise<Reading | undefined> {
+    const request = { ...invocation, position: Math.max(position, shown?.to ?? 0), startsWatch: shown === undefined };
     const past = await link.call(DefinedOperations.wait, request, { signal }).catch(() => undefined);
-    if (past?.position !== undefined && past.position >= request.position)
-      return { result: past.result!, from: past.position, to: past.position };
-    const latest = await readLatest();
-    return { ...latest, from: Math.max(latest.from, position) };
+    if (past?.position === undefined || past.position < request.position || !trustsCopy) return undefined;
+    return { result: past.result!, from: past.position, to: past.position };
+  }
+
+  async function readAfterChange(): Promise<Reading> {
+    const arrived = (): void => (cursor.polledAfter = undefined);
+    for (;;) {
+      const after = order.hasSubscribed && cursor.through >= 0 ? { after: cursor.through } : undefined;
+      const request = { ...invocation, ...after, known: known! };
+      order.polling(cursor);
+      const reply = await link.call(DefinedOperations.wait, request, { signal, timeoutMs: Infinity, arrived });
+      const { position, result = shown!.result, unchangedThrough } = reply;
+      if (!trustsCopy || (position ?? unchangedThrough) === undefined) return readLinearizable();
+      if (position !== undefined) {
+        await order.upperBound(cursor);
+        return { result, from: position, to: position };
+      }
+      order.reached(cursor, unchangedThrough!);
+    }
   }
 
   try {
-    for (;;) {
-      let reading = await readLatest();
+    for (let latest = await readLinearizable(); ; latest = await readAfterChange()) {
       // A message between two changes needs the first one's result before it, and must precede the second one's.
-      const isAhead = order.nextMessage(cursor) < reading.to;
+      let past;
       do {
-        const position = isAhead ? order.nextMessage(cursor) : reading.to;
-        if (isAhead) reading = await readAt(position);
+        const position = Math.min(order.nextMessage(cursor), latest.to);
+        past = position < latest.to && order.hasTime ? await readAt(position) : undefined;
+        const reading = past ?? latest;
         const hash = hashOf(reading.result);
         if (hash !== known) {
           await order.turnOf(cursor, known === undefined ? reading.to : position);
@@ -56,28 +75,12 @@ export async function* watchRead(order: WatchOrder, watched: WatchedRead, signal
           yield decodeOptional(reading.result);
           order.awaited(cursor);
         }
-        known = hash;
-        earliest = reading.to;
-        order.polling(cursor, reading.from);
-      } while (isAhead && order.nextMessage(cursor) < Infinity);
-      await awaitChange(cursor, { ...invocation, known }, signal);
+        [shown, known] = [reading, hash];
+        order.reached(cursor, reading.from);
+      } while (past !== undefined && past.to < latest.from);
     }
   } finally {
+    for (const remove of removals) remove();
     order.close(cursor);
-  }
-}
-
-async function awaitChange(cursor: Cursor, invocation: Invocation, stop: AbortSignal): Promise<void> {
-  stop.throwIfAborted();
-  const controller = new AbortController();
-  const abort = (cursor.refresh = (): void => controller.abort());
-  stop.addEventListener('abort', abort);
-  try {
-    await cursor.link.call(DefinedOperations.wait, invocation, { signal: controller.signal, timeoutMs: Infinity });
-  } catch (thrown) {
-    if (stop.aborted || !controller.signal.aborted) throw thrown;
-  } finally {
-    cursor.refresh = undefined;
-    stop.removeEventListener('abort', abort);
   }
 }

@@ -1,12 +1,19 @@
+import type { Timer } from '../../base/clock.js';
 import { Fifo } from '../../base/fifo.js';
 import type { MessageGate, OutputKind } from '../../client/session/ordered-output.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import type { OutputEntry } from '../../protocol/sessions.proto.js';
+import { DefinedOperations } from '../protocol/defined.js';
+import type { WatchProgress } from '../protocol/defined.proto.js';
 import { MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { Progress } from '../protocol/topics.proto.js';
 
 /** Precedes all positions. A node of release 0.6.0 reports none. */
 export const NO_POSITION = -1;
+/** The longest time for which a slow watch holds a message. The manual promises 50 ms, which leaves room for a late timer. */
+export const MAX_HOLD_MS = 40;
+/** A watch skips to its latest result once a message has waited this long, so that the rest of the time suffices for that read. */
+const SKIP_MS = 15;
 /** The memory of a waiting message besides its body. */
 const MESSAGE_BYTES = 128;
 const QUESTION = { timeoutMs: Infinity, perConnection: true, background: true, isUnordered: true };
@@ -20,10 +27,17 @@ export interface Cursor {
   through: number;
   /** The program is waiting for the watch's next value. */
   isAwaited: boolean;
-  /** While a poll is unanswered: the number of `Topics.progress` queries that were sent before it. */
+  /** Its next values may take long: it runs a service's read, or fetches the map's entries or past changes in pages. */
+  maybeSlow: boolean;
+  /** While a poll is unanswered: the number of questions for the progress that were sent before it. */
   polledAfter: number | undefined;
-  /** Makes an idle watch of a defined service read again. */
-  refresh: (() => void) | undefined;
+}
+
+/** A defined service that the client watches. */
+interface Watched {
+  /** The position of the last message for which the node was asked about the idle watches. */
+  askedFor: number;
+  isAsking: boolean;
 }
 
 function positionIn(progress: Progress | undefined, service: string | undefined): number {
@@ -34,7 +48,10 @@ function positionIn(progress: Progress | undefined, service: string | undefined)
 
 /**
  * Gives a program the values of its watches and the messages of its topics in one order. The node says at which position each message
- * belongs. A message waits until the watches have fetched the earlier values, and a value waits for the earlier messages.
+ * belongs. A message waits until every watch has got `through` that position, and a value waits for the earlier messages.
+ *
+ * No message waits for a slow watch beyond `MAX_HOLD_MS` after its arrival. An idle watch advances without a read: the node answers a
+ * question for the progress after all earlier polls that have changes.
  */
 export class WatchOrder implements MessageGate {
   /** The node has confirmed a subscription. Until then no value has a message to wait for. */
@@ -47,13 +64,16 @@ export class WatchOrder implements MessageGate {
   private latest: Progress | undefined;
   /** The position of each waiting message. */
   private readonly messages = new Fifo<Progress | undefined>();
+  /** The time at which each has arrived, or 0 without a watch. */
+  private readonly arrivals = new Fifo<number>();
+  private deadline: Timer | undefined;
   private bytes = 0;
   /** The positions whose revision the node has yet to report. */
   private readonly incomplete = new Fifo<Progress>();
-  /** All watches have reached this position, so its further messages need no check. */
+  /** A message at this position has passed, so its further messages need no check. */
   private admitted: Progress | undefined;
   private readonly values = new Map<Cursor, () => void>();
-  private readonly services = new Set<string>();
+  private readonly services = new Map<string, Watched>();
   private questions = 0;
   private readonly unanswered = new Set<() => void>();
 
@@ -71,10 +91,7 @@ export class WatchOrder implements MessageGate {
     });
     link.on('unavailable', () => this.unanswered.forEach((giveUp) => giveUp()));
     link.onStalled(() => link.output.review());
-    // The client sends its polls again, so the earlier questions no longer follow them.
-    link.on('available', () => {
-      for (const cursor of this.cursors) if (cursor.polledAfter !== undefined) cursor.polledAfter = this.questions;
-    });
+    link.on('available', () => this.pollsRepeated(undefined));
     link.on('connected', () => void (this.services.size > 0 && this.ask()));
     link.on('closed', () => link.output.review());
   }
@@ -89,12 +106,13 @@ export class WatchOrder implements MessageGate {
 
   /** A watch of a defined service names the service and its client. */
   open(service?: string, link = this.link): Cursor {
-    const cursor = { service, link, through: NO_POSITION, isAwaited: true, polledAfter: undefined, refresh: undefined };
+    const cursor = { service, link, through: NO_POSITION, isAwaited: true, maybeSlow: true, polledAfter: undefined };
     this.cursors.add(cursor);
     this.admitted = undefined;
     if (service === undefined || this.services.has(service)) return cursor;
-    this.services.add(service);
+    this.services.set(service, { askedFor: NO_POSITION, isAsking: false });
     link.onStalled(() => this.link.output.review());
+    link.on('available', () => this.pollsRepeated(service));
     void this.ask();
     return cursor;
   }
@@ -124,11 +142,22 @@ export class WatchOrder implements MessageGate {
     this.admitted = undefined;
   }
 
-  /** The watch has yielded all up to `position`, and sends its next poll now. */
-  polling(cursor: Cursor, position: number): void {
-    cursor.through = position;
-    if (cursor.service === undefined) cursor.polledAfter = this.questions;
+  /** The watch has yielded all up to `position`. */
+  reached(cursor: Cursor, position: number): void {
+    cursor.through = Math.max(cursor.through, position);
     this.link.output.review();
+  }
+
+  /** The watch sends its next poll now. It resets `polledAfter` as soon as the answer arrives. */
+  polling(cursor: Cursor): void {
+    cursor.polledAfter = this.questions;
+    if (cursor.service !== undefined) this.services.get(cursor.service)!.askedFor = NO_POSITION;
+    this.link.output.review();
+  }
+
+  /** Whether the waiting messages leave a watch the time to fetch a result that has been replaced. */
+  get hasTime(): boolean {
+    return this.waitedMs < SKIP_MS;
   }
 
   /** A read that begins now sees at least this position. */
@@ -159,6 +188,7 @@ export class WatchOrder implements MessageGate {
 
   arrived({ body }: OutputEntry): void {
     this.messages.push(this.latest);
+    this.arrivals.push(this.cursors.size > 0 ? this.link.clock.now() : 0);
     this.bytes += MESSAGE_BYTES + body.length;
   }
 
@@ -167,21 +197,28 @@ export class WatchOrder implements MessageGate {
     // Topics need no quorum, so they do not wait for a watch that does.
     if (progress === undefined || progress === this.admitted || !this.link.makesProgress || this.link.isClosed)
       return true;
+    const leftMs = this.cursors.size > 0 ? MAX_HOLD_MS - this.waitedMs : 0;
     let isAdmitted = true;
     for (const cursor of this.cursors) {
-      if (!cursor.isAwaited || !cursor.link.makesProgress || cursor.through >= positionIn(progress, cursor.service))
-        continue;
+      const position = positionIn(progress, cursor.service);
+      if (!cursor.isAwaited || !cursor.link.makesProgress || cursor.through >= position) continue;
+      if (cursor.maybeSlow && leftMs <= 0) continue;
       isAdmitted = false;
-      cursor.refresh?.();
-      if (cursor.polledAfter !== undefined && this.unanswered.size === 0) void this.ask();
+      if (cursor.polledAfter === undefined) continue;
+      if (cursor.service !== undefined) this.askService(cursor.service, cursor.link, position);
+      else if (this.unanswered.size === 0) void this.ask();
     }
     if (isAdmitted) this.admitted = progress;
     else if (this.bytes > MAX_UNREAD_BYTES) this.overflow?.();
+    if (!isAdmitted && leftMs > 0)
+      (this.deadline ??= this.link.clock.timer(() => this.link.output.review())).start(Math.ceil(leftMs));
+    else this.deadline?.stop();
     return isAdmitted;
   }
 
   passed({ body }: OutputEntry): void {
     this.announcedRevision = this.messages.shift()?.revision ?? this.announcedRevision;
+    this.arrivals.shift();
     this.bytes -= MESSAGE_BYTES + body.length;
   }
 
@@ -196,18 +233,48 @@ export class WatchOrder implements MessageGate {
     return this.values.size < size;
   }
 
+  /** The client sends its polls again, so the earlier questions no longer follow them. */
+  private pollsRepeated(service: string | undefined): void {
+    for (const cursor of this.cursors)
+      if (cursor.service === service && cursor.polledAfter !== undefined) this.polling(cursor);
+  }
+
+  /** Of the oldest message. */
+  private get waitedMs(): number {
+    return this.link.clock.now() - (this.arrivals.at(0) ?? Infinity);
+  }
+
   private followsMessage({ service, through }: Cursor): boolean {
     return this.messages.length > 0 && positionIn(this.messages.at(0), service) <= through;
   }
 
   /** The node first answers all earlier polls that have changes, so the others have missed nothing. */
+  private advanceIdle(service: string | undefined, question: number, position: number): void {
+    for (const cursor of this.cursors)
+      if (cursor.service === service && (cursor.polledAfter ?? question) < question) cursor.through = position;
+  }
+
+  private askService(service: string, link: SessionClient, position: number): void {
+    const watched = this.services.get(service)!;
+    if (watched.isAsking || watched.askedFor >= position) return;
+    watched.isAsking = true;
+    watched.askedFor = position;
+    const number = ++this.questions;
+    const arrived = ({ index }: WatchProgress): void => this.advanceIdle(service, number, index);
+    const done = (): void => {
+      watched.isAsking = false;
+      this.link.output.review();
+    };
+    // A node of release 0.7.0 refuses the call, so there the message waits for its deadline.
+    link.call(DefinedOperations.progress, {}, { ...QUESTION, arrived }).then(done, done);
+  }
+
   private ask(): Promise<void> {
     const { link } = this;
     const number = ++this.questions;
     const arrived = (progress: Progress): void => {
       this.latest = progress;
-      for (const cursor of this.cursors)
-        if ((cursor.polledAfter ?? number) < number) cursor.through = progress.revision;
+      this.advanceIdle(undefined, number, progress.revision);
     };
     return new Promise((resolve) => {
       const done = (): void => {
@@ -217,7 +284,7 @@ export class WatchOrder implements MessageGate {
       };
       this.unanswered.add(done);
       // The call fails only with its connection, or on a node that reports no positions. No message waits in either case.
-      link.call(Topics.progress, { services: [...this.services] }, { ...QUESTION, arrived }).then(done, done);
+      link.call(Topics.progress, { services: [...this.services.keys()] }, { ...QUESTION, arrived }).then(done, done);
     });
   }
 }

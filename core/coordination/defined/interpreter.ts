@@ -167,7 +167,11 @@ export class Interpreter {
 
   private watch(invocation: Invocation, caller: Caller): TaskResult {
     const { result, readKeys, readPrefixes, usesTime } = this.transact('reads', invocation, caller);
-    if (result instanceof ClusterError || hashOf(result) !== invocation.known) return DONE;
+    if (result instanceof ClusterError) return DONE;
+    if (hashOf(result) !== invocation.known) {
+      this.cost += result.length;
+      return { ...DONE, changed: result };
+    }
     const all = [...readKeys, ...readPrefixes];
     if (all.length > MAX_DEPENDENCIES)
       return { ...DONE, unchanged: { keys: [], prefixes: [all.reduce(commonPrefix)], usesTime } };

@@ -7,7 +7,7 @@ import type { ClientEnd } from '../../replication/sessions/client-end.js';
 import type { OpenCall, PartHost } from '../../replication/sessions/part.js';
 import { SESSIONS } from '../../replication/sessions/session-engine.js';
 import { DefinedOperations, HANDLER_FAILED, NOT_HERE, own } from '../protocol/defined.js';
-import { Invocation, type Write } from '../protocol/defined.proto.js';
+import { Invocation, type PastResult, type WatchProgress, type Write } from '../protocol/defined.proto.js';
 import type { DefinedEngine } from './engine.js';
 import { JOB_COST } from './interpreter.js';
 import { GroupKind, type Dependencies, type Group, type Task, type TaskResult } from './jobs.proto.js';
@@ -17,7 +17,7 @@ import { KEY_COST } from './transaction.js';
 import { UndoLog } from './undo-log.js';
 import { Watches } from './watches.js';
 
-/** The reads of one client in a job. */
+/** The reads of one queue in a job. */
 const TURN_READS = 64;
 /** The interval at which a client that is behind with its output is looked at again. */
 const RETRY_MS = 10;
@@ -25,8 +25,6 @@ const RETRY_MS = 10;
 const MAX_COMPARISONS = 2000;
 /** The time in which the clients of a failed member arrive on the others. */
 const FAILOVER_MS = 10_000;
-/** A watch whose read runs on another node can only poll. */
-const ELSEWHERE: Dependencies = { keys: [], prefixes: [], usesTime: true };
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 interface Read extends Task {
@@ -34,8 +32,18 @@ interface Read extends Task {
   readonly isWatch: boolean;
   /** The index of the state that a watch asks for. */
   readonly position: number | undefined;
+  /** See `Invocation.after`. */
+  readonly after: number | undefined;
   readonly call: OpenCall<object>;
   isOver: boolean;
+  /** Answers the questions for the watches' progress that have come after it. */
+  readonly followers: (() => void)[];
+}
+
+/** A client has one for its watches and one for its other reads, so that those do not wait for all of its watches. */
+interface Queue {
+  readonly end: ClientEnd;
+  readonly reads: Fifo<Read>;
 }
 
 /** Answers the reads of this node's clients. They have a thread of their own, so that reads and changes do not wait for each other. */
@@ -43,9 +51,10 @@ export class Reads {
   runner: Runner;
   private readonly watches: Watches;
   private readonly undo: UndoLog;
-  /** In the order in which the clients get their turns. A read stays here while the thread has it. */
-  private readonly queues = new Map<ClientEnd, Fifo<Read>>();
-  private running: Read[] = [];
+  /** The queues with reads, in the order of their turns. A read stays in its queue while the thread has it. */
+  private readonly queues = new Set<Queue>();
+  private readonly queuesOf = new WeakMap<ClientEnd, Record<'watches' | 'others', Queue>>();
+  private running = new Map<Read, Queue>();
   /** The index of the state that those reads see. */
   private runningAt = 0;
   /** Since the last job began. */
@@ -70,6 +79,7 @@ export class Reads {
     );
     part.serveRead(DefinedOperations.read, (invocation, call) => this.add(invocation, call, false));
     part.serveQuery(DefinedOperations.wait, (invocation, call) => this.add(invocation, call, true));
+    part.serveQuery(DefinedOperations.progress, (_request, call) => this.reportProgress(call));
   }
 
   writing(key: string): void {
@@ -78,7 +88,7 @@ export class Reads {
 
   written(write: Write): void {
     this.runner.written(write);
-    this.watches.written(write.key);
+    this.watches.written(write.key, this.applied);
   }
 
   /** Looks for work in a later turn, after a change of the state or of the members. */
@@ -126,12 +136,37 @@ export class Reads {
     if (isWatch ? !watchers.has(end) : invocation.startsWatch) this.undo.watch(end, this.applied);
     let position = isWatch ? invocation.position : undefined;
     if (position !== undefined && invocation.startsWatch) position = Math.max(position, watchers.get(end)!);
-    const read = { operation: 0, request, name: invocation.name, isWatch, position, call, isOver: false };
+    const { name, after, startsWatch } = invocation;
+    const read = { operation: 0, request, name, isWatch, position, after, call, isOver: false, followers: [] };
     call.onCancel = () => (read.isOver = true);
-    if (!this.queues.has(end)) this.queues.set(end, new Fifo());
-    this.queues.get(end)!.push(read);
+    const queue = this.queueOf(end, isWatch || startsWatch ? 'watches' : 'others');
+    queue.reads.push(read);
+    this.queues.add(queue);
     this.host[SESSIONS].ends.charge(end, KEY_COST + request.length);
     if (!this.runner.isBusy || this.prefersExecutor) this.timer.start(0);
+    return LATER;
+  }
+
+  private queueOf(end: ClientEnd, kind: 'watches' | 'others'): Queue {
+    if (!this.queuesOf.has(end))
+      this.queuesOf.set(end, { watches: { end, reads: new Fifo() }, others: { end, reads: new Fifo() } });
+    return this.queuesOf.get(end)![kind];
+  }
+
+  /** A wait that has left its queue is either answered or known to `watches`, which answers it at the next write of its keys. */
+  private reportProgress(call: OpenCall<WatchProgress>): typeof LATER {
+    const end = call.connection as ClientEnd;
+    const { ends } = this.host[SESSIONS];
+    const index = this.applied;
+    const reply = (): void => {
+      ends.charge(end, -KEY_COST);
+      this.watches.wakeRemote(end);
+      call.reply({ index });
+    };
+    const { reads } = this.queueOf(end, 'watches');
+    ends.charge(end, KEY_COST);
+    if (reads.length === 0) reply();
+    else reads.at(reads.length - 1)!.followers.push(reply);
     return LATER;
   }
 
@@ -141,16 +176,17 @@ export class Reads {
     if (this.runner.isBusy) return;
     const runner = (this.runner = this.runner.current());
     this.undo.trim();
-    this.running = host[SESSIONS].ends.isPaused ? [] : this.choose();
-    if (this.running.length === 0 && !this.needsUpdate) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
-    const groups = this.running.map((read): Group => {
+    this.running = host[SESSIONS].ends.isPaused ? new Map() : this.choose();
+    const reads = [...this.running.keys()];
+    if (reads.length === 0 && !this.needsUpdate) return queues.size > 0 ? this.timer.start(RETRY_MS) : undefined;
+    const groups = reads.map((read): Group => {
       const end = read.call.connection as ClientEnd;
       const caller = { nodeId: end.satellite || host.context.nodeId, pid: end.pid, ...uidOf(end) };
       const kind = read.isWatch && read.position === undefined ? GroupKind.WATCHES : GroupKind.READS;
       return { kind, serial: 0, caller, tasks: [read] };
     });
     this.hasNewCode = false;
-    this.runningAt = this.indexFor(this.running[0]);
+    this.runningAt = this.indexFor(reads[0]);
     const earlier = this.runningAt < this.applied ? this.undo.valuesAt(this.runningAt) : undefined;
     runner.run(groups, host.timeAfter(host.current.header.time), earlier);
   }
@@ -162,9 +198,9 @@ export class Reads {
 
   /** Reads may be waiting already, because a failed member's clients can arrive before the ring has changed. */
   private passToExecutor(): void {
-    for (const queue of this.queues.values()) {
-      for (let at = 0; at < queue.length; at++) {
-        const read = queue.at(at)!;
+    for (const { reads } of this.queues) {
+      for (let at = 0; at < reads.length; at++) {
+        const read = reads.at(at)!;
         if (read.isOver || read.isWatch) continue;
         read.isOver = true;
         read.call.fail(new ClusterError(NOT_HERE, ''));
@@ -172,18 +208,23 @@ export class Reads {
     }
   }
 
-  private choose(): Read[] {
-    const chosen: Read[] = [];
+  private choose(): Map<Read, Queue> {
+    const chosen = new Map<Read, Queue>();
+    let index: number | undefined;
     let cost = 0;
-    for (const [end, queue] of this.queues) {
-      while (queue.length > 0 && !this.needsThread(queue.at(0)!))
-        this.host[SESSIONS].ends.charge(end, -KEY_COST - queue.shift()!.request.length);
-      if (queue.length === 0) this.queues.delete(end);
+    for (const queue of this.queues) {
+      const { end, reads } = queue;
+      while (reads.length > 0 && !this.needsThread(reads.at(0)!)) {
+        const { request, followers } = reads.shift()!;
+        this.host[SESSIONS].ends.charge(end, -KEY_COST - request.length);
+        for (const reply of followers) reply();
+      }
+      if (reads.length === 0) this.queues.delete(queue);
       // Large replies must not pile up.
       if (end.backlog >= FRAGMENT_BYTES) continue;
-      for (let at = 0; at < Math.min(queue.length, TURN_READS); at++) {
-        const read = queue.at(at)!;
-        if (this.needsThread(read) && this.indexFor(read) === this.indexFor(chosen[0] ?? read)) chosen.push(read);
+      for (let at = 0; at < Math.min(reads.length, TURN_READS); at++) {
+        const read = reads.at(at)!;
+        if (this.needsThread(read) && this.indexFor(read) === (index ??= this.indexFor(read))) chosen.set(read, queue);
         cost += 4 * KEY_COST + read.request.length;
         if (cost >= JOB_COST) return chosen;
       }
@@ -198,7 +239,7 @@ export class Reads {
     if (runsHandlers && code.version === current.header.version && own(code.reads, read.name) !== undefined)
       return true;
     read.isOver = true;
-    if (read.isWatch && read.position === undefined) this.watches.add(read.call, ELSEWHERE);
+    if (read.isWatch && read.position === undefined) this.watches.add(read.call, undefined);
     else read.call.fail(new ClusterError(NOT_HERE, ''));
     return false;
   }
@@ -207,39 +248,47 @@ export class Reads {
     const { queues } = this;
     const isPaused = this.host[SESSIONS].ends.isPaused;
     if (this.runner.isLoaded) this.phase = 'serving';
-    const served = new Set<ClientEnd>();
-    this.running.forEach((read, at) => {
+    const served = new Set<Queue>();
+    [...this.running].forEach(([read, queue], at) => {
       const result = isPaused ? undefined : groups[at]?.results[0];
       if (blamed?.tasks.has(read)) read.call.fail(new ClusterError(HANDLER_FAILED, blamed.text));
       else if (result === undefined) return;
       else if (!read.isOver) this.answer(read, result);
       read.isOver = true;
-      served.add(read.call.connection as ClientEnd);
+      served.add(queue);
     });
-    for (const end of served) {
-      const queue = queues.get(end)!;
-      queues.delete(end);
-      queues.set(end, queue);
+    for (const queue of served) {
+      queues.delete(queue);
+      queues.add(queue);
     }
-    this.running = [];
+    this.running.clear();
     // The replies leave first, because they count as backlog until then.
     this.timer.start(0);
   }
 
-  private answer({ call, isWatch, position }: Read, { error, body, unchanged }: TaskResult): void {
+  private answer(read: Read, result: TaskResult): void {
+    const { call, isWatch, position } = read;
+    const { error, body } = result;
     if (error !== '') call.fail(new ClusterError(error, decoder.decode(body)));
     else if (!isWatch) call.reply(body);
     else if (position !== undefined) call.reply({ position: this.runningAt, result: body });
-    else if (unchanged === undefined || this.wasWrittenMeanwhile(unchanged)) call.reply({});
-    else this.watches.add(call, unchanged);
+    else this.answerWait(call, read.after, result);
   }
 
-  /** The answer may be yes without need, which costs the client one more read. */
-  private wasWrittenMeanwhile({ keys, prefixes }: Dependencies): boolean {
-    const { hasCopy } = this.runner;
-    const stale = this.runner.staleKeys();
-    if (!hasCopy || this.hasNewCode || stale.size * prefixes.length > MAX_COMPARISONS) return true;
-    for (const prefix of prefixes) for (const key of stale) if (key.startsWith(prefix)) return true;
-    return keys.some((key) => stale.has(key));
+  private answerWait(call: OpenCall<PastResult>, after: number | undefined, { changed, unchanged }: TaskResult): void {
+    const { runningAt: position, runner, undo } = this;
+    if (changed !== undefined) call.reply({ position, result: changed });
+    else if (unchanged === undefined || !runner.hasCopy || this.hasNewCode) call.reply({});
+    else if (mayUse(unchanged, runner.staleKeys())) call.reply({ position });
+    // The result may have changed and changed back, with a message in between.
+    else if (after !== undefined && undo.has(after) && mayUse(unchanged, undo.valuesAt(after))) call.reply({ position });
+    else this.watches.add(call, unchanged);
   }
+}
+
+/** Whether a read has used one of the written keys. The answer may be yes without need, which costs one more read. */
+function mayUse({ keys, prefixes }: Dependencies, written: ReadonlySet<string> | ReadonlyMap<string, unknown>): boolean {
+  if (written.size * prefixes.length > MAX_COMPARISONS) return true;
+  for (const prefix of prefixes) for (const key of written.keys()) if (key.startsWith(prefix)) return true;
+  return keys.some((key) => written.has(key));
 }

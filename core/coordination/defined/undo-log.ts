@@ -5,8 +5,8 @@ import { NO_BYTES } from '../protocol/defined.js';
 import type { BaseLayer } from '../store/layer.js';
 
 const MAX_BYTES = 8 * 2 ** 20;
-/** A client's publications wait for its watches, so a watch that cannot keep up must skip results after this time. */
-const MAX_AGE_MS = 5000;
+/** A client does not hold a message for longer. One of release 0.7.0 holds it as long as it gets earlier results. */
+const MAX_AGE_MS = 50;
 /** The estimated memory of a record without its key and its value. */
 const RECORD_BYTES = 256;
 

@@ -1,11 +1,13 @@
 import type { Clock } from '../../base/clock.js';
-import type { OpenCall } from '../../replication/sessions/part.js';
+import type { Connection, OpenCall } from '../../replication/sessions/part.js';
+import type { PastResult } from '../protocol/defined.proto.js';
 import type { Dependencies } from './jobs.proto.js';
 
 /** The interval of a watch whose read uses the time, or runs on another node. */
 const POLL_MS = 250;
+const ELSEWHERE: Dependencies = { keys: [], prefixes: [], usesTime: true };
 
-type Wake = () => void;
+type Wake = (reply: PastResult) => void;
 type Index = Map<string, Set<Wake>>;
 
 /** Tells a watch when a key that its read has used is written. */
@@ -13,31 +15,43 @@ export class Watches {
   private readonly watches = new Set<Wake>();
   private readonly byKey: Index = new Map();
   private readonly byPrefix: Index = new Map();
+  /** The watches whose keys are unknown, because their reads run on another node. */
+  private readonly remote = new Map<Wake, Connection>();
 
   constructor(private readonly clock: Clock) {}
 
-  written(key: string): void {
+  /** The entry at `index` has written this key. */
+  written(key: string, index: number): void {
     if (this.watches.size === 0) return;
-    this.byKey.get(key)?.forEach((wake) => wake());
-    for (const [prefix, watches] of this.byPrefix) if (key.startsWith(prefix)) watches.forEach((wake) => wake());
+    const wakeOne = (wake: Wake): void => wake({ unchangedThrough: index - 1 });
+    this.byKey.get(key)?.forEach(wakeOne);
+    for (const [prefix, watches] of this.byPrefix) if (key.startsWith(prefix)) watches.forEach(wakeOne);
   }
 
   wakeAll(): void {
-    this.watches.forEach((wake) => wake());
+    this.watches.forEach((wake) => wake({}));
   }
 
-  add(call: OpenCall<object>, { keys, prefixes, usesTime }: Dependencies): void {
-    const wake = (): void => {
+  wakeRemote(of: Connection): void {
+    for (const [wake, connection] of this.remote) if (connection === of) wake({});
+  }
+
+  /** @param dependencies undefined if the read runs on another node */
+  add(call: OpenCall<PastResult>, dependencies: Dependencies | undefined): void {
+    const { keys, prefixes, usesTime } = dependencies ?? ELSEWHERE;
+    const wake: Wake = (reply) => {
       call.onCancel!();
-      call.reply({});
+      call.reply(reply);
     };
-    const timer = this.clock.timer(wake);
+    const timer = this.clock.timer(() => wake({}));
     if (usesTime) timer.start(POLL_MS);
     const removals = [indexed(this.byKey, wake, keys), indexed(this.byPrefix, wake, prefixes)];
     this.watches.add(wake);
+    if (dependencies === undefined) this.remote.set(wake, call.connection);
     call.onCancel = () => {
       timer.stop();
       this.watches.delete(wake);
+      this.remote.delete(wake);
       for (const remove of removals) remove();
     };
   }

@@ -1,4 +1,4 @@
-import { Raw, change, query, read } from '../../protocol/sessions.js';
+import { Nothing, Raw, change, query, read } from '../../protocol/sessions.js';
 import {
   ContentsPage,
   ContentsRange,
@@ -7,6 +7,7 @@ import {
   TimerCursor,
   TimerPage,
   TimerRepair,
+  WatchProgress,
 } from './defined.proto.js';
 import type { ServiceDefinition, StandardSchema, Validation } from './definition.js';
 import { decodeValue, encodeValue, invalid } from './values.js';
@@ -20,6 +21,8 @@ export const DefinedOperations = {
   /** The reply is a value: whether the timer was changed. */
   repairTimer: change(12, TimerRepair, Raw),
   inspect: read(13, ContentsRange, ContentsPage),
+  /** The client's earlier waits that this reply finds unanswered have their known results up to its index. */
+  progress: query(14, Nothing, WatchProgress),
 } as const;
 
 /** The error of a read whose node lacks the code for the state. The client then sends it as a change, which reaches the executor. */
