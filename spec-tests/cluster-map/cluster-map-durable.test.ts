@@ -60,7 +60,7 @@ describe("cmap's keys in the durable map", () => {
     expect(await bench.values('cluster.a')).to.deep.equal([undefined, undefined, undefined]);
   });
 
-  it('can be older after a restart than before it, but only until the node reports them as current', async () => {
+  it('are not older after a restart than before it', async () => {
     bench = await Bench.formed();
     const { cluster } = bench;
     await done(bench.cmap(3).set('cluster.count', 'u32', 0));
@@ -76,8 +76,7 @@ describe("cmap's keys in the durable map", () => {
     const seen: number[] = [];
     map.track('cluster.count', ADDED_OR_MODIFIED, () => seen.push(map.u32('cluster.count')!));
     await cluster.until(() => map.u8('runtime.cluster_map.current') === 1, 'the keys are current');
-    expect([seen[0], seen.at(-1)]).to.deep.equal([0, 3]);
-    expect(seen).to.deep.equal(seen.toSorted());
+    expect(seen).to.deep.equal([3]);
   });
 
   it('count increments and conditional writes together', async () => {

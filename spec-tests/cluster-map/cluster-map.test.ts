@@ -82,7 +82,7 @@ describe('cmap: keys of the cluster', () => {
 
       cluster.start(1);
       await cluster.formed(1);
-      expect(await bench.values('cluster.color', [1])).to.deep.equal([undefined]);
+      expect(await bench.refusal(bench.cmap(1).get('cluster.color'))).to.equal('CS_ERR_TRY_AGAIN');
       expect(await bench.isCurrent(1)).to.equal(0);
       cluster.start(3);
       await cluster.formed(1, 3);

@@ -87,7 +87,7 @@ describe('a client with watches of a defined service', () => {
   it('causes no read of a watch whose keys were not written', async () => {
     await watch(['total', ...Array.from({ length: 200 }, (_, at) => `key ${at}`)], 0);
     const { delayMs, early } = await load();
-    expect(delayMs).to.be.below(10);
+    expect(delayMs).to.be.below(MAX_DELAY_MS / 2);
     expect(early).to.equal(0);
     expect(reads).to.be.at.most(2 * CHANGES);
   });

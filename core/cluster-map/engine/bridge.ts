@@ -67,10 +67,10 @@ export class Bridge implements DurableListener {
     return this.status === 'unavailable' ? [...this.differing].find((key) => this.needsImport(key)) : undefined;
   }
 
-  /** Where the durable map cannot serve at all, reads of the copy need not wait for its start. */
+  /** A start is awaited only while it ends by itself, because the copy also works where the durable map cannot serve. */
   get readRoom(): DurableKeys['readRoom'] {
-    const { durable } = this;
-    return this.isStarting || !durable.isStarting || durable.isOvertaken ? durable.readRoom : undefined;
+    const { readRoom: room, isStarting, isOvertaken } = this.durable;
+    return !isStarting || isOvertaken || (this.isStarting && !room?.isOutOfReach) ? room : undefined;
   }
 
   start(): void {

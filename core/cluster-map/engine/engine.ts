@@ -29,9 +29,6 @@ export const CLUSTER_MAP_SERVICE_ID = SERVICE_IDS.clustermap;
 /** The maximum of pending changes. Each client has at most one. */
 const MAX_PENDING = 1000;
 
-/** Refuses the reads of stored keys that are not published yet, which would otherwise seem not to exist. */
-const HIDDEN: SharedKeys['readRoom'] = { isOutOfReach: true, whenRoom: () => undefined, whenApplied: () => undefined };
-
 export interface ClusterMapDependencies {
   readonly ring: ServiceRing;
   readonly clock: Clock;
@@ -156,10 +153,13 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   }
 
   get readRoom(): SharedKeys['readRoom'] {
-    const room = this.bridge?.readRoom;
-    if (room !== undefined || this.stopped || this.published.isShown) return room;
-    const hasKeys = this.map.size.keys + (this.dependencies.durable?.keys.size ?? 0) > 0;
-    return hasKeys ? HIDDEN : undefined;
+    return this.bridge?.readRoom;
+  }
+
+  get isHidden(): boolean {
+    if (this.stopped || this.published.isShown) return false;
+    const { durable } = this.dependencies;
+    return this.map.size.keys > 0 || (durable !== undefined && (durable.isStarting || durable.keys.size > 0));
   }
 
   owns(key: string): boolean {

@@ -12,7 +12,9 @@ export async function readRange(
   range: Range,
   options: WaitOptions & { readonly stale?: boolean | undefined },
 ): Promise<Omit<Page, 'more'>> {
-  let page = await (options.stale === true ? readStale(link, range, options) : link.call(MapOperations.read, range, options));
+  let page = await (options.stale === true
+    ? readStale(link, range, options)
+    : link.call(MapOperations.read, range, options));
   if (!page.more) return page;
   const latest = new Map<string, Item>();
   const take = ({ items }: Page): void => {

@@ -26,7 +26,9 @@ export async function* watchRead(order: WatchOrder, watched: WatchedRead, signal
   let known: number | undefined;
   /** The node has served without a break since the last linearizable read, so its copy has all that the program has seen. */
   let trustsCopy = false;
-  const removals = (['disconnected', 'unavailable'] as const).map((event) => link.on(event, () => (trustsCopy = false)));
+  const removals = (['disconnected', 'unavailable'] as const).map((event) =>
+    link.on(event, () => (trustsCopy = false)),
+  );
 
   async function readLinearizable(): Promise<Reading> {
     const from = order.lowerBound(cursor);

@@ -281,13 +281,17 @@ export class Reads {
     else if (unchanged === undefined || !runner.hasCopy || this.hasNewCode) call.reply({});
     else if (mayUse(unchanged, runner.staleKeys())) call.reply({ position });
     // The result may have changed and changed back, with a message in between.
-    else if (after !== undefined && undo.has(after) && mayUse(unchanged, undo.valuesAt(after))) call.reply({ position });
+    else if (after !== undefined && undo.has(after) && mayUse(unchanged, undo.valuesAt(after)))
+      call.reply({ position });
     else this.watches.add(call, unchanged);
   }
 }
 
 /** Whether a read has used one of the written keys. The answer may be yes without need, which costs one more read. */
-function mayUse({ keys, prefixes }: Dependencies, written: ReadonlySet<string> | ReadonlyMap<string, unknown>): boolean {
+function mayUse(
+  { keys, prefixes }: Dependencies,
+  written: ReadonlySet<string> | ReadonlyMap<string, unknown>,
+): boolean {
   if (written.size * prefixes.length > MAX_COMPARISONS) return true;
   for (const prefix of prefixes) for (const key of written.keys()) if (key.startsWith(prefix)) return true;
   return keys.some((key) => written.has(key));

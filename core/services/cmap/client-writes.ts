@@ -44,7 +44,17 @@ export class ClientWrites {
     const room = this.shared?.readRoom;
     if (room === undefined || !this.shared!.owns(key)) return;
     if (!room.isOutOfReach) throw new RequestPostponed(room);
-    throw new CsError('ERR_TRY_AGAIN', 'this node may lack changes of the map, and cannot fetch them; see chorale status');
+    throw new CsError('ERR_TRY_AGAIN', 'this node lacks a change of the map, and cannot fetch it; see chorale status');
+  }
+
+  /**
+   * Also refuses the read of a key that only seems not to exist. That is not for confdb, whose programs look for their configuration
+   * under the same prefix before the node has quorum.
+   */
+  awaitShown(key: string): void {
+    this.awaitShared(key);
+    if (this.shared?.isHidden === true && this.shared.owns(key))
+      throw new CsError('ERR_TRY_AGAIN', "this node does not have the cluster's keys yet; see chorale status");
   }
 
   permits(client: Client, key: string, map: KeyMap = this.icmap): boolean {

@@ -82,14 +82,14 @@ export class CmapRequests {
   }
 
   private get(map: KeyMap, request: MessageView, client: Client): Uint8Array {
-    this.writes.awaitShared(keyAt(request));
+    this.writes.awaitShown(keyAt(request));
     return get(map, request, client);
   }
 
   private iterate(connection: CmapConnection, request: MessageView, client: Client): Uint8Array {
     const prefix = request.u16(16) === 0 ? '' : keyAt(request);
     if (!mayRead(client, prefix)) return response(ResponseId.ITERATOR_INIT, ERR_ACCESS, 32).bytes;
-    this.writes.awaitShared(prefix);
+    this.writes.awaitShown(prefix);
     const handle = ++this.handle;
     connection.iterators.set(handle, { prefix, last: undefined, ended: false });
     return response(ResponseId.ITERATOR_INIT, OK, 32).u64(24, handle).bytes;

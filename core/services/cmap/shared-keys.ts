@@ -14,6 +14,8 @@ export type ChangeDone = (error: CsErrorNumber, sum?: CmapValue) => void;
 export interface SharedKeys {
   /** @internal Set while reads of the keys have to wait. */
   readonly readRoom?: ReadRoom | undefined;
+  /** @internal Keys may exist that this node does not show yet. */
+  readonly isHidden?: boolean;
   owns(key: string): boolean;
   /** Applies the change, possibly later, and calls `done` once with the result for the client. */
   change(update: KeyUpdate, done: ChangeDone): void;
