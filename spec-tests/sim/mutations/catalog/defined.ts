@@ -99,8 +99,8 @@ export const definedMutations: readonly Mutation[] = [
     'misses-writes-during-a-read',
     'a watch gets the latest result',
     'reads.ts',
-    ' || this.wasWrittenMeanwhile(unchanged)',
-    '',
+    'mayUse(unchanged, runner.staleKeys())',
+    'false',
     ['handlers: a watch follows'],
   ),
   ofHandlers(
