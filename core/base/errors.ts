@@ -72,7 +72,17 @@ export function isStarting(thrown: unknown): boolean {
 
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  return textOf(thrown instanceof Error ? thrown.message : thrown);
+}
+
+/** The stack trace of anything thrown, or else its message. */
+export function traceOf(thrown: unknown): string {
+  return thrown instanceof Error && typeof thrown.stack === 'string' ? thrown.stack : messageOf(thrown);
+}
+
+/** A plugin may throw a value that `String` refuses, such as an object without a prototype. */
+function textOf(value: unknown): string {
+  return attempt(() => String(value)) ?? 'a value that has no text';
 }
 
 /** An error, its cause, and so on. */

@@ -13,9 +13,14 @@ export function invariant(holds: boolean, rule: string, a?: number, b?: number):
   if (!holds) fail(rule, a, b);
 }
 
-/** Call this in every handler that isolates errors. It compares names, because a plugin may have its own copy of the class. */
+/** It compares names, because a plugin may have its own copy of the class. */
+export function isViolation(thrown: unknown): boolean {
+  return thrown instanceof Error && thrown.name === 'InvariantViolation';
+}
+
+/** Call this in every handler that isolates errors. */
 export function rethrowViolation(thrown: unknown): void {
-  if (thrown instanceof Error && thrown.name === 'InvariantViolation') throw thrown;
+  if (isViolation(thrown)) throw thrown;
 }
 
 function fail(rule: string, a: number | undefined, b: number | undefined): never {

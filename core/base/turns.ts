@@ -1,3 +1,5 @@
+import { synchronous } from './synchronous.js';
+
 /** Long work as a generator. The event loop may run at each `yield`, so a step should take well under a millisecond. */
 export type Steps<T = void> = Generator<void, T, void>;
 
@@ -50,6 +52,7 @@ export interface Turns {
 
 /** Takes all steps at once. */
 export function finishSteps<T>(steps: Steps<T>): T {
+  synchronous(steps, 'a function for steps');
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;

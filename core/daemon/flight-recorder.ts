@@ -1,3 +1,4 @@
+import type { UncaughtError } from '../host/errors.js';
 import type { Grant } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
@@ -71,6 +72,8 @@ export interface DaemonCommands {
   /** A durable service is about to get new code. */
   checkpoint: { readonly service: string };
   prepareUnload: { readonly service: string };
+  /** A plugin's own asynchronous work has failed. */
+  uncaught: UncaughtError;
   /** A graceful shutdown begins. */
   plannedStop: null;
   stopWorkloads: null;

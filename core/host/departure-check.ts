@@ -1,5 +1,6 @@
 import { messageOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
+import { synchronous } from '../base/synchronous.js';
 import { REPLICA_CHECK, stays, type Departure, type DepartureAnswer, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
 import type { ServiceEngine } from './service-engine.js';
@@ -18,7 +19,7 @@ export function answersOf(service: HostedService, nodeId: number, departure: Dep
     return service
       .watched('checkDeparture', () => [
         replicaAnswer(service, nodeId, departure),
-        engine.checkDeparture ? engine.checkDeparture(departure) : {},
+        engine.checkDeparture ? synchronous(engine.checkDeparture(departure)) : {},
       ])
       .map(validated)
       .filter(({ obstacle, catchingUp }) => obstacle !== undefined || catchingUp !== undefined)

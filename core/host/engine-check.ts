@@ -1,8 +1,31 @@
+import { ignoreRejection, refuseAsync, refuseAsyncHooks } from '../base/synchronous.js';
 import { PluginError } from './errors.js';
 import { describe, type Plugin } from './plugin.js';
-import type { ServiceEngine } from './service-engine.js';
+import { SUBCLASS_HOOKS, type ServiceEngine } from './service-engine.js';
 
-/** Checks that a plugin created the engine that its manifest declares. Throws a PluginError. */
+const SYNC_HOOKS = ['syncInit', 'syncProcess', 'syncActivate', 'syncAbort'] as const;
+const HOOKS = [
+  'start',
+  'stop',
+  'isolated',
+  'configurationChanged',
+  'ringLeft',
+  'membersHeard',
+  'clientConnected',
+  'clientDisconnected',
+  'clientLeaving',
+  'checkDeparture',
+  'drainNode',
+  'resumeNode',
+  'prepareStop',
+  'finishStop',
+  'prepareUnload',
+  'ballot',
+  'quorumRules',
+  'dump',
+] as const satisfies readonly (keyof ServiceEngine)[];
+
+/** Checks that a plugin created the engine that its manifest declares. Throws a PluginError, or an Error for async code. */
 export function checkEngine(
   plugin: Plugin,
   value: unknown,
@@ -15,7 +38,10 @@ export function checkEngine(
     refusal(`plugin ${plugin.name} returned ${found} instead of an engine; ${remedy}.`);
   if (typeof value !== 'object' || value === null)
     throw noEngine(describe(value), 'return (or bind) an object with name, id, priority, version and messages');
-  if (isFunction((value as { then?: unknown }).then)) throw noEngine('a promise', 'create the engine synchronously');
+  if (isFunction((value as { then?: unknown }).then)) {
+    ignoreRejection(value);
+    throw noEngine('a promise', 'create the engine synchronously');
+  }
   const engine = value as ServiceEngine;
   if (engine.name !== plugin.service.name) throw bad('name', engine.name, `the manifest's "${plugin.service.name}"`);
   if (engine.id !== plugin.service.id) throw bad('id', engine.id, `the manifest's ${plugin.service.id}`);
@@ -30,10 +56,11 @@ export function checkEngine(
   }
   if (sync !== undefined) {
     if (sync.id !== engine.id) throw bad('sync.id', sync.id, `its service id ${engine.id}`);
-    for (const hook of ['syncInit', 'syncProcess', 'syncActivate', 'syncAbort'] as const) {
+    for (const hook of SYNC_HOOKS) {
       if (!isFunction(sync[hook])) throw bad(`sync.${hook}`, sync[hook], 'a function');
     }
   }
+  refuseAsyncCode(engine);
   if (serviceVersion !== undefined && engine.version !== serviceVersion) {
     throw new PluginError(
       'PLUGIN_WRONG_VERSION',
@@ -41,6 +68,14 @@ export function checkEngine(
         `version ${engine.version}: correct "ver" or install the other version.`,
     );
   }
+}
+
+/** A hook may be a field of a subclass, which its base class cannot see before the engine is complete. */
+function refuseAsyncCode(engine: ServiceEngine & { readonly [SUBCLASS_HOOKS]?: readonly string[] }): void {
+  refuseAsyncHooks(engine, [...HOOKS, ...(engine[SUBCLASS_HOOKS] ?? [])]);
+  refuseAsyncHooks(engine.sync ?? {}, SYNC_HOOKS);
+  engine.messages.forEach((handler, fn) => refuseAsync(handler, `message handler ${fn}`));
+  engine.requests?.forEach((handler, id) => refuseAsync(handler, `request handler ${id}`));
 }
 
 function isFunction(value: unknown): boolean {

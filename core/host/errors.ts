@@ -58,3 +58,11 @@ export class StartError extends Error {
 
 /** Begins the log line for an exception in an engine. The simulator fails a run that has one. */
 export const PLUGIN_BUG = 'bug in plugin';
+
+/** @internal An error of a plugin's own asynchronous work, as plain data for the flight recorder. */
+export interface UncaughtError {
+  readonly service: string;
+  readonly what: string;
+  readonly message: string;
+  readonly stack: string;
+}

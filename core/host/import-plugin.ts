@@ -7,6 +7,8 @@ import { DEFINITION } from '../protocol/sessions.js';
 import { withoutMarks } from './fresh-url.js';
 import { importFresh, importOnce } from './import-module.js';
 import { locatePlugin, type PluginSearchPaths } from './locate-plugin.js';
+import { ModuleOrigin } from './module-origin.js';
+import { runAs } from './origins.js';
 import { checkManifest, type Plugin, type PluginSettings } from './plugin.js';
 import { FIRST_OWN_SERVICE_ID } from './service-engine.js';
 import { syntaxErrorLocation } from './syntax-error-location.js';
@@ -26,11 +28,12 @@ export type PluginImporter = typeof importPlugin;
 /** Imports a plugin by the name given in the configuration or on the command line (see `locatePlugin`). Rejects with a PluginError. */
 export async function importPlugin(named: string, options: ImportOptions): Promise<Plugin> {
   const where = locatePlugin(named, options);
+  const origin = isAbsolute(where) ? new ModuleOrigin(where) : undefined;
+  const importFile = () => (options.fresh === true ? importFresh(where) : importOnce(pathToFileURL(where).href));
   let namespace: Record<string, unknown>;
   try {
     // Bundled plugins change only with a Chorale upgrade, which restarts the daemon anyway.
-    if (!isAbsolute(where)) namespace = await importOnce(where);
-    else namespace = await (options.fresh === true ? importFresh(where) : importOnce(pathToFileURL(where).href));
+    namespace = await (origin === undefined ? importOnce(where) : runAs(origin, importFile));
   } catch (error) {
     throw await importError(where, error);
   }
@@ -51,6 +54,7 @@ export async function importPlugin(named: string, options: ImportOptions): Promi
         `${USER_SERVICE_IDS_TEXT} that no other service of the cluster has.`,
     );
   }
+  origin?.exports(manifest);
   return manifest;
 }
 

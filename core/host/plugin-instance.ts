@@ -10,14 +10,16 @@ import { IDLE_DISK, type ServiceDisk } from '../base/service-disk.js';
 import { DEPLOYMENTS_SERVICE_ID, isThirdPartyId } from '../base/service-table.js';
 import type { ClusterView } from './durability.js';
 import { checkEngine } from './engine-check.js';
-import { PluginError } from './errors.js';
-import { messageOf } from '../base/errors.js';
+import { PluginError, type UncaughtError } from './errors.js';
+import { messageOf, traceOf } from '../base/errors.js';
 import { rethrowViolation } from '../base/invariant.js';
 import type { ServiceWork } from '../base/fencing.js';
 import type { MessageView } from '../base/message-view.js';
 import type { Store } from '../base/store.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import { HostedService } from './hosted-service.js';
+import { ModuleOrigin } from './module-origin.js';
+import { OriginWatch, type Origin } from './origins.js';
 import { STOP_PEERS, type StopPeers } from './planned-stop.js';
 import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
 import type { RingGate, Router } from './router.js';
@@ -59,12 +61,16 @@ export interface PluginEnvironment extends ServiceHostDependencies {
   readonly scheduler: TurnScheduler;
   readonly rules: ClusterView['rules'];
   readonly watch: CallWatch;
+  /** @internal Gets each uncaught error of an engine that has not ended. */
+  onUncaught(error: UncaughtError): void;
 }
 
 /** A plugin with its engine, in a node. */
 export interface PluginInstance {
   readonly request: LoadRequest;
   readonly service: HostedService;
+  /** @internal Missing for a bundled plugin, whose uncaught errors are the node's, and for a defined service. */
+  readonly origin: Origin | undefined;
   /** By name: the engine, and the capabilities that the plugin's module binds. */
   readonly capabilities: ReadonlyMap<string, unknown>;
 }
@@ -94,6 +100,9 @@ export function createInstance(
   // A defined service runs none of its author's code in steps.
   const limit = needsSyncLimit(id, name, false) && !(DEFINITION in plugin) ? new WorkLimit(node.clock) : undefined;
   gate.runsPluginHandlers = isThirdPartyId(id) && !(DEFINITION in plugin);
+  const isThirdParty = gate.runsPluginHandlers || (ModuleOrigin.of(plugin) !== undefined && !(DEFINITION in plugin));
+  const origin = isThirdParty ? originOf(node, plugin, () => ends.length === 0) : undefined;
+  const watch = origin === undefined ? node.watch : new OriginWatch(node.watch, origin);
   const inbox = (gate.inbox = new Inbox(turns, handleDeferred, () => node.router.currentView(), limit));
   const ends = [() => clock.close(), () => turns.close(), () => inbox.clear(), () => gate.log?.close()];
   const release = (): void => ends.splice(0).forEach((end) => end());
@@ -144,18 +153,20 @@ export function createInstance(
       service: <T>(wanted: string) =>
         container.isBound(capability(wanted)) ? container.get(capability<T>(wanted)) : undefined,
     };
-    node.watch.add(plugin);
+    watch.add(plugin);
     const module = plugin.module && new PluginModule(container, plugin, context);
-    if (module !== undefined) ends.unshift(() => watched(node.watch, name, 'stop', () => module.destroy()));
-    const engine = watched(node.watch, name, 'create', () =>
+    if (module !== undefined) ends.unshift(() => watched(watch, name, 'stop', () => module.destroy()));
+    const engine = watched(watch, name, 'create', () =>
       module === undefined ? plugin.create!(context) : module.createEngine(),
     );
     checkEngine(plugin, engine, request.serviceVersion);
-    const service = new HostedService(plugin, engine, identity.nodeId, release, log, node.watch, failed, inbox);
+    const service = new HostedService(plugin, engine, identity.nodeId, release, log, watch, failed, inbox);
     service.logFunctions = gate.log?.owner.functions;
     gate.service = service;
     gate.tx = service.counters.tx;
-    return { request, service, capabilities: capabilitiesOf(container, plugin, engine) };
+    // A capability may be created only now.
+    const provided = watched(watch, name, 'create', () => capabilitiesOf(container, plugin, engine));
+    return { request, service, origin, capabilities: provided };
   } catch (error) {
     release();
     rethrowViolation(error);
@@ -194,6 +205,17 @@ class ServiceGate implements RingGate {
   run(callback: () => void, what = 'timer'): void {
     this.service?.runCallback(what, callback);
   }
+}
+
+function originOf(node: PluginEnvironment, plugin: Plugin, isReleased: () => boolean): Origin {
+  return {
+    name: `plugin ${describePlugin(plugin)}`,
+    fail: (what, error) => {
+      if (isReleased()) return false;
+      node.onUncaught({ service: plugin.service.name, what, message: messageOf(error), stack: traceOf(error) });
+      return true;
+    },
+  };
 }
 
 /** For a dry run of engine creation: timers never fire, and the disk is out of reach. */

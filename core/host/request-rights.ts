@@ -50,7 +50,7 @@ export function guardedRequests(engine: ServiceEngine, log: Logger): (RequestHan
       }
       let isPostponed = false;
       try {
-        handle.call(engine, client, request);
+        return handle.call(engine, client, request);
       } catch (thrown) {
         isPostponed = thrown instanceof RequestPostponed;
         throw thrown;

@@ -1,7 +1,11 @@
 import { fileURLToPath } from 'node:url';
-import { messageOf } from '../base/errors.js';
+import { inspect } from 'node:util';
+import { traceOf } from '../base/errors.js';
+import { isViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import { DEFINITION } from '../protocol/sessions.js';
+import { ModuleOrigin } from './module-origin.js';
+import { isTracking, originOfException, originOfPromise, trackOrigins, type Origin } from './origins.js';
 import type { PluginHost } from './plugin-host.js';
 
 /** The default of `Error.stackTraceLimit`. */
@@ -10,29 +14,146 @@ const MAX_FRAMES = 10;
 const OWN_CODE = ['../', '../../plugins/']
   .map((path) => new URL(path, import.meta.url))
   .flatMap((url) => [url.href, fileURLToPath(url)]);
+/** The errors with which the SDK refuses a call. */
+const REFUSALS = ['SaError', 'CsError', 'ClusterError', 'MalformedMessage'];
+
+export interface StrayErrorOptions {
+  /** Gets the errors that neither end the node nor isolate an engine. */
+  readonly log: Pick<Logger, 'log'>;
+  /** Missing until the node has started. */
+  readonly host?: PluginHost;
+  /** Gets the node's own errors. Default: the thread ends, as it does without a listener. */
+  readonly fatal?: (error: unknown) => void;
+}
+
+let options: StrayErrorOptions | undefined;
+/** An interval of an engine that has ended may throw for ever. */
+const logged = new WeakSet<Origin>();
 
 /**
- * Passes the thread's uncaught errors to `fatal`, except those of work that a defined service without a worker thread has left running, such as a `fetch`.
- * That work cannot write to the state, and the client's retry would end one node after another.
+ * Handles the thread's uncaught errors. One of a third-party plugin isolates that plugin's engine, and one of the node is fatal. Call
+ * it before the first plugin is imported. A later call replaces the options.
  */
-export function onUncaughtError(host: PluginHost, log: Logger, fatal: (error: unknown) => void): void {
-  const handle = (error: unknown, isRejection: boolean): void => {
-    const names = host.services
-      .filter(({ plugin }) => DEFINITION in plugin && !('open' in Object(plugin[DEFINITION])))
-      .map(({ name }) => name);
-    const stack = error instanceof Error ? String(error.stack) : messageOf(error);
-    if (names.length === 0 || mayBeOwn(stack, isRejection)) return fatal(error);
-    const origin = `probably from asynchronous work of service ${names.join(' or ')}; move that work to the caller`;
-    for (const line of `An uncaught error is ignored, ${origin}: ${stack}`.split('\n')) log.log('error', line);
+export function onUncaughtError(next: StrayErrorOptions): void {
+  if (options === undefined) process.on('uncaughtException', onException).on('unhandledRejection', onRejection);
+  options = next;
+  trackOrigins();
+}
+
+/** For the simulator, whose process belongs to a test: a plugin's uncaught error still fails the test, and now names the plugin. */
+export function nameUncaughtErrors(): void {
+  const name = (error: unknown, origin: Origin | undefined, isRejection: boolean): void => {
+    if (origin === undefined || !isOfPlugin(error)) return;
+    origin.fail(describeWork(isRejection), error);
+    const prefix = `${describeWork(isRejection)} of ${origin.name}: `;
+    // Test runners print the message or the stack. Other values, and frozen errors, cannot carry the name.
+    const isNamed =
+      error instanceof Error &&
+      Reflect.set(error, 'stack', prefix + traceOf(error)) &&
+      Reflect.set(error, 'message', prefix + error.message);
+    if (!isNamed) process.stderr.write(`${prefix}${inspect(error)}\n`);
   };
-  process.on('uncaughtException', (error) => handle(error, false));
-  process.on('unhandledRejection', (error) => handle(error, true));
+  trackOrigins(() => {
+    process.on('uncaughtExceptionMonitor', (error) => name(error, originOfException(), false));
+    process.prependListener('unhandledRejection', (error, promise) => {
+      name(error, originOfPromise(promise), true);
+      // This listener must not keep the process alive.
+      if (process.listenerCount('unhandledRejection') === 1) throw error;
+    });
+  });
 }
 
 /** An exception has interrupted all functions of its stack, which may be truncated. A rejection counts where it was thrown. */
 export function mayBeOwn(stack: string, isRejection: boolean): boolean {
-  const frames = stack.split('\n').filter((line) => /^ +at /.test(line));
-  if (!isRejection && frames.length >= MAX_FRAMES) return true;
-  const inFiles = frames.filter((frame) => /[ (](file:|\/)/.test(frame));
-  return inFiles.slice(0, isRejection ? 1 : undefined).some((frame) => OWN_CODE.some((own) => frame.includes(own)));
+  if (!isRejection && framesOf(stack).length >= MAX_FRAMES) return true;
+  return framesInFiles(stack)
+    .slice(0, isRejection ? 1 : undefined)
+    .some(isOwn);
+}
+
+function onException(error: unknown): void {
+  handle(error, originOfException(), false);
+}
+
+function onRejection(error: unknown, promise: unknown): void {
+  handle(error, originOfPromise(promise), true);
+}
+
+function handle(error: unknown, marked: Origin | undefined, isRejection: boolean): void {
+  const { log, host, fatal = endThread } = options!;
+  if (isViolation(error)) return fatal(error);
+  const stack = error instanceof Error ? traceOf(error) : inspect(error);
+  const ignore = (reason: string): void => {
+    for (const line of `An uncaught error ${reason}: ${stack}`.split('\n')) log.log('error', line);
+  };
+  const work = describeWork(isRejection);
+  const origin = marked !== undefined && isOfPlugin(error) ? marked : originOfListener(stack, host);
+  if (origin !== undefined) {
+    if (origin.fail(work, error instanceof Error ? error : stack) || logged.has(origin)) return;
+    logged.add(origin);
+    return ignore(`comes from ${work} of ${origin.name}, which has no running engine here. Correct the plugin`);
+  }
+  if (mayBeOwn(stack, isRejection)) return fatal(error);
+  // The work that a defined service without a worker thread has left running, such as a `fetch`, cannot write to the state, and the
+  // client's retry would end one node after another.
+  const defined = (host?.services ?? [])
+    .filter(({ plugin }) => DEFINITION in plugin && !('open' in Object(plugin[DEFINITION])))
+    .map(({ name }) => name);
+  if (defined.length > 0)
+    return ignore(
+      `is ignored, probably from asynchronous work of service ${defined.join(' or ')}; move that work to the caller`,
+    );
+  // The node throws only Errors, and one without a file comes from a resource of Node.js that no plugin has created.
+  if (!isTracking() || (error instanceof Error && framesInFiles(stack).length === 0)) return fatal(error);
+  const suspects = (host?.services ?? [])
+    .filter(({ plugin }) => ModuleOrigin.of(plugin))
+    .map(({ plugin }) => plugin.name);
+  ignore(`is ignored, because it is not Chorale's. Look for a listener in plugin ${suspects.join(' or ') || 'code'}`);
+}
+
+/**
+ * For an error in marked work. The node's own work is marked too if a plugin's call has started it, as a multicast starts a flush.
+ * So an error that only the node's files have handled is the node's, unless it is the SDK's answer to a call.
+ */
+function isOfPlugin(error: unknown): boolean {
+  if (!(error instanceof Error) || REFUSALS.includes(error.name)) return true;
+  const frames = framesInFiles(traceOf(error));
+  return !isViolation(error) && (frames.length === 0 || !frames.every(isOwn));
+}
+
+/** A listener on an object that the plugin has not created, such as `process`, runs without a mark. */
+function originOfListener(stack: string, host: PluginHost | undefined): Origin | undefined {
+  const frames = framesInFiles(stack);
+  const outermost = frames.at(-1);
+  // The exception may have interrupted the node's code.
+  if (outermost === undefined || isOwn(outermost)) return undefined;
+  const modules = (host?.services ?? []).flatMap(({ plugin }) =>
+    DEFINITION in plugin ? [] : (ModuleOrigin.of(plugin) ?? []),
+  );
+  const [found] = frames.reverse().flatMap((frame) => modules.filter((module) => module.hasFrame(frame)));
+  return found;
+}
+
+function describeWork(isRejection: boolean): string {
+  return isRejection ? 'a dropped promise' : 'a callback';
+}
+
+function framesOf(stack: string): string[] {
+  return stack.split('\n').filter((line) => /^ +at /.test(line));
+}
+
+function framesInFiles(stack: string): string[] {
+  return framesOf(stack).filter((frame) => /[ (](file:|\/)/.test(frame));
+}
+
+function isOwn(frame: string): boolean {
+  return OWN_CODE.some((own) => frame.includes(own));
+}
+
+function endThread(error: unknown): void {
+  process.off('uncaughtException', onException).off('unhandledRejection', onRejection);
+  // An exception in the listener itself would change the exit code.
+  process.nextTick(() => {
+    throw error;
+  });
 }

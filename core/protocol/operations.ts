@@ -2,6 +2,7 @@ import { allocate, concat, u32At } from '../base/bytes.js';
 import { CAN_BATCH_AT } from './batches.js';
 import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, RESPONSE_HEADER_BYTES } from './client-message.js';
+import { refuseAsync, refuseAsyncHooks, type Synchronous } from '../base/synchronous.js';
 import { MalformedMessage, type MessageView } from '../base/message-view.js';
 
 /*
@@ -78,7 +79,7 @@ export interface Operation<Q, R> {
   /** Byte fields of the request are not copied, so the handler must copy what it keeps. For operations with much data. */
   readonly inPlace?: boolean;
   /** For an ordered operation: runs on the client's node before the request is multicast or logged, and throws to refuse it. */
-  validate?(request: Q): void;
+  validate?(request: Q): Synchronous;
 }
 
 export type OrderedOptions = Pick<Operation<unknown, unknown>, 'safe' | 'inPlace'>;
@@ -94,8 +95,25 @@ export function ordered<Q, R>(
 }
 
 /** Declares an operation that only the client's node handles. It must not change the replicated state. */
-export function local<Q, R>(id: number, request: Codec<Q>, reply: Codec<R>): Operation<Q, R> {
+export function local<Q, R>(
+  id: number,
+  request: Codec<Q>,
+  reply: Codec<R>,
+): Operation<Q, R> & { readonly isLocal?: true } {
+  // `isLocal` exists only in the type, by which `serve` refuses the operation.
   return { id, kind: 'local', request, reply };
+}
+
+/** @internal Throws if the handler of an operation, its `validate` or one of its codecs is async. */
+export function refuseAsyncOperation(
+  operation: Pick<Operation<unknown, unknown>, 'id' | 'request' | 'reply'>,
+  handle: unknown,
+): void {
+  const suffix = ` of operation ${operation.id}`;
+  refuseAsync(handle, `the handler${suffix}`);
+  refuseAsyncHooks(operation, ['validate'], suffix);
+  for (const codec of [operation.request, operation.reply])
+    refuseAsyncHooks(codec, ['encode', 'decode', 'view', 'parts'], ` of a codec${suffix}`);
 }
 
 /** An unsolicited message from an engine to a client. */

@@ -1,6 +1,8 @@
 import type { RingId } from '../base/ring.js';
+import type { NoPromise } from '../base/synchronous.js';
 import { SaError, SaErrorCode } from '../protocol/ais/error.js';
 import type { OwnerId } from './owner.js';
+import type { LATER } from './replicated-engine.js';
 import type { Participant } from './state-transfer.js';
 import type { LogLimits } from './storage/durable-log.js';
 
@@ -21,6 +23,17 @@ export interface OrderedContext extends ReplyTo {
   /** The same number. In a durable engine it never goes back, not even after a restart of all nodes. */
   readonly revision: number;
 }
+
+/**
+ * What a handler returns: `LATER`, or the reply. The compiler widens `R` to fit the handler, which allows a readonly array or
+ * `undefined` for example. The reply must still have the required fields of the codec's type, `Declared`.
+ */
+export type HandlerResult<R, Declared, Then> =
+  | typeof LATER
+  | NoPromise<R & NoInfer<{ readonly [Field in keyof Declared]: unknown } | NonObject>, Then>;
+
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- the result of a handler that returns nothing
+type NonObject = void | undefined | null | boolean | number | bigint | string;
 
 /** The result of a synchronization. Except for `replaced`, it is the same on every node. */
 export interface Activation {

@@ -11,6 +11,7 @@ import type { PluginMachine } from '../host/plugin-machine.js';
 import {
   PINS_CLIENTS,
   RequestPostponed,
+  SUBCLASS_HOOKS,
   type Client,
   type RequestHandler,
   type ServiceEngine,
@@ -19,12 +20,28 @@ import {
 import type { SyncParticipant } from '../sync/participant.js';
 import { Guarantee, type MessageReceiver, type RingId } from '../base/ring.js';
 import { isThirdPartyId } from '../base/service-table.js';
+import { synchronous, type NoPromise, type Synchronous } from '../base/synchronous.js';
 import { oneStep, type Turns, type Steps } from '../base/turns.js';
 import { turnsOf } from '../host/turns/scheduler.js';
 import { SaError, type SaErrorName } from '../protocol/ais/error.js';
-import { callOf, requestBody, viewed, type Notice, type Operation } from '../protocol/operations.js';
+import {
+  callOf,
+  refuseAsyncOperation,
+  requestBody,
+  viewed,
+  type Codec,
+  type Notice,
+  type Operation,
+} from '../protocol/operations.js';
 import { DURABLE, DurableMode } from './durable/mode.js';
-import { refusalOf, type Activation, type EngineIdentity, type OrderedContext, type ReplyTo } from './engine-types.js';
+import {
+  refusalOf,
+  type Activation,
+  type EngineIdentity,
+  type HandlerResult,
+  type OrderedContext,
+  type ReplyTo,
+} from './engine-types.js';
 import { OPERATION_BYTES, OperationField, operationOf, timeOf } from './engine-wire.js';
 import type { Expiries } from './expiries.js';
 import { LocalClients, NO_CALL } from './local-clients.js';
@@ -45,6 +62,26 @@ export type { Activation, EngineIdentity, OrderedContext, ReplyTo };
 /** Returned by a handler that will answer later with `reply` or `refuse`. */
 export const LATER = Symbol.for('chorale.later');
 
+const HOOKS = [
+  'stage',
+  'snapshot',
+  'snapshotOfGeneration',
+  'stableSnapshotInSteps',
+  'load',
+  'merge',
+  'mergeInSteps',
+  'ownersGone',
+  'activated',
+  'expired',
+  'hasStateToKeep',
+  'announcement',
+  'nodeStopped',
+  'allow',
+  'orderedRequestSuffix',
+  'clientGone',
+  'onQuorumLost',
+];
+
 interface OrderedHandler {
   readonly guarantee: Guarantee;
   apply(request: Uint8Array, context: OrderedContext): void;
@@ -59,7 +96,8 @@ interface OrderedHandler {
  * - state transfer in synchronization (`snapshot`, `stage`, `load`, `merge`);
  * - deadlines that expire on all nodes at once (`expiries`, `expired`).
  *
- * A subclass must be deterministic: only inputs that are the same on all nodes may change the state.
+ * A subclass must be deterministic: only inputs that are the same on all nodes may change the state. Its handlers and hooks are
+ * synchronous.
  */
 export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticipant {
   readonly id: number;
@@ -166,7 +204,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected comparedRecords?(state: S): Iterable<SnapshotRecord<S>>;
 
   /** Adds a record of a snapshot to a stage. */
-  protected abstract load(stage: S, record: Uint8Array): void;
+  protected abstract load(stage: S, record: Uint8Array): Synchronous;
 
   /**
    * Merges the states of branches that diverged. The result must depend only on the states and their order, so that it is the same on
@@ -187,16 +225,16 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * Clients on any node are gone: release what they owned, and serve requests that waited for it. `outOfReach` means that they were
    * lost with their nodes, and may still be alive in another partition.
    */
-  protected abstract ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void;
+  protected abstract ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): Synchronous;
 
   /** Called when all members have the same state again and lost owners have been dropped. */
-  protected activated?(activation: Activation): void;
+  protected activated?(activation: Activation): Synchronous;
 
   /**
    * The deadline of `key`, set with `expiries.start`, has expired. All nodes call this at the same position in the total order. The
    * key may belong to something that a merge has dropped.
    */
-  protected expired?(key: string, sequence: number): void;
+  protected expired?(key: string, sequence: number): Synchronous;
 
   /**
    * Whether the state in memory has anything that the nodes could not rebuild, so that its last copy must not stop. Default: its
@@ -210,10 +248,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   }
 
   /** A member stopped its engine without leaving the ring; `ownersGone` was called for its clients. */
-  protected nodeStopped?(node: number): void;
+  protected nodeStopped?(node: number): Synchronous;
 
   /** Throws an SaError if a local client may not request the operation with this id. */
-  protected allow?(client: Client, operation: number): void;
+  protected allow?(client: Client, operation: number): Synchronous;
 
   /** Returns bytes that this node appends to a local client's ordered request, such as Protobuf fields that only the node knows. */
   protected orderedRequestSuffix?(client: Client, operation: number, call?: number): Uint8Array | undefined;
@@ -227,13 +265,13 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected answersLocally?<Q, R>(operation: Operation<Q, R>, request: Q, to: ReplyTo): boolean;
 
   /** A local client has disconnected: drop its node-local data. `ownersGone` follows for its replicated data. */
-  protected clientGone?(owner: OwnerId, client?: Client): void;
+  protected clientGone?(owner: OwnerId, client?: Client): Synchronous;
 
   /**
    * With `requireQuorum`: this node has stopped serving, and the others may release what its clients own. The call has no position in
    * the total order, so it must not change the state. Notices wait for quorum: tell a client with `end`.
    */
-  protected onQuorumLost?(): void;
+  protected onQuorumLost?(): Synchronous;
 
   /** @internal Without them every operation is a change, and no handle outlasts its node's state. */
   protected createRejoinRules?(): RejoinRules<S>;
@@ -262,11 +300,16 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * Serves an ordered operation: every node calls `handle` at the same position in the total order. The client receives the result or
    * the thrown SaError. Return LATER to answer with `reply` or `refuse`. `handle` may throw only before it changes anything.
    */
+  protected serve<Q, R, Declared = unknown, Then = unknown>(
+    operation: { readonly reply: Codec<Declared>; readonly isLocal?: undefined } & Operation<Q, R>,
+    handle: (request: Q, context: OrderedContext) => HandlerResult<R, Declared, Then>,
+  ): void;
   protected serve<Q, R>(
     operation: Operation<Q, R>,
     handle: (request: Q, context: OrderedContext) => R | typeof LATER,
   ): void {
     if (operation.kind !== 'ordered') throw new Error(`operation ${operation.id} is local: use serveLocal`);
+    refuseAsyncOperation(operation, handle);
     this.flowControlled.add(operation.id);
     this.#mode.served?.(operation.id);
     const { request } = operation;
@@ -274,7 +317,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       guarantee: guaranteeOf(operation),
       apply: (body, context) => {
         const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
-        const reply = handle(asked, this.#movable.watch(context, handle));
+        const reply = synchronous(handle(asked, this.#movable.watch(context, handle)), 'the handler');
         if (reply === LATER) return;
         this.#mode.replied?.(operation.reply, reply);
         this.reply(context, operation, reply);
@@ -285,7 +328,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       const asked = viewed(request, body);
       validate(operation, asked);
       if (this.answersLocally?.(operation, asked, { owner, call }) === true) return;
-      const suffix = this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id, call);
+      const suffix = synchronous(
+        this.orderedRequestSuffix?.(this.#clients.byOwner.get(owner)!, operation.id, call),
+        'orderedRequestSuffix',
+      );
       if (!this.send(operation, call, owner, suffix === undefined ? body : concat([body, suffix]))) {
         throw new SaError('ERR_TRY_AGAIN', 'the ring is busy');
       }
@@ -297,27 +343,38 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
    * request after the last step: see `Turns.inOrder`. The bytes of an `inPlace` request are valid only until the first `yield`.
    * `atOnce` spares short requests the cost of a generator: it does what `handle` would, or returns undefined and changes nothing.
    */
+  protected serveInSteps<Q, R, Then = unknown>(
+    operation: Operation<Q, R>,
+    handle: (request: Q, context: OrderedContext) => Steps<R | typeof LATER>,
+    atOnce?: (request: Q, context: OrderedContext) => NoPromise<R, Then> | typeof LATER | undefined,
+  ): void;
   protected serveInSteps<Q, R>(
     operation: Operation<Q, R>,
     handle: (request: Q, context: OrderedContext) => Steps<R | typeof LATER>,
     atOnce?: (request: Q, context: OrderedContext) => R | typeof LATER | undefined,
   ): void {
+    for (const one of [handle, atOnce]) refuseAsyncOperation(operation, one);
     this.serve(operation, (request, context) => {
       const reply = atOnce?.(request, context);
       if (reply !== undefined) return reply;
-      this.#turns.inOrder(this.#answerAfter(handle(request, context), operation, context));
+      this.#turns.inOrder(this.#answerAfter(synchronous(handle(request, context), 'the handler'), operation, context));
       return LATER;
     });
   }
 
   /** Serves a local operation: `handle` is called at once, on this node only. */
+  protected serveLocal<Q, R, Declared = unknown, Then = unknown>(
+    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    handle: (request: Q, to: ReplyTo) => HandlerResult<R, Declared, Then>,
+  ): void;
   protected serveLocal<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
+    refuseAsyncOperation(operation, handle);
     this.answer(operation.id, (owner, call, body) => {
       this.#mode.checkReadable?.();
       const to = { owner, call };
       const reply = handle(operation.request.decode(body), this.#movable.watch(to, handle));
-      if (reply !== LATER) this.reply(to, operation, reply);
+      if (reply !== LATER) this.reply(to, operation, synchronous(reply, 'the handler'));
     });
   }
 
@@ -382,21 +439,34 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return isThirdPartyId(this.id) && this.requests.every((handler, id) => !handler || this.unanswered.has(id));
   }
 
+  /** @internal */
+  get [SUBCLASS_HOOKS](): readonly string[] {
+    return HOOKS;
+  }
+
+  // The second signature of each hook refuses an async override. The first lets an override return the result of `super`.
+
+  clientConnected(client: Client): void;
+  clientConnected(client: Client): Synchronous;
   clientConnected(client: Client): void {
     this.#clients.add(client);
     if (client.satellite !== undefined && this[PINS_CLIENTS])
       this.#movable.byOwner.set(this.#clients.owners.get(client)!, client);
   }
 
+  clientDisconnected(client: Client): void;
+  clientDisconnected(client: Client): Synchronous;
   clientDisconnected(client: Client): void {
     const owner = this.#clients.remove(client);
     if (owner === undefined) return;
     this.#movable.byOwner.delete(owner);
-    this.clientGone?.(owner, client);
+    synchronous(this.clientGone?.(owner, client), 'clientGone');
     if (this.#clients.known.delete(owner))
       this.#mode.originate('GONE', Gone.encode({ run: this.run, connection: client.id }));
   }
 
+  stop(): void;
+  stop(): Synchronous;
   stop(): void {
     this.#mode.stop(Gone.encode({ run: this.run }));
   }
@@ -405,6 +475,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.#mode.isTransferring;
   }
 
+  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
+  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): Synchronous;
   syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void {
     this.#mode.syncInit(transitional, members, ringId);
   }
@@ -413,17 +485,21 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return this.#mode.syncProcess();
   }
 
+  syncActivate(): void;
+  syncActivate(): Synchronous;
   syncActivate(): void {
     this.#mode.syncActivate();
   }
 
+  syncAbort(): void;
+  syncAbort(): Synchronous;
   syncAbort(): void {
     this.#mode.syncAbort?.();
   }
 
   *#answerAfter<Q, R>(steps: Steps<R | typeof LATER>, operation: Operation<Q, R>, to: OrderedContext): Steps {
     try {
-      const reply = yield* steps;
+      const reply = synchronous(yield* steps, 'the handler');
       if (reply === LATER) return;
       this.#mode.replied?.(operation.reply, reply);
       this.reply(to, operation, reply);
@@ -439,15 +515,19 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     return true;
   }
 
+  #ownersGone(isGone: (owner: OwnerId) => boolean, outOfReach: boolean): void {
+    synchronous(this.ownersGone(isGone, outOfReach), 'ownersGone');
+  }
+
   #admit(activation: Activation): void {
     const { participants } = activation;
     this.participants = participants;
-    this.ownersGone(
+    this.#ownersGone(
       cached((owner) => participants.get(nodeOfOwner(owner))?.run !== runOfOwner(owner)),
       true,
     );
     // `ownersGone` may go on in steps.
-    this.#turns.inOrder(oneStep(() => this.activated?.(activation)));
+    this.#turns.inOrder(oneStep(() => synchronous(this.activated?.(activation), 'activated')));
   }
 
   private answer(id: number, handle: (owner: OwnerId, call: number, body: Uint8Array) => void): void {
@@ -460,7 +540,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       if (owner === undefined) return;
       if (this.#mode.postponesRequests) throw new RequestPostponed(this.#mode.postponed?.(client) ?? this.ring);
       try {
-        this.allow?.(client, id);
+        synchronous(this.allow?.(client, id), 'allow');
         handle(owner, call, requestBody(message));
       } catch (thrown) {
         if (thrown instanceof RequestPostponed) throw thrown;
@@ -490,12 +570,12 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     if (connection !== undefined) {
       const gone = ownerId(sender, run, connection);
       this.ownerNames.forget(sender, connection);
-      this.ownersGone((owner) => owner === gone, false);
+      this.#ownersGone((owner) => owner === gone, false);
       return true;
     }
     this.participants = new Map([...this.participants].filter(([node]) => node !== sender));
-    this.ownersGone((owner) => nodeOfOwner(owner) === sender, false);
-    this.#turns.inOrder(oneStep(() => this.nodeStopped?.(sender)));
+    this.#ownersGone((owner) => nodeOfOwner(owner) === sender, false);
+    this.#turns.inOrder(oneStep(() => synchronous(this.nodeStopped?.(sender), 'nodeStopped')));
     return true;
   }
 
@@ -528,17 +608,20 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       guaranteeOf: (operation) => this.ordered[operation]?.guarantee,
       rank: () => this.expiryRank?.() ?? [...this.participants.keys()].indexOf(this.nodeId),
       announce: (key, stamp) => this.#mode.originate('EXPIRED', Expired.encode({ key, stamp })),
-      announcement: () => this.announcement(),
-      stage: () => this.stage(),
-      hasStateToKeep: () => this.hasStateToKeep?.(),
-      load: (stage, record) => this.load(stage, record),
-      snapshot: (state, shared = 0) => this.snapshotOfGeneration?.(state, shared) ?? this.snapshot(state),
+      announcement: () => synchronous(this.announcement(), 'announcement'),
+      stage: () => synchronous(this.stage(), 'stage'),
+      hasStateToKeep: () => synchronous(this.hasStateToKeep?.(), 'hasStateToKeep'),
+      load: (stage, record) => synchronous(this.load(stage, record), 'load'),
+      snapshot: (state, shared = 0) =>
+        synchronous(this.snapshotOfGeneration?.(state, shared), 'snapshotOfGeneration') ??
+        synchronous(this.snapshot(state), 'snapshot'),
       comparedRecords: (state) => this.comparedRecords?.(state),
-      stableSnapshotInSteps: (state, shared) => this.stableSnapshotInSteps?.(state, shared),
-      merge: (branches) => this.merge(branches),
-      mergeInSteps: (branches) => this.mergeInSteps?.(branches),
+      stableSnapshotInSteps: (state, shared) =>
+        synchronous(this.stableSnapshotInSteps?.(state, shared), 'stableSnapshotInSteps'),
+      merge: (branches) => synchronous(this.merge(branches), 'merge'),
+      mergeInSteps: (branches) => synchronous(this.mergeInSteps?.(branches), 'mergeInSteps'),
       rejoinRules: () => (rejoinRules ??= this.createRejoinRules?.()),
-      quorumLost: () => this.onQuorumLost?.(),
+      quorumLost: () => synchronous(this.onQuorumLost?.(), 'onQuorumLost'),
       activate: (activation) => {
         this.#admit(activation);
         this.expiries.participantsChanged();
@@ -546,7 +629,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       onOperation: (message, sender, sequence) => this.#execute(message, sender, sequence),
       onGone: (gone, sender) => this.gone(gone, sender),
       onExpired: ({ key, stamp }, sequence) => {
-        if (this.expiries.take(key, stamp)) this.expired?.(key, sequence);
+        if (this.expiries.take(key, stamp)) synchronous(this.expired?.(key, sequence), 'expired');
       },
     };
   }
@@ -556,7 +639,7 @@ const nothing = new Uint8Array(0);
 
 function validate<Q>(operation: Operation<Q, unknown>, request: Q): void {
   try {
-    operation.validate?.(request);
+    synchronous(operation.validate?.(request), 'validate');
   } catch (thrown) {
     throw thrown instanceof SaError ? thrown : new SaError('ERR_INVALID_PARAM', messageOf(thrown));
   }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { text as readAll } from 'node:stream/consumers';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ConfigError, formatProblem } from '../config/errors.js';
 import { thisHost } from '../config/host.js';
 import { loadConfig } from '../config/load.js';
@@ -8,15 +9,26 @@ import { startingHost } from '../config/running-host.js';
 import { Source, textsOf, type Fault } from '../config/validation/faults.js';
 import { decodeCandidate, encodeFaults, type Restart } from '../config/validation/validator-process.js';
 import { isOptional } from '../daemon/optional-services.js';
+import { fatal } from '../daemon/process/basic-faults.js';
 import { pidFilePath } from '../daemon/process/requirements.js';
+import { ExitCode, StartError } from '../host/errors.js';
+import { onUncaughtError } from '../host/stray-errors.js';
 import { corosyncIsRunning, runningCorosync } from '../platform/running-corosync.js';
 import { roleOf } from './index.js';
-import { validate } from './validate.js';
+import { validate as validateCandidate } from './validate.js';
+
+/** The log lines of the plugins' uncaught errors. */
+const uncaught: string[] = [];
 
 /** The output and exit code of `choraled -t`. */
 export interface CheckResult {
   readonly exitCode: number;
   readonly lines: readonly string[];
+}
+
+/** For a process that only checks: a plugin's uncaught error becomes a fault of the configuration, and does not end the check. */
+export function collectPluginErrors(): void {
+  onUncaughtError({ log: { log: (_severity, line) => void uncaught.push(line) } });
 }
 
 /** Checks a configuration and the host's prerequisites as the daemon would, without starting or creating anything. */
@@ -33,6 +45,14 @@ export async function checkConfiguration(file: string, instance: string | undefi
 export async function checkStandardInput(): Promise<string> {
   const request = decodeCandidate(await readAll(process.stdin));
   return encodeFaults(await ('config' in request ? validate(request) : restartFaults(request)));
+}
+
+async function validate(...call: Parameters<typeof validateCandidate>): Promise<Fault[]> {
+  const faults = await validateCandidate(...call);
+  // Node.js reports a dropped promise only when the present turn ends.
+  await nextTurn();
+  if (uncaught.length === 0) return faults;
+  return [...faults, ...fatal(Source.START, [new StartError(ExitCode.SERVICE_ENGINE, uncaught.splice(0).join('\n'))])];
 }
 
 /** The faults that would prevent a start, or cost the node a service that it has now. */

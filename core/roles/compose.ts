@@ -128,7 +128,10 @@ class RunningDaemon extends Composition implements Daemon {
   async assemble(openTransport: Role['openTransport']): Promise<void> {
     this.bind(dependencies.openTransport, openTransport);
     const bindings = await this.build(this.role.parts, 'create');
-    this.attach(this.get(recorderPart).createNode(bindings as NodeBindings));
+    const recorder = this.get(recorderPart);
+    this.attach(recorder.createNode(bindings as NodeBindings));
+    const { host } = this.node;
+    host.onUncaught = (error) => recorder.command('uncaught', error, () => host.failUncaught(error));
   }
 
   async start(): Promise<void> {

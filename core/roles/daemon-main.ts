@@ -22,7 +22,8 @@ export async function main(args: readonly string[]): Promise<number> {
       return print(process.stdout, `${versionText()}\n`, 0);
     }
     case 'check': {
-      const { checkConfiguration } = await import('./check.js');
+      const { checkConfiguration, collectPluginErrors } = await import('./check.js');
+      collectPluginErrors();
       const { exitCode, lines } = await checkConfiguration(call.config, call.instance);
       return print(
         exitCode === 0 ? process.stdout : process.stderr,
@@ -31,7 +32,8 @@ export async function main(args: readonly string[]): Promise<number> {
       );
     }
     case 'validate': {
-      const { checkStandardInput } = await import('./check.js');
+      const { checkStandardInput, collectPluginErrors } = await import('./check.js');
+      collectPluginErrors();
       return print(process.stdout, await checkStandardInput(), 0);
     }
     case 'run': {

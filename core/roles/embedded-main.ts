@@ -56,6 +56,8 @@ async function start(): Promise<Daemon> {
     // The user of the development node wants to see what the handlers log, but not the node's routine.
     settings.socketPath === undefined ? undefined : 'info',
   );
+  // The listeners are this thread's, so they see no error of the program. It gets a fatal one from the thread's end.
+  onUncaughtError({ log: logging.loggerOf('MAIN') });
   if (config.nodes.length > 1) requireOwnAddress(config.localNode.address);
   for (const warning of warnings) logging.loggerOf('MAIN').log('warning', warning);
   if (process.platform === 'linux') await lockStateDirectory(settings.stateDir);
@@ -129,11 +131,7 @@ async function serve(daemon: Daemon): Promise<FromNode> {
       new PortChannel(message, pool, log).open(daemon.node.clients);
     }),
   );
-  onUncaughtError(daemon.node.host, logging!.loggerOf('MAIN'), (error) => {
-    // Without a listener the thread ends, and the program gets the error.
-    process.removeAllListeners('uncaughtException');
-    throw error;
-  });
+  onUncaughtError({ log: logging!.loggerOf('MAIN'), host: daemon.node.host });
   post({ kind: 'started' });
   const end = await Promise.race([asked, daemon.ended]);
   // `chorale leave` is a regular end for a development node, as for a daemon.

@@ -39,7 +39,7 @@ export class DaemonLifecycle {
         process.on(signal, () => this.stop(`Node was shut down by a signal (${signal})`, resolve));
       }
       stdin?.resume().on('close', () => this.stop('Node was shut down: standard input has ended', resolve));
-      onUncaughtError(daemon.node.host, this.log, (error) => resolve(this.bug(error)));
+      onUncaughtError({ log: this.log, host: daemon.node.host, fatal: (error) => resolve(this.bug(error)) });
     });
     daemon.onHandoverProgress = (text) => {
       systemd.status(`Handing over: ${text}`);

@@ -12,6 +12,7 @@ import { CONSOLE_TO_LOG } from '../coordination/daemon/threads/messages.js';
 import { optimizeEarly } from '../daemon/loader/early-optimization.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
+import { onUncaughtError } from '../host/stray-errors.js';
 import { messageOf } from '../base/errors.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { createLogging, hostSinks, type Logging } from '../log/logging.js';
@@ -103,6 +104,8 @@ class DaemonProcess {
     log.log('info', `Chorale built-in features: ${builtInFeatures()}`);
     for (const warning of warnings) log.log('warning', warning);
     takeProcessName(process.env, log);
+    // A plugin's module and the replay of its log run before the node has started.
+    onUncaughtError({ log });
 
     const call = { instance: this.options.instance, role: roleOf(config) };
     throwMissing(missingOnHost(config, call));

@@ -1,4 +1,5 @@
 import type { RingId } from '../base/ring.js';
+import type { Synchronous } from '../base/synchronous.js';
 
 /**
  * A service's part in synchronization: after each membership change every service of the ring, in order of its id, makes
@@ -9,11 +10,11 @@ export interface SyncParticipant {
   readonly id: number;
   readonly name: string;
   /** A new ring was formed. `transitional` lists the members that come from the same previous ring as this node. */
-  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): void;
+  syncInit(transitional: readonly number[], members: readonly number[], ringId: RingId): Synchronous;
   /** Multicasts this node's state. Return false if there is more to send, to be called again after the next token. */
   syncProcess(): boolean;
   /** The state of every member has been delivered and can be used. */
-  syncActivate(): void;
+  syncActivate(): Synchronous;
   /** The membership changed before activation: discard what was collected. syncInit follows. */
-  syncAbort(): void;
+  syncAbort(): Synchronous;
 }

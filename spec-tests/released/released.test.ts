@@ -74,10 +74,22 @@ const NARROWER: Readonly<Record<string, string>> = {
     '{ readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[]; }',
   [`${HOST_CHECK} readonly warnings: readonly string[]; }>`]: `${HOST_CHECK} readonly hazards?: readonly string[]; readonly warnings: readonly string[]; }>`,
   'readonly { readonly name: string; readonly devices: readonly string[]; }[]': 'readonly MethodStatus[]',
+  'Operation<Q, R>': 'Operation<Q, R> & { readonly isLocal?: true; }',
   RingTuning: 'Required<RingTuning>',
   'TuningLimits | undefined': 'Required<TuningLimits> | undefined',
   '{ readonly isSated: boolean; }': 'SendQueue',
   "Pick<Ring, 'hasEnoughQueued' | 'extensions'>": 'SendQueue',
+};
+
+/** Types that now refuse a promise. spec-tests/sdk/synchronous-types.ts shows that synchronous code still compiles. */
+const SYNCHRONOUS: Readonly<Record<string, string>> = {
+  void: 'Synchronous',
+  '(request: Q) => void': '(request: Q) => Synchronous',
+  '(request: Q, context: CommandContext) => void': '(request: Q, context: CommandContext) => Synchronous',
+  '(message: MessageView, sender: number) => void': 'SynchronousHandler<[ message: MessageView, sender: number ]>',
+  '(client: Client, request: MessageView) => void': 'SynchronousHandler<[ client: Client, request: MessageView ]>',
+  'ChangeHandler<Q, R>': 'ChangeHandler<Q, NoPromise<R, Then>>',
+  'CallHandler<Q, R>': '(request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER',
 };
 
 /** Types that no path exports, so that programs cannot have named them. Their parts are compared under the new name. */
@@ -125,7 +137,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
     if (UNREACHABLE.test(`${name} ${part}`)) return false;
     if (NO_LONGER_CALLED.test(`${name} ${part}`)) return today[part.replace('(', '?(')] !== type;
     if (now === undefined) return !((REDECLARED[part] ?? '') in today);
-    if (now === type || COMPILED.test(`${name} ${part}`)) return false;
+    if (now === type || now === SYNCHRONOUS[type] || COMPILED.test(`${name} ${part}`)) return false;
     if (!isArgument(part)) {
       return now !== NARROWER[type] && !(now === `?${type}` && NOW_OPTIONAL.includes(`${name} ${part}`));
     }

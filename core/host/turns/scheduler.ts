@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.js';
+import { synchronous } from '../../base/synchronous.js';
 import { finishSteps, type Steps, type TurnQueue, type TurnTask, type Turns } from '../../base/turns.js';
 import type { Guard } from '../clock-scope.js';
 import { TimeSlice } from './time-slice.js';
@@ -81,7 +82,8 @@ export class ServiceTurns implements Turns {
       isCancelled = false;
       timeSlice.enter();
       try {
-        while (!this.isClosed && step() && !isCancelled) if (timeSlice.isSpent()) return schedule();
+        while (!this.isClosed && synchronous(step(), 'the step of a task') && !isCancelled)
+          if (timeSlice.isSpent()) return schedule();
       } finally {
         timeSlice.leave();
         isRunning = false;
@@ -122,6 +124,8 @@ export class ServiceTurns implements Turns {
 
   readonly advance = (steps: Steps): boolean => {
     const { timeSlice } = this;
+    // The `next` of an async generator is never done.
+    synchronous(steps, 'a function for steps');
     timeSlice.enter();
     try {
       while (steps.next().done !== true) if (timeSlice.isSpent()) return false;

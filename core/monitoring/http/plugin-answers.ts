@@ -8,7 +8,8 @@ import { NodeEntropy } from '../../platform/node-entropy.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { DURABLE_METRICS, durableStatusOf } from '../overview/durable-views.js';
 import { MEMORY_DIVERGED, copiesOf } from '../overview/memory-views.js';
-import { guarded, synchronous } from '../overview/plugin-views.js';
+import { synchronous } from '../../base/synchronous.js';
+import { guarded } from '../overview/plugin-views.js';
 import type { Sample } from './metrics/exposition.js';
 import type { Operation, PluginRoutes, SampledMetric } from './queries.js';
 

@@ -3,7 +3,8 @@ import type { HostedService } from '../../host/hosted-service.js';
 import type { ListCell, PluginList } from '../../host/plugin-monitoring.js';
 import type { ListQuery, ListView, ShownCell } from '../../protocol/lists.js';
 import { operatorTurns } from './operator-turns.js';
-import { guarded, synchronous } from './plugin-views.js';
+import { synchronous } from '../../base/synchronous.js';
+import { guarded } from './plugin-views.js';
 
 const ENTRIES_PER_STEP = 256;
 const MAX_TEXT_LENGTH = 1024;

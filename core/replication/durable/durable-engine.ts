@@ -1,8 +1,10 @@
+import { synchronous, type Synchronous } from '../../base/synchronous.js';
 import type { DurabilityStatus } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
+import { SUBCLASS_HOOKS } from '../../host/service-engine.js';
 import { SaError } from '../../protocol/ais/error.js';
-import type { Operation } from '../../protocol/operations.js';
-import type { EngineIdentity, ReplyTo } from '../engine-types.js';
+import { refuseAsyncOperation, type Codec, type Operation } from '../../protocol/operations.js';
+import type { EngineIdentity, HandlerResult, ReplyTo } from '../engine-types.js';
 import { unwatched } from '../movable-clients.js';
 import { LATER, ReplicatedEngine } from '../replicated-engine.js';
 import type { SnapshotRecord } from '../snapshot-blocks.js';
@@ -23,9 +25,9 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
     // The method stays abstract, because existing subclasses would otherwise need the modifier `override`.
     this.ownersGone ??= () => undefined;
     this.#mode.hooks = {
-      stableSnapshot: () => this.stableSnapshot?.(this.state),
-      stateReplaced: () => this.stateReplaced?.(),
-      availabilityChanged: () => this.availabilityChanged?.(),
+      stableSnapshot: () => synchronous(this.stableSnapshot?.(this.state), 'stableSnapshot'),
+      stateReplaced: () => synchronous(this.stateReplaced?.(), 'stateReplaced'),
+      availabilityChanged: () => synchronous(this.availabilityChanged?.(), 'availabilityChanged'),
     };
   }
 
@@ -36,10 +38,15 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
   protected stableSnapshot?(state: S): Iterable<SnapshotRecord<S>>;
 
   /** A snapshot from the disk or from another member has replaced the state: rebuild whatever is derived from it. */
-  protected stateReplaced?(): void;
+  protected stateReplaced?(): Synchronous;
 
   /** `availability` has changed. */
-  protected availabilityChanged?(): void;
+  protected availabilityChanged?(): Synchronous;
+
+  /** @internal */
+  override get [SUBCLASS_HOOKS](): readonly string[] {
+    return [...super[SUBCLASS_HOOKS], 'stableSnapshot', 'stateReplaced', 'availabilityChanged'];
+  }
 
   protected get availability(): Availability {
     return this.#mode.replica.requests.availability;
@@ -61,11 +68,16 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
   }
 
   /** Serves a linearizable read: `handle` runs on this node only, and sees every change that was answered before, on any node. */
+  protected serveRead<Q, R, Declared = unknown, Then = unknown>(
+    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    handle: (request: Q, to: ReplyTo) => HandlerResult<R, Declared, Then>,
+  ): void;
   protected serveRead<Q, R>(operation: Operation<Q, R>, handle: (request: Q, to: ReplyTo) => R | typeof LATER): void {
     if (operation.kind !== 'local') throw new Error(`operation ${operation.id} is ordered: use serve`);
+    refuseAsyncOperation(operation, handle);
     this.serveLocal(operation, (request, to) => {
       this.afterBarrier(to, () => {
-        const reply = handle(request, to);
+        const reply = synchronous(handle(request, to), 'the handler');
         if (reply !== LATER) this.reply(to, operation, reply);
       });
       return LATER;
@@ -84,10 +96,15 @@ export abstract class DurableEngine<S> extends ReplicatedEngine<S> {
    * Serves an ordered operation that is not logged and needs no quorum. `handle` runs on the members that have the service when the
    * operation is delivered, and must not change the state.
    */
+  protected serveVolatile<Q, R, Declared = unknown, Then = unknown>(
+    operation: { readonly reply: Codec<Declared> } & Operation<Q, R>,
+    handle: (request: Q, to: ReplyTo, node: number) => HandlerResult<R, Declared, Then>,
+  ): void;
   protected serveVolatile<Q, R>(
     operation: Operation<Q, R>,
     handle: (request: Q, to: ReplyTo, node: number) => R | typeof LATER,
   ): void {
+    refuseAsyncOperation(operation, handle);
     this.#mode.volatile.add(operation.id);
     this.serve(operation, (request, context) => handle(request, context, context.node));
   }

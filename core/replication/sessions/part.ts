@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { Configuration } from '../../base/ring.js';
+import type { NoPromise, Synchronous } from '../../base/synchronous.js';
 import type { Steps } from '../../base/turns.js';
 import type { CausalLog } from '../../host/causal/causal-log.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
@@ -110,11 +111,20 @@ export interface PartHost<S> {
   /** Takes a new revision for a change. One entry of the log holds many changes. */
   nextRevision(): number;
   /** The reply is kept in the replicated state until the client has it, so it should be small. */
-  serveChange<Q, R>(operation: SessionOperation<Q, R, 'change'>, handle: ChangeHandler<Q, R>): void;
+  serveChange<Q, R, Then = unknown>(
+    operation: SessionOperation<Q, R, 'change'>,
+    handle: ChangeHandler<Q, NoPromise<R, Then>>,
+  ): void;
   /** Registers the handler of a linearizable read, which runs on the client's node. */
-  serveRead<Q, R>(operation: SessionOperation<Q, R, 'read'>, handle: CallHandler<Q, R>): void;
+  serveRead<Q, R, Then = unknown>(
+    operation: SessionOperation<Q, R, 'read'>,
+    handle: (request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER,
+  ): void;
   /** Registers the handler of a query, which the client's node answers at once, also without quorum. */
-  serveQuery<Q, R>(operation: SessionOperation<Q, R, 'query'>, handle: CallHandler<Q, R>): void;
+  serveQuery<Q, R, Then = unknown>(
+    operation: SessionOperation<Q, R, 'query'>,
+    handle: (request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER,
+  ): void;
   /** @internal A short query that does not wait for its turn, nor for the client's other calls. Its call needs `isUrgent`. */
   serveUrgentQuery?<Q, R>(
     operation: SessionOperation<Q, R, 'query'>,
@@ -127,13 +137,13 @@ export interface PartHost<S> {
    */
   inSteps?(steps: Steps): void;
   /** `handle` is called on every member of the ring, and must neither throw nor change `state`. */
-  serveBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, handle: (request: Q) => void): void;
+  serveBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, handle: (request: Q) => Synchronous): void;
   /** Offers this node's broadcasts of one kind to `take` first. If it returns true, it answers the call, and nothing is multicast. */
   divertBroadcast<Q>(operation: SessionOperation<Q, unknown, 'broadcast'>, take: Diversion<Q> | undefined): void;
   /** Serves a change that only nodes can make, with `command`. */
   serveCommand<Q>(
     operation: SessionOperation<Q, unknown, 'change'>,
-    handle: (request: Q, context: CommandContext) => void,
+    handle: (request: Q, context: CommandContext) => Synchronous,
   ): void;
   /** Makes a change on this node's own behalf. It waits while the node cannot serve. It is dropped in a replay of the log, and may be when a snapshot replaces the state. */
   command<Q>(operation: SessionOperation<Q, unknown, 'change'>, request: Q): void;
@@ -154,17 +164,17 @@ export interface LocalPart {
   /** The part's key in dumps. */
   readonly name?: string;
   /** A snapshot has replaced the state, so anything derived from it must be rebuilt. */
-  replaced?(): void;
+  replaced?(): Synchronous;
   /** `status` has changed. */
-  statusChanged?(): void;
+  statusChanged?(): Synchronous;
   /** A client's connection to this node has ended. Its session may go on. */
-  connectionClosed?(connection: Connection): void;
+  connectionClosed?(connection: Connection): Synchronous;
   /** See `ServiceEngine`. */
-  configurationChanged?(configuration: Configuration): void;
+  configurationChanged?(configuration: Configuration): Synchronous;
   /** See `ServiceEngine.ringLeft`. */
-  ringLeft?(survivors: readonly number[]): void;
+  ringLeft?(survivors: readonly number[]): Synchronous;
   /** The engine stops or has failed, so the part must cancel its timers. */
-  stop?(): void;
+  stop?(): Synchronous;
   /** The part's state for `chorale dump`, with at most `maxEntries` in each list. */
   dump?(maxEntries: number): unknown;
 }
@@ -183,22 +193,22 @@ export interface Part<S> extends LocalPart {
    */
   snapshot(state: S, spareBytes?: number, isForDigest?: boolean): Iterable<Uint8Array>;
   /** Adds one record of a snapshot to a stage. */
-  load(stage: S, record: Uint8Array): void;
+  load(stage: S, record: Uint8Array): Synchronous;
   /** @internal */
   readonly [FOOTPRINT]?: Footprint;
 
   // Replicated hooks: every node calls them at the same revision.
 
   /** A client has opened its session, or has returned to it. */
-  attached?(session: Session): void;
+  attached?(session: Session): Synchronous;
   /** Follows each `attached`, before the next. */
-  detached?(session: Session, cause: DetachCause): void;
+  detached?(session: Session, cause: DetachCause): Synchronous;
   /** The program has exited, or the session was detached for longer than its timeout. A client that returns attaches the same id again. */
-  sessionEnded?(session: Session): void;
+  sessionEnded?(session: Session): Synchronous;
   /** The timer with this key has expired. */
-  expired?(key: string): void;
+  expired?(key: string): Synchronous;
   /** After a restore or an accepted loss the revision has jumped from `last`. Clients may have seen lost changes beyond that. */
-  revisionsSkipped?(last: number): void;
+  revisionsSkipped?(last: number): Synchronous;
 }
 
 /** Creates a part. The state's type is the part's own business. */

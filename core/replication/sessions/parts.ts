@@ -1,7 +1,8 @@
 import { Slab } from '../../base/slab.js';
 import { MalformedMessage } from '../../base/message-view.js';
+import { refuseAsyncHooks, synchronous } from '../../base/synchronous.js';
 import type { Steps } from '../../base/turns.js';
-import { Nothing, viewed, type Codec } from '../../protocol/operations.js';
+import { Nothing, refuseAsyncOperation, viewed, type Codec } from '../../protocol/operations.js';
 import { FIRST_PART_ID, type CallKind, type SessionOperation } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { BulkRecords, concatenated, encodeEach } from '../records.js';
@@ -24,6 +25,24 @@ export interface SessionState {
 /** The first byte of a snapshot record is the id of its part, or one of these. */
 const Tag = { COUNTERS: 0, SESSION: 255 } as const;
 
+const HOOKS = [
+  'stage',
+  'snapshot',
+  'load',
+  'attached',
+  'detached',
+  'sessionEnded',
+  'expired',
+  'revisionsSkipped',
+  'replaced',
+  'statusChanged',
+  'connectionClosed',
+  'configurationChanged',
+  'ringLeft',
+  'stop',
+  'dump',
+] as const satisfies readonly (keyof Part<unknown>)[];
+
 interface Served<H> {
   readonly kind: CallKind | 'command';
   readonly request: Codec<unknown>;
@@ -45,6 +64,7 @@ export class Parts {
   private readonly served = new Map<number, Served<unknown>>();
 
   add(part: Part<unknown> | LocalPart): void {
+    refuseAsyncHooks(synchronous(part, 'the factory of a part'), HOOKS, ' of a part');
     if (!('id' in part)) return void this.all.push(part);
     const { id } = part;
     if (!Number.isInteger(id) || id <= Tag.COUNTERS || id >= Tag.SESSION || this.byId(id) !== undefined) {
@@ -65,6 +85,7 @@ export class Parts {
     if (id < FIRST_PART_ID || this.served.has(id)) {
       throw new Error(`operation ${id} is taken: give each operation its own id, from ${FIRST_PART_ID}`);
     }
+    refuseAsyncOperation({ id, request, reply }, handle);
     this.served.set(id, { kind, request, reply, handle });
   }
 
@@ -76,13 +97,16 @@ export class Parts {
   /** Returns the encoded reply. Throws a ClusterError if the change is refused. */
   change(operation: number, body: Uint8Array, context: ChangeContext): Uint8Array {
     const { request, reply, handle } = this.find<ChangeHandler<unknown, unknown>>('change', operation);
-    return reply.encode(handle(viewed(request, body), context));
+    return reply.encode(synchronous(handle(viewed(request, body), context), 'the handler'));
   }
 
   command(operation: number, body: Uint8Array, context: CommandContext): void {
     try {
-      const { request, handle } = this.find<(request: unknown, context: CommandContext) => void>('command', operation);
-      handle(viewed(request, body), context);
+      const { request, handle } = this.find<(request: unknown, context: CommandContext) => unknown>(
+        'command',
+        operation,
+      );
+      synchronous(handle(viewed(request, body), context), 'the handler');
     } catch (thrown) {
       // No one waits for a command, so a refusal has no receiver.
       failureOf(thrown);
@@ -104,7 +128,10 @@ export class Parts {
     if (take === undefined) return false;
     try {
       const { request } = this.find('broadcast', operation);
-      return take(viewed(request, body) as never, () => end.open(number, Nothing));
+      return synchronous(
+        take(viewed(request, body) as never, () => end.open(number, Nothing)),
+        'the diversion',
+      );
     } catch (thrown) {
       end.callResult(number, failureOf(thrown));
       return true;
@@ -113,8 +140,8 @@ export class Parts {
 
   broadcast({ operation, body }: Call): Result {
     try {
-      const { request, handle } = this.find<(request: unknown) => void>('broadcast', operation);
-      handle(viewed(request, body));
+      const { request, handle } = this.find<(request: unknown) => unknown>('broadcast', operation);
+      synchronous(handle(viewed(request, body)), 'the handler');
       return DONE;
     } catch (thrown) {
       return failureOf(thrown);
@@ -127,7 +154,7 @@ export class Parts {
     try {
       const { request, reply, handle } = this.find<CallHandler<unknown, unknown>>(kind, operation);
       const call = end.open(number, reply);
-      const result = handle(viewed(request, body), call);
+      const result = synchronous(handle(viewed(request, body), call), 'the handler');
       if (result !== LATER) call.reply(result);
     } catch (thrown) {
       end.callResult(number, failureOf(thrown));
@@ -156,7 +183,7 @@ export class Parts {
   }
 
   stage(): SessionState {
-    return emptyState(this.all.map((part) => part.stage?.()));
+    return emptyState(this.all.map((part) => synchronous(part.stage?.(), 'stage')));
   }
 
   /** Every part is asked at once, so that all records show the same revision. */
@@ -169,7 +196,9 @@ export class Parts {
     return concatenated(
       tagged(Tag.COUNTERS, [Counters.encode(counters)]),
       tagged(Tag.SESSION, sessions.snapshot(isForDigest)),
-      ...this.all.map((part, at) => tagged(part.id!, part.snapshot?.(parts[at], spareBytes, isForDigest) ?? [])),
+      ...this.all.map((part, at) =>
+        tagged(part.id!, synchronous(part.snapshot?.(parts[at], spareBytes, isForDigest), 'snapshot') ?? []),
+      ),
     );
   }
 
@@ -180,7 +209,7 @@ export class Parts {
     else {
       const at = this.all.findIndex((part) => part.id === tag);
       if (at < 0) throw new MalformedMessage(`a snapshot has a record of part ${tag}, which this version lacks`);
-      this.all[at]!.load!(stage.parts[at], body);
+      synchronous(this.all[at]!.load!(stage.parts[at], body), 'load');
     }
   }
 

@@ -1,3 +1,4 @@
+import { silentLogger } from '../../base/logger.js';
 import { HAS_BUNDLES, loadEntries } from '../../daemon/loader/load.js';
 import { setV8Flags } from '../../daemon/process/v8-flags.js';
 import type * as Replaying from './index.js';
@@ -5,5 +6,8 @@ import type * as Replaying from './index.js';
 /** Only for a command's own process: it sets the daemon's V8 flags, without which the bundle's code cache is not valid. */
 export async function loadReplay(): Promise<typeof Replaying> {
   if (HAS_BUNDLES) setV8Flags();
-  return (await loadEntries()).replay();
+  const replaying = await (await loadEntries()).replay();
+  // The recording has the errors of the plugins.
+  replaying.onUncaughtError({ log: silentLogger });
+  return replaying;
 }

@@ -112,6 +112,8 @@ export class ReplayedDaemon {
       configured: options.configured,
     });
     daemon.attach(replay.node);
+    // The plugin's work fails again, but at another point than the recording has.
+    replay.node.host.onUncaught = () => undefined;
   }
 
   private readonly commands: Commands = {
@@ -159,6 +161,7 @@ export class ReplayedDaemon {
       void repairState(this.replay.node.host, service, options).catch(() => undefined),
     checkpoint: ({ service }) => this.replay.node.host.service(service)!.checkpoint(() => undefined),
     prepareUnload: ({ service }) => void this.replay.node.host.prepareUnload(service),
+    uncaught: (error) => this.replay.node.host.failUncaught(error),
     stopWorkloads: () => void this.replay.node.host.stopWorkloads(),
     plannedStop: () => void this.replay.node.host.prepareStop(),
     prepareStop: () => this.replay.node.host.services.forEach((service) => service.prepareStop(() => undefined)),

@@ -26,6 +26,7 @@ export type {
   ServiceRing,
   ServiceRingExtensions,
 } from '../../host/service-engine.js';
+export type { Synchronous } from '../../base/synchronous.js';
 export { stays } from '../../host/departure.js';
 export type { Departure, DepartureAnswer } from '../../host/departure.js';
 export type { NodeReference, NodeReferences } from '../../host/node-references.js';
