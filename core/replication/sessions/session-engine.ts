@@ -1,4 +1,5 @@
 import type { Configuration } from '../../base/ring.js';
+import { synchronous } from '../../base/synchronous.js';
 import type { Steps } from '../../base/turns.js';
 import { durabilityOf } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
@@ -225,7 +226,7 @@ export class SessionEngine extends DurableEngine<SessionState> {
   protected override expired(key: string): void {
     const colon = key.indexOf(':');
     if (key.startsWith(SESSION_TIMER)) this.#inOrder(this.table.expired(key.slice(colon + 1)));
-    else this.ends.batched(() => this.parts.byId(Number(key.slice(0, colon)))?.expired?.(key.slice(colon + 1)));
+    else this.each((part) => part.id === Number(key.slice(0, colon)) && part.expired?.(key.slice(colon + 1)));
   }
 
   protected override allow(_client: Client, operation: number): void {
@@ -407,8 +408,8 @@ export class SessionEngine extends DurableEngine<SessionState> {
     });
   }
 
-  private each(call: (part: Partial<Part<unknown>>) => void): void {
-    this.ends.batched(() => this.parts.all.forEach(call));
+  private each(call: (part: Partial<Part<unknown>>) => unknown): void {
+    this.ends.batched(() => this.parts.all.forEach((part) => synchronous(call(part), 'a hook of a part')));
   }
 
   private startTimer(key: string, delayMs: number): void {
