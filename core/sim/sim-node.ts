@@ -5,6 +5,7 @@ import { ChoraleNode, type NodeBindings } from '../node/node.js';
 import type { Capabilities } from '../host/capabilities.js';
 import type { NodeOptions } from '../node/node-options.js';
 import type { LoadRequest } from '../host/plugin-instance.js';
+import { nameUncaughtErrors } from '../host/stray-errors.js';
 import { WriteBehindStore } from '../host/write-behind-store.js';
 import type { Transport } from '../net/transport.js';
 import type { CopyChecks } from './copies/checks.js';
@@ -120,6 +121,7 @@ export class SimNode {
   beginProcess(hasFailureDetectors: boolean): Omit<NodeBindings, 'options' | 'plugins'> {
     const { scheduler, clockRate = 1, memory, recorder, random, copyChecks } = this.dependencies;
     const { guard } = this;
+    nameUncaughtErrors();
     const life = (this.life = recorder.begin(this.nodeId));
     const clock = (this.clock = new VirtualClock(scheduler, clockRate, this.run));
     this.threadClock = new VirtualClock(scheduler, clockRate, guard);
