@@ -270,6 +270,8 @@ export class SimulatedCluster {
     }
     scheduler.now = end;
     await turn();
+    // The check takes a snapshot, which is too slow for each round of `until`.
+    if (milliseconds > POLL_MS) this.copyChecks.checkUnchanged();
     this.check();
   }
 
@@ -301,6 +303,7 @@ export class SimulatedCluster {
     void Promise.allSettled([work]).then(() => (done = true));
     await turn();
     await this.until(() => done, 'the end of a promise');
+    this.check();
     return work;
   }
 

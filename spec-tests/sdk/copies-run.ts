@@ -96,7 +96,7 @@ class CopiesRun extends ClusterRun {
       if (change === 'partition') {
         this.part([node]);
         await cluster.run(5000);
-        cluster.heal();
+        cluster.partition();
       }
       await cluster.together(...nodeIds);
       await cluster.run(COMPARED_MS);

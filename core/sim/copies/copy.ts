@@ -290,7 +290,6 @@ export class ObservedCopy<S> {
       (loaded === original || this.read().whole !== snapshot.whole || isEmptyCopy(snapshot, copy, port))
     )
       return this.mistakes.loadMissesStage();
-    if (process.env['AUDIT']) for (const { field } of comparison.differences) audit(`${port.name} ${field}`);
     const lost = isPlugin() ? comparison.differences.filter(({ field }) => !this.history.derived.has(field)) : [];
     if (lost.length > 0) return this.rebuild(original, loaded);
     if (copy.ordered !== snapshot.ordered) return this.mistakes.snapshotChanges(snapshot, copy);
@@ -386,11 +385,4 @@ function after<T extends Record<K, (...args: never[]) => unknown>, K extends key
     observe(...args);
     return result;
   } as T[K];
-}
-
-import { appendFileSync } from 'node:fs';
-const seen = new Set<string>();
-function audit(text: string): void {
-  if (!seen.has(text)) appendFileSync('/tmp/audit.txt', text + '\n');
-  seen.add(text);
 }
