@@ -53,6 +53,10 @@ export class Follower {
     private readonly notify: () => void,
   ) {}
 
+  get isScanning(): boolean {
+    return this.scan !== undefined;
+  }
+
   note(id: string, change: Dirty): void {
     const earlier = this.dirty.get(id);
     this.deletedBytes += (Number(change.deleted) - Number(earlier?.deleted ?? false)) * (ENTRY_BYTES + id.length);

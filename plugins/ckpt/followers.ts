@@ -71,13 +71,16 @@ export class Followers {
   /** A merge copies every checkpoint. The followers of those whose content may differ now are reset. */
   stateChanged(space: CheckpointSpace): void {
     const all = [...this.byCheckpoint.values()].flatMap((followers) => [...followers]);
+    const equal = new Map<Checkpoint, Checkpoint>();
     this.byCheckpoint.clear();
     for (const follower of all) {
       const { owner, handle, checkpoint: old } = follower;
       const checkpoint = (follower.checkpoint = space.opened(owner, handle)?.checkpoint ?? old);
       this.link(follower);
-      // The history alone would not do: it leaves out expiries.
-      if (checkpoint.sections !== old.sections || !checkpoint.history.isSame(old.history)) follower.reset();
+      if (equal.get(old) === checkpoint || hasSameContent(old, checkpoint)) equal.set(old, checkpoint);
+      // A scan iterates over the old sections.
+      if (equal.get(old) !== checkpoint || (follower.isScanning && checkpoint.sections !== old.sections))
+        follower.reset();
     }
   }
 
@@ -92,4 +95,11 @@ export class Followers {
       if (follower.copies || !isOwn) follower.note(id, change);
     }
   }
+}
+
+/** The history leaves out expiries, which can only remove sections. */
+function hasSameContent(one: Checkpoint, other: Checkpoint): boolean {
+  if (!one.history.isSame(other.history) || one.sections.size !== other.sections.size) return false;
+  if (one.sections !== other.sections) for (const id of one.sections.keys()) if (!other.sections.has(id)) return false;
+  return true;
 }

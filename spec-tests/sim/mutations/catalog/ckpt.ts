@@ -62,8 +62,8 @@ export const checkpointMutations: readonly Mutation[] = [
     'merge-untold',
     'a follower is reset by a merge',
     'followers.ts',
-    'isSame(old.history)) follower.reset();',
-    'isSame(old.history));',
+    'if (equal.get(old) !== checkpoint || (',
+    'if (false && (',
   ),
   busy(
     'caught-up-early',
