@@ -39,6 +39,7 @@ export const defined: Scenario = {
           call(one, Defined.inspect, { prefix: '', after: `k${i % 88}`, limit: 0, timers: false, omitsValues: false }),
         ),
       ),
+      row('progress; 300 queries', () => atOnce(() => call(one, Defined.progress, {}))),
       STATUS,
       DUMP,
       MEMBERSHIP,

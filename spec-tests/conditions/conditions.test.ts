@@ -26,6 +26,7 @@ function seen(section: object) {
     name: 'shop',
     running: true,
     naming: {},
+    engine: {},
     plugin,
     watched: (_: string, call: () => unknown) => call(),
   };

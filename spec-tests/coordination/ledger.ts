@@ -5,8 +5,8 @@ import { Count } from '../../core/protocol/sessions.proto.js';
 import { LATER } from '../../core/replication/replicated-engine.js';
 import type { DetachCause, Part, PartHost, Session } from '../../core/replication/sessions/part.js';
 import { SessionEngine } from '../../core/replication/sessions/session-engine.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
-import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 
 const TINY_LOG = { segmentBytes: 512, snapshotAfterBytes: 1024, retainedBytes: 256 };
 
@@ -75,7 +75,7 @@ export class LedgerPart implements Part<LedgerState> {
 }
 
 /** Three simulated nodes with a ledger. */
-export class LedgerCluster extends MinimalCluster {
+export class LedgerCluster extends SimulatedCluster {
   private readonly engines: Map<number, SessionEngine>;
 
   /** With a `tinyLog`, a node that falls behind needs a snapshot. */

@@ -440,7 +440,7 @@ describe('defineService', () => {
     );
     await rejects(
       done(cluster.service(counter(1)).add()).then(() => simulated.run(100)),
-      /differs from another replica/,
+      /the copies differ.*keys.size is 0 on node 1, and 1 on node 2/,
     );
   });
 

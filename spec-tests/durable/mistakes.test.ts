@@ -244,6 +244,7 @@ describe('the map on a node that has diverged', () => {
       await one.map.set('color', 'red');
       await sleep(COMPARED_MS);
       expect(diverged()).to.equal(0);
+      cluster.copyChecks.isMuted = true;
       part(MapPart).host.state.put(new Entry('color', new Uint8Array(0), 0));
       await one.map.set('size', 1);
       await aborted(lock.signal);

@@ -116,7 +116,7 @@ describe('drains', () => {
   const notYes: [string, () => unknown, RegExp][] = [
     ['an obstacle', () => ({ obstacle: 'busy' }), /^workload: busy$/],
     ['false', () => false, /has to return/],
-    ['a promise', () => Promise.reject(new Error('late')), /has to return/],
+    ['a promise', () => Promise.reject(new Error('late')), /checkDeparture failed on node 3: it returned a promise/],
     ['an exception', () => JSON.parse('{'), /checkDeparture failed on node 3/],
   ];
   for (const [name, hook, reason] of notYes) {

@@ -4,7 +4,7 @@ import type { Answer } from './verdict.js';
 
 export type RepairDone = (error?: string) => void;
 
-/** What a service in memory does when its copies differ. */
+/** The reaction of a service in memory to a difference between its copies. */
 export interface Reaction {
   /** This node's state is known to differ from another one. */
   readonly hasDiverged: boolean;

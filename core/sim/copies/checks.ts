@@ -19,8 +19,12 @@ const OWN_COST_PER_ENTRY = 512;
  * send no message and take no virtual time. README.md describes them.
  */
 export class CopyChecks {
+  /** For a process that runs deliberate bugs, each of which another checker has to find. */
+  static areAllMuted = false;
   /** For a test that changes one node's state on purpose. */
-  isMuted = false;
+  isMuted = CopyChecks.areAllMuted;
+  /** A test that compacts the logs itself turns this off before it starts its nodes. */
+  compactsEarly = true;
   /** By the service's name and version. */
   private readonly histories = new Map<string, ServiceHistory<unknown>>();
   private readonly copies = new Set<Pick<ObservedCopy<unknown>, 'checkUnchanged'>>();
@@ -34,7 +38,7 @@ export class CopyChecks {
   observerOf(nodeId: number, rank: number, user: CapabilityUser, versionOf: () => string): ReplicaObserver {
     let copy: Pick<ObservedCopy<unknown>, 'output' | 'checkUnchanged'> | undefined;
     return {
-      logLimits: LOG_LIMITS,
+      logLimits: this.compactsEarly ? LOG_LIMITS : {},
       output: (owner, kind, codec, body) => copy?.output(owner, kind, codec, body),
       observe: <S>(engine: ServiceEngine, port: EnginePort<S>, turns: Turns, mode: () => ReplicationMode) => {
         const isPlugin = (): boolean => isThirdPartyId(port.id) && !(DEFINITION in engine);

@@ -53,7 +53,7 @@ interface Entry {
 interface ProtectedMembers {
   readonly generation: number;
   activated?(activation: Activation): void;
-  allow?(client: Client, operation: number): void;
+  allow?(client: Client, operation: number): unknown;
   isLocal(owner: OwnerId): boolean;
   clientOf(owner: OwnerId): unknown;
 }
@@ -151,13 +151,21 @@ export class ObservedCopy<S> {
       after(engine as ProtectedMembers, name, () => this.entry && (this.entry.isNodeDependent = true));
   }
 
+  /** The sides of a partition can deliver the same message in different transitional configurations, and a handler may depend on that. */
+  private watchConfigurations(): void {
+    if (this.engine.configurationChanged === undefined) return;
+    after(this.engine as Required<ServiceEngine>, 'configurationChanged', ({ members }) => {
+      this.messages = hashOf(Buffer.from(members.join()), this.messages);
+    });
+  }
+
   /** The engine calls `allow` before each request. */
   private watchRequests(): void {
     const allow = this.engine.allow?.bind(this.engine);
     this.engine.allow = (client, operation) => {
       this.checkUnchanged();
       this.request = this.options.port.guaranteeOf(operation) === undefined ? operation : this.request;
-      allow?.(client, operation);
+      return allow?.(client, operation);
     };
   }
 
@@ -166,6 +174,8 @@ export class ObservedCopy<S> {
     const ring = formatRingId(activation.ringId);
     this.endEntry();
     this.checkUnchanged();
+    // These wait until the host has checked the engine's own hooks.
+    if (this.activation === undefined) this.watchConfigurations();
     if (this.activation === undefined && isPlugin()) this.watchRequests();
     this.activation = activation;
     this.messages = 0;

@@ -16,7 +16,8 @@ interface Output {
 
 /** The replies and notices of one entry on one node, to the clients of all nodes. */
 export class Outputs {
-  private readonly byOwner = new Map<OwnerId, Output[]>();
+  /** By client, with its notices apart from its answers: an engine may send notices only to the clients of its own node. */
+  private readonly streams = new Map<string, Output[]>();
 
   add<T>(owner: OwnerId, kind: string, codec: Codec<T>, body: T): void {
     // Only the client's node has to be able to encode it.
@@ -35,13 +36,13 @@ export class Outputs {
 
   /** Whether a client gets something from both. An engine may leave out the output for the clients of other nodes. */
   overlaps(other: Outputs): boolean {
-    return [...this.byOwner.keys()].some((owner) => other.byOwner.has(owner));
+    return [...this.streams.keys()].some((key) => other.streams.has(key));
   }
 
   /** The outputs of both to the first client for which they differ, as text. */
   differenceFrom(other: Outputs): [own: string, other: string] | undefined {
-    for (const [owner, outputs] of this.byOwner) {
-      const others = other.byOwner.get(owner);
+    for (const [key, outputs] of this.streams) {
+      const others = other.streams.get(key);
       if (others === undefined) continue;
       const [one, two] = [valuesOf(outputs), valuesOf(others)];
       if (!isDeepStrictEqual(one, two)) return [textOf(one), textOf(two)];
@@ -50,7 +51,8 @@ export class Outputs {
   }
 
   private push(owner: OwnerId, output: Output): void {
-    if (this.byOwner.get(owner)?.push(output) === undefined) this.byOwner.set(owner, [output]);
+    const key = output.kind.startsWith('notice') ? `${owner} ${output.kind}` : owner;
+    if (this.streams.get(key)?.push(output) === undefined) this.streams.set(key, [output]);
   }
 }
 

@@ -55,6 +55,8 @@ export class ProcedureCluster extends SimulatedCluster {
     super({ nodes: range(1, hostCount), seed: setting.seed, capabilities: () => ({}) });
     const { rule, size, seed } = setting;
     this.random = new Random(seed, 'procedure');
+    // The size of the ballast depends on whether a catch-up is a snapshot.
+    this.copyChecks.compactsEarly = setting.slow !== 'map';
     this.hosts = range(1, hostCount).map((id) => new Host(id, machineOf(this, id), release));
     for (const host of this.hosts.slice(0, size)) host.file = configurationOf(setting);
     if (rule.device === 'disk') this.device = new QuorumDisk(this, size - 1, 2);

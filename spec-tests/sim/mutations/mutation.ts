@@ -121,6 +121,8 @@ export interface Mutation {
     | 'wide-list'
     | 'whole'
     | 'events';
+  /** It makes the copies of a state differ, which the simulator's own checks have to report. */
+  readonly differs?: boolean;
   /** With `procedures`: the key of its cell in spec-tests/procedures/simulated/known-faults.ts. */
   readonly fault?: string;
   /** With `fence-history`: a history of spec-tests/fence/search. */

@@ -1,3 +1,4 @@
+import { CopyChecks } from '../../../core/sim/copies/checks.js';
 import type { ServiceRunResult } from '../cluster-run.js';
 import { mutations } from './table.js';
 import { ASSERTION, type Mutation } from './mutation.js';
@@ -149,6 +150,8 @@ process.on('message', (task: WorkerTask) => {
 
 async function run({ id, seed, isMutated }: WorkerTask): Promise<void> {
   const mutation = mutations.find((one) => one.id === id) as Mutation;
+  // They would end the run before the mutation has broken its own property.
+  CopyChecks.areAllMuted = mutation.differs !== true;
   const { violations } = await (mutation.runs === undefined
     ? runRing(mutation, seed)
     : SCENARIOS[mutation.runs](seed, mutation));

@@ -127,8 +127,8 @@ export const durableMutations: readonly Mutation[] = [
     'repeats-a-change-after-a-snapshot',
     'a change that a snapshot may include is not sent again',
     'replica.ts',
-    'this.requests.proposals.forgetSent(),\n        joined',
-    'undefined, joined',
+    'this.requests.proposals.forgetSent();\n          copy.store(',
+    'copy.store(',
   ),
   mutation(
     'resumes-a-snapshot-past-lost-parts',

@@ -24,6 +24,16 @@ export const sessionMutations: readonly Mutation[] = [
     runs: 'sessions',
   },
   {
+    id: 'session-keeps-its-place-when-it-attaches',
+    breaks: 'a snapshot keeps the order in which sessions are detached',
+    file: TABLE,
+    find: '    this.byId.delete(session.id);\n    this.byId.set(',
+    replace: '    this.byId.set(',
+    properties: ['sessions: nothing breaks'],
+    runs: 'sessions',
+    differs: true,
+  },
+  {
     id: 'session-attaches-without-detaching',
     breaks: 'what an attachment holds ends before the next begins',
     file: TABLE,

@@ -1,0 +1,121 @@
+// @slow
+import { pathToFileURL } from 'node:url';
+import { expect } from 'chai';
+import { connect } from '../../core/coordination/client/index.js';
+import { SimulatedCluster } from '../../core/sim/cluster.js';
+import { withCoreServices } from '../../core/sim/core-services.js';
+import { Random } from '../../core/sim/random.js';
+import { SimNode } from '../../core/sim/sim-node.js';
+import { needsReleases, releasedDaemon } from '../released/builds.js';
+import { compactLogs, countThroughFailure, expectAgreement, reconnectPrograms, restart } from './session-order.js';
+
+/** Release 0.7.0, whose snapshots lose the order of sessions. */
+const FAULTY_RELEASE = '96463253';
+const NODES = [1, 2, 3];
+const TODAY = { SimNode, withCoreServices };
+type Code = typeof TODAY;
+
+class MixedCluster extends SimulatedCluster {
+  private readonly random = new Random(1, 'installations');
+
+  /** The node must be down. It keeps its disk. */
+  install(nodeId: number, code: Code): void {
+    const previous = this.simulated(nodeId);
+    const node = new code.SimNode(previous.position, {
+      ...previous.dependencies,
+      random: this.random.split(`node ${nodeId} at ${this.now}`),
+      plugins: () => code.withCoreServices([], nodeId, NODES).map((plugin) => ({ plugin })),
+    });
+    previous.dispose();
+    this.nodes.set(nodeId, Object.assign(node, { disk: previous.disk }));
+  }
+}
+
+describe('the upgrade of nodes of 0.7.0 that hold their sessions in different orders', () => {
+  needsReleases(FAULTY_RELEASE);
+  let released: Code;
+  let cluster: MixedCluster;
+  let alarms: string[];
+  const change = (node: number, code: Code): Promise<void> => restart(cluster, node, () => cluster.install(node, code));
+  const write = async (node: number, key: string): Promise<void> => {
+    const client = await cluster.settled(connect(cluster.program(node)));
+    await cluster.settled(client.map.set(key, true));
+    await cluster.settled(client.close());
+  };
+  const expectRepaired = async (): Promise<void> => {
+    expectAgreement(await countThroughFailure(cluster));
+    expect(alarms).to.deep.equal([]);
+  };
+
+  before(async () => {
+    const daemon = pathToFileURL(releasedDaemon(FAULTY_RELEASE));
+    const load = (name: string): Promise<object> => import(new URL(`../sim/${name}.js`, daemon).href);
+    const modules = { ...(await load('sim-node')), ...(await load('core-services')) } as Code;
+    // Its simulator has the core services only on request.
+    released = {
+      ...modules,
+      withCoreServices: (...given) => Reflect.apply(modules.withCoreServices, null, [...given, true]),
+    };
+  });
+
+  beforeEach(async () => {
+    alarms = [];
+    const log = (line: string): unknown => /diverged|different states|replay/.test(line) && alarms.push(line);
+    // The simulator's checks would report the difference before the upgrade can repair it.
+    cluster = new MixedCluster({ nodes: NODES, checkServices: false, log });
+    for (const node of NODES) cluster.install(node, released);
+    cluster.start();
+    await cluster.formed(...NODES);
+    await reconnectPrograms(cluster);
+    await compactLogs(cluster);
+    await restart(cluster, 1);
+  });
+  afterEach(() => cluster.close());
+
+  it('is needed: without it the nodes give out a number twice', async () => {
+    const { numbers } = await countThroughFailure(cluster);
+    expect(new Set(numbers).size).to.be.below(numbers.length);
+  });
+
+  for (const order of [
+    [1, 2, 3],
+    [3, 2, 1],
+    [2, 3, 1],
+  ]) {
+    it(`gives them one order when the nodes are upgraded in the order ${order.join(', ')}`, async () => {
+      for (const node of order) await change(node, TODAY);
+      await expectRepaired();
+    });
+  }
+
+  it('replays the old logs to the same keys and revisions after a stop of all nodes', async () => {
+    const list = async (node: number): Promise<unknown> => {
+      const client = await cluster.settled(connect(cluster.program(node)));
+      return cluster.settled(client.map.list('key/'));
+    };
+    for (const node of NODES) await write(node, `key/${node}`);
+    const before = await list(2);
+    expect(before).to.have.lengthOf(NODES.length);
+    for (const node of NODES) cluster.crash(node);
+    for (const node of NODES) cluster.install(node, TODAY);
+    cluster.start();
+    await cluster.formed(...NODES);
+    for (const node of NODES) expect(await list(node)).to.deep.equal(before);
+    await expectRepaired();
+  });
+
+  it('reaches a node that was down, and returns with 0.7.0', async () => {
+    for (const node of [1, 3]) await change(node, TODAY);
+    await cluster.leave(2);
+    await write(1, 'without the old node');
+    cluster.start(2);
+    await cluster.formed(...NODES);
+    await expectRepaired();
+  });
+
+  it('lasts when a node is downgraded afterwards', async () => {
+    for (const node of NODES) await change(node, TODAY);
+    await change(2, released);
+    await expectRepaired();
+  });
+});
