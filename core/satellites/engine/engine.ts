@@ -288,8 +288,19 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     return new SatelliteTable();
   }
 
-  protected override *snapshot({ stamp, satellites, proxies }: SatelliteTable): Iterable<Uint8Array> {
-    const all = [...satellites.values()];
+  protected override snapshot(table: SatelliteTable): Iterable<Uint8Array> {
+    return this.recordsOf(table, [...table.satellites.values()]);
+  }
+
+  /** Each node dates the loss of a parent by its own clock. Only the list of satellites shows that time. */
+  protected override comparedRecords(table: SatelliteTable): Iterable<Uint8Array> {
+    return this.recordsOf(
+      table,
+      Array.from(table.satellites.values(), (record) => ({ ...record, sinceMs: 0 })),
+    );
+  }
+
+  private *recordsOf({ stamp, proxies }: SatelliteTable, all: SatelliteRecord[]): Iterable<Uint8Array> {
     const heard = [...proxies.all.values()];
     // At least one record, because the stamp is needed even without satellites.
     for (let at = 0; at === 0 || at < Math.max(all.length, heard.length); at += RECORD) {
