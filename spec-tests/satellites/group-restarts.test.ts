@@ -53,6 +53,7 @@ describe('satellites: process groups when a satellite restarts', () => {
       around.satellite(1001, { parents });
       // Its parent learns that with the ring's order, and says something with the next token.
       while (around.tableOf(2)[0]!.run === before) await cluster.run(0.01);
+      while (tokenOnDemand && !near.changes.includes('-1001.1 (node down): 1.1')) await cluster.run(0.01);
       cluster.partition();
       cluster.node(2).reform();
       await cluster.formed(1, 2, 3);

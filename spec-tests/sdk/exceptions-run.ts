@@ -32,6 +32,8 @@ class ExceptionsRun extends ClusterRun {
       plugins: () => [tagsPlugin({ requireQuorum, fails: (hook, nodeId) => this.fails(hook, nodeId) })],
       stepsPerTurn: (nodeId) => 7 * nodeId,
     });
+    // A handler that throws on one node makes that node's copy differ.
+    this.cluster.copyChecks.isMuted = true;
     // The simulator would fail the run at the first exception.
     const observer = this.cluster['observer'];
     const problem = observer.problem.bind(observer);

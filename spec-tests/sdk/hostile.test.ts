@@ -2,19 +2,19 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { requestMessage, type Operation } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
 import clm from '../../plugins/clm/index.js';
 import lck from '../../plugins/lck/index.js';
 import type { LockRequest, OpenRequest, ResourceRequest, UnlockRequest } from '../../plugins/lck/messages.proto.js';
 import { Operations } from '../../plugins/lck/operations.js';
 import { RequestWriter } from '../../core/protocol/operations.js';
+import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { registerPlugin } from './register.js';
 
 /** Requests of every service here that are no requests, from programs that hold to nothing. */
 describe('hostile clients of services with replicated state', () => {
   for (const plugin of [clm, lck, registerPlugin()]) {
     it(`${plugin.service.name}: harm only themselves`, async () => {
-      const cluster = new SimulatedCluster({ nodes: [1, 2], plugins: () => [plugin] });
+      const cluster = new MinimalCluster({ nodes: [1, 2], plugins: () => [plugin] });
       cluster.start();
       await cluster.formed(1, 2);
       const bodies = fc.sample(fc.tuple(fc.nat(5), fc.uint8Array({ maxLength: 60 })), { numRuns: 1500, seed: 11 });
@@ -37,7 +37,7 @@ describe('hostile clients of services with replicated state', () => {
   }
 
   it('lck: may give the same numbers again and again, and modes and flags that are none', async () => {
-    const cluster = new SimulatedCluster({ nodes: [1, 2], plugins: () => [lck] });
+    const cluster = new MinimalCluster({ nodes: [1, 2], plugins: () => [lck] });
     cluster.start();
     await cluster.formed(1, 2);
     const few = fc.nat(3);
@@ -63,7 +63,7 @@ describe('hostile clients of services with replicated state', () => {
       one(Operations.unlock, fc.record<UnlockRequest>({ lock: few })),
       one(Operations.purge, fc.record<ResourceRequest>({ resource: few })),
     );
-    const connect = (index: number): ReturnType<ReturnType<SimulatedCluster['node']>['connect']> => {
+    const connect = (index: number): ReturnType<ReturnType<MinimalCluster['node']>['connect']> => {
       const connection = cluster.node(1 + (index % 2)).connect('lck');
       connection.onClose(() => undefined);
       return connection;

@@ -105,9 +105,12 @@ class JoinRun extends ClusterRun {
     cluster.start(...first);
     await cluster.formed(...first);
     const cellBytes = random.pick([1000, 100_000, STATE_BYTES / 2]);
-    for (const node of holders)
-      for (let at = 0; at < STATE_BYTES; at += cellBytes)
-        this.engines.get(node)!.state.cells.push(new Uint8Array(cellBytes).fill(at % 251));
+    // Calls would take too long to fill the state.
+    cluster.copyChecks.whileMuted(() => {
+      for (const node of holders)
+        for (let at = 0; at < STATE_BYTES; at += cellBytes)
+          this.engines.get(node)!.state.cells.push(new Uint8Array(cellBytes).fill(at % 251));
+    });
     for (const node of holders) this.callFrom(node);
     await this.watch(300);
     this.isStalled = this.event === 'writers flood the ring';

@@ -41,15 +41,15 @@ export const changed = notice(1, Changed);
 
 interface State {
   readonly entries: Map<string, Entry>;
-  readonly waiting: (ReplyTo & { key: string })[];
 }
 
 export class RegisterEngine extends ReplicatedEngine<State> {
   private readonly followers = new Set<OwnerId>();
+  private readonly waiting: (ReplyTo & { key: string })[] = [];
   activations: Activation[] = [];
 
   constructor(context: PluginContext) {
-    super(context, SERVICE, { entries: new Map(), waiting: [] });
+    super(context, SERVICE, { entries: new Map() });
     this.serve(Operations.put, ({ key, value, held, ttl }, { owner, sequence }) => {
       const old = this.state.entries.get(key);
       if (old !== undefined && old.owner !== '' && old.owner !== owner) {
@@ -69,7 +69,7 @@ export class RegisterEngine extends ReplicatedEngine<State> {
     });
     this.serve(Operations.wait, ({ key }, { owner, call }) => {
       if (!this.isHeld(key)) return {};
-      this.state.waiting.push({ owner, call, key });
+      this.waiting.push({ owner, call, key });
       return LATER;
     });
     this.serveLocal(Operations.follow, (_nothing, { owner }) => {
@@ -83,7 +83,7 @@ export class RegisterEngine extends ReplicatedEngine<State> {
   }
 
   protected override stage(): State {
-    return { entries: new Map(), waiting: [] };
+    return { entries: new Map() };
   }
 
   protected override *snapshot({ entries }: State): Iterable<Uint8Array> {
@@ -95,7 +95,7 @@ export class RegisterEngine extends ReplicatedEngine<State> {
     stage.entries.set(entry.key, entry);
   }
 
-  /** The larger branch's entries win; waiting clients are in their own branch only. */
+  /** The larger branch's entries win. */
   protected override merge(branches: readonly Branch<State>[]): State {
     const merged = this.stage();
     for (const branch of branches) {
@@ -128,8 +128,8 @@ export class RegisterEngine extends ReplicatedEngine<State> {
   private remove(key: string): void {
     this.state.entries.delete(key);
     this.expiries.stop(key);
-    for (const waiting of this.state.waiting.filter((one) => one.key === key)) {
-      this.state.waiting.splice(this.state.waiting.indexOf(waiting), 1);
+    for (const waiting of this.waiting.filter((one) => one.key === key)) {
+      this.waiting.splice(this.waiting.indexOf(waiting), 1);
       this.reply(waiting, Operations.wait, {});
     }
     this.tell(key);

@@ -41,6 +41,8 @@ describe('a state that fills its disks', () => {
 
   it('follows the space of a majority, and can be worked off when no snapshot fits any longer', async () => {
     const cluster = new SimulatedCluster({ nodes: [1, 2, 3] });
+    // The sizes below leave no room for a snapshot beside the log.
+    cluster.copyChecks.compactsEarly = false;
     const resize = (mib: number, ...nodes: number[]): void =>
       nodes.forEach((node) => (cluster.disk(node).volume.capacityBytes = mib * MIB));
     resize(100, 1, 2, 3);

@@ -60,6 +60,15 @@ export class CopyChecks {
     for (const copy of this.copies) copy.checkUnchanged();
   }
 
+  /** For a test that makes the same change to all copies, outside any entry. */
+  whileMuted(change: () => void): void {
+    const { isMuted } = this;
+    this.isMuted = true;
+    change();
+    this.checkUnchanged();
+    this.isMuted = isMuted;
+  }
+
   private historyOf<S>(code: string, isPlugin: boolean): ServiceHistory<S> {
     if (!this.histories.has(code))
       this.histories.set(code, new ServiceHistory(isPlugin ? PLUGIN_COST_PER_ENTRY : OWN_COST_PER_ENTRY));

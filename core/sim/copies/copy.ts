@@ -66,6 +66,8 @@ export class ObservedCopy<S> {
   private knownHistory: ServiceHistory<S> | undefined;
   private entry: Entry | undefined;
   private activation: Activation | undefined;
+  /** The ring's id and its engines' runs. A node with a new disk uses its ring ids again. */
+  private ring = '';
   /** In memory: the hash of the messages since the activation. The sides of a partition number different messages alike. */
   private messages = 0;
   /** Of a plugin: the state after the last entry, if that was sampled, and unread records that must still show it. */
@@ -178,6 +180,7 @@ export class ObservedCopy<S> {
     if (this.activation === undefined) this.watchConfigurations();
     if (this.activation === undefined && isPlugin()) this.watchRequests();
     this.activation = activation;
+    this.ring = `${ring} ${Array.from(activation.participants.values(), ({ run }) => run).join()}`;
     this.messages = 0;
     // A durable engine tells its clients that a new state has made them miss entries, unless it serves none anyway.
     const mayReplace = !activation.replaced && this.durable?.replica.requests.mayServe !== true;
@@ -236,7 +239,7 @@ export class ObservedCopy<S> {
   private get position(): string {
     const { epoch, index } = this.durable?.replica.currentEntry.position ?? {};
     if (epoch !== undefined) return `${epoch}.${index}`;
-    return `${this.activation ? formatRingId(this.activation.ringId) : ''} ${this.messages}`;
+    return `${this.ring} ${this.messages}`;
   }
 
   private endEntry(): void {
