@@ -1,8 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { concat } from '../../core/base/bytes.js';
 import { CsErrorCode } from '../../core/base/errors.js';
 import { silentLogger } from '../../core/base/logger.js';
 import { MessageView } from '../../core/base/message-view.js';
+import { SERVICE_IDS } from '../../core/base/service-table.js';
 import { CmapEngine } from '../../core/services/cmap/engine.js';
 import { Icmap } from '../../core/services/cmap/icmap.js';
 import { numberValue, stringValue, TrackEvent, ValueType, type NumericType } from '../../core/protocol/cmap.js';
@@ -338,5 +340,30 @@ describe('a reload', () => {
     );
     replaceEntries(map, []);
     expect([...map.keys('')]).to.deep.equal(['shop.mode']);
+  });
+});
+
+describe('cmap: a node with an older configuration', () => {
+  it('stays beside a managed member whose version arrives before its list of services', () => {
+    const lists = new Map<number, Set<number>>();
+    const reasons: string[] = [];
+    const engineOf = (nodeId: number, version: number): CmapEngine => {
+      const map = new Icmap();
+      map.setNumber('totem.config_version', ValueType.U64, version);
+      return new CmapEngine({
+        ring: Object.assign(new StubRing(nodeId), { servicesOf: (node: number) => lists.get(node) }),
+        logger: silentLogger,
+        map,
+        statistics: new StatisticsMap(new FakeClock(), () => undefined),
+        addressOf: () => '',
+        shutdown: (reason) => void reasons.push(reason),
+      });
+    };
+    const [older, newer] = [engineOf(1, 2), engineOf(2, 3)];
+    older.syncInit([1]);
+    older.messages[0]!(MessageView.over(concat([new Uint8Array(16), newer['versionBody'](0)])), 2);
+    for (const node of [1, 2]) lists.set(node, new Set([SERVICE_IDS.management]));
+    older.syncActivate();
+    expect(reasons).to.deep.equal([]);
   });
 });

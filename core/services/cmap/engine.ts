@@ -64,7 +64,8 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly refusals: Refusals;
   private readonly clients: CmapRequests;
   private ownVersion = 0n;
-  private highestVersion = 0n;
+  /** The versions that the members have sent since the last synchronization began. */
+  private readonly versions = new Map<number, bigint>();
   private cameAlone = true;
   private firstSync = true;
 
@@ -125,7 +126,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   syncInit(transitional: readonly number[]): void {
     this.cameAlone = transitional.length === 0;
     this.ownVersion = this.configVersion();
-    this.highestVersion = this.ownVersion;
+    this.versions.clear();
   }
 
   syncProcess(): boolean {
@@ -136,9 +137,15 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   syncActivate(): void {
     if (this.cameAlone || !this.firstSync || this.dependencies.providerChecksVersion) return;
     this.firstSync = false;
-    if (this.ownVersion === 0n || this.highestVersion === this.ownVersion) return;
+    // The management service fetches a newer file from a member that has it too. A message of an interrupted synchronization can
+    // precede its sender's list of services, so this is decided only now.
+    const isManaged = (node: number): boolean => this.ring.servicesOf?.(node)?.has(SERVICE_IDS.management) === true;
+    let highest = this.ownVersion;
+    for (const [node, version] of this.versions)
+      if (version > highest && !(isManaged(node) && isManaged(this.ring.nodeId))) highest = version;
+    if (this.ownVersion === 0n || highest === this.ownVersion) return;
     const reason =
-      `another node has totem.config_version ${this.highestVersion}, this one has ${this.ownVersion}: ` +
+      `another node has totem.config_version ${highest}, this one has ${this.ownVersion}: ` +
       'copy the newer configuration file to this node and start it again';
     this.dependencies.logger.log('error', reason);
     this.dependencies.shutdown(reason);
@@ -173,11 +180,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     const reason = message.u8(16);
     const version = findVersion(message);
     if (reason !== SYNCHRONIZATION && reason !== NEW_CONFIG_VERSION) return;
-    // The management service fetches a newer file from a member that has it too.
-    const isFetched = [sender, this.ring.nodeId].every((node) =>
-      this.ring.servicesOf?.(node)?.has(SERVICE_IDS.management),
-    );
-    if (sender !== this.ring.nodeId && version > this.highestVersion && !isFetched) this.highestVersion = version;
+    if (sender !== this.ring.nodeId) this.versions.set(sender, version);
     this.map.setNumber(`runtime.members.${sender}.config_version`, ValueType.U64, version);
   }
 }
