@@ -18,6 +18,8 @@ interface Options {
   readonly log?: boolean;
 }
 
+const PROGRESS_EVERY = 100;
+
 for (const option of COMPILER_OPTIONS) setFlagsFromString(option);
 
 await new Command('search')
@@ -37,7 +39,7 @@ await new Command('search')
 async function run(histories: readonly History[], options: Options): Promise<void> {
   let [played, violations] = [0, 0];
   for await (const outcome of histories.length > 0 ? given(histories, options) : random(options)) {
-    played++;
+    if (++played % PROGRESS_EVERY === 0) console.error(`${played} histories so far`);
     if (outcome.violation === undefined) continue;
     violations++;
     const { violation, history } = options.shrink ? await shrink(outcome) : outcome;
