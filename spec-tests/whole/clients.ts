@@ -32,6 +32,11 @@ export class Clients implements WorkloadCluster {
     this.memory.hasBallast = world.setting.seed % 4 < 2;
     this.ordered = new OrderedClients(this, outages);
     this.writers = new CheckpointWriters(this, outages);
+    // A minority can create the state while a restarted node is cut off. That node cannot get it if it then has quorum alone.
+    this.memory.isOutOfReach = ({ node }) => {
+      const { holders } = this.memory;
+      return 2 * holders.length <= world.hosts.length && !holders.some(({ id }) => node.members.includes(id));
+    };
     this.effects = new Effects(world);
     this.lasting = new LastingPrograms(world);
     const timer = world.clock.timer(() => {

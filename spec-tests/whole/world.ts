@@ -179,7 +179,8 @@ class WholeHost extends Host {
     });
     void clients.begin(this, ended);
     await ended;
-    if (this.daemon !== daemon || daemon.isStopping) return;
+    // A daemon can also exit by itself while it waits to stop.
+    if (this.daemon !== daemon || (daemon.isStopping && this.process.exit === undefined)) return;
     this.world.daemonExited(this, this.process);
   }
 

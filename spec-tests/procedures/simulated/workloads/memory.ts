@@ -36,6 +36,8 @@ interface Objects {
 export class MemoryWorkload extends Workload {
   /** Whether the checkpoint is large enough for a transfer outside of the synchronization. */
   hasBallast = false;
+  /** Whether the node may lack the state without a fault of the product. */
+  isOutOfReach: (daemon: WorkloadNode) => boolean = () => false;
   private objects: Objects = { name: 'first', holders: new Set(), sections: 0, messages: 0 };
   private readonly servedAt = new Map<WorkloadNode, number>();
   private sectionIds = 0;
@@ -61,6 +63,7 @@ export class MemoryWorkload extends Workload {
       queues ??= await new msg.MsgLibrary(program).initialize({}, B_01_01);
       const { objects } = this;
       const lost = (text: string): void => {
+        if (objects === this.objects && this.isOutOfReach(daemon)) this.excuseLoss();
         if (objects === this.objects) this.cluster.violate(Property.MEMORY, `node ${daemon.id}: ${text}`);
       };
       if (objects.holders.size === 0) return this.create(objects, daemon, checkpoints, queues);
