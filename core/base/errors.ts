@@ -72,17 +72,19 @@ export function isStarting(thrown: unknown): boolean {
 
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
-  return textOf(thrown instanceof Error ? thrown.message : thrown);
+  // A plugin may throw a value that `String` refuses, such as an object without a prototype, or one whose getters throw.
+  return attempt(() => String(thrown instanceof Error ? thrown.message : thrown)) ?? 'a value that has no text';
 }
 
 /** The stack trace of anything thrown, or else its message. */
 export function traceOf(thrown: unknown): string {
-  return thrown instanceof Error && typeof thrown.stack === 'string' ? thrown.stack : messageOf(thrown);
+  const stack = attempt(() => (thrown instanceof Error ? thrown.stack : undefined));
+  return typeof stack === 'string' ? stack : messageOf(thrown);
 }
 
-/** A plugin may throw a value that `String` refuses, such as an object without a prototype. */
-function textOf(value: unknown): string {
-  return attempt(() => String(value)) ?? 'a value that has no text';
+/** The name of an Error; undefined for anything else. It identifies the class also if a plugin has its own copy of the SDK. */
+export function errorNameOf(thrown: unknown): string | undefined {
+  return attempt(() => (thrown instanceof Error ? thrown.name : undefined));
 }
 
 /** An error, its cause, and so on. */

@@ -1,3 +1,7 @@
+import { errorNameOf, messageOf } from './errors.js';
+
+const PREFIX = 'Invariant violated: ';
+
 /** The node's own state is corrupt. Error isolation must rethrow this error, so that the node stops before it spreads the damage. */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation';
@@ -13,9 +17,9 @@ export function invariant(holds: boolean, rule: string, a?: number, b?: number):
   if (!holds) fail(rule, a, b);
 }
 
-/** It compares names, because a plugin may have its own copy of the class. */
+/** It compares texts, because a plugin may have its own copy of the class. It may also have an unrelated class of that name. */
 export function isViolation(thrown: unknown): boolean {
-  return thrown instanceof Error && thrown.name === 'InvariantViolation';
+  return errorNameOf(thrown) === 'InvariantViolation' && messageOf(thrown).startsWith(PREFIX);
 }
 
 /** Call this in every handler that isolates errors. */
@@ -25,5 +29,5 @@ export function rethrowViolation(thrown: unknown): void {
 
 function fail(rule: string, a: number | undefined, b: number | undefined): never {
   const values = [a, b].filter((value) => value !== undefined);
-  throw new InvariantViolation(`Invariant violated: ${rule}${values.length > 0 ? ` (${values.join(', ')})` : ''}`);
+  throw new InvariantViolation(`${PREFIX}${rule}${values.length > 0 ? ` (${values.join(', ')})` : ''}`);
 }

@@ -7,6 +7,7 @@
  */
 import { createHook, executionAsyncResource, type AsyncResource } from 'node:async_hooks';
 import type { CallWatch } from './call-watch.js';
+import { isCalledByNode } from './own-code.js';
 
 /** One engine of a third-party plugin, or one import of its module. */
 export interface Origin {
@@ -16,15 +17,28 @@ export interface Origin {
   fail(what: string, error: unknown): boolean;
 }
 
-const ORIGIN = Symbol('origin');
-interface Marked {
-  [ORIGIN]?: Origin | undefined;
+/** The mark of a piece of asynchronous work. */
+export interface Mark {
+  readonly origin: Origin;
+  /** The node's code has scheduled this work, or work that has led to it, as a plugin's multicast schedules a flush. */
+  readonly isIndirect: boolean;
 }
+
+const MARK = Symbol('mark');
+interface Marked {
+  [MARK]?: Mark | undefined;
+}
+
+const SCHEDULED = new Set(['Timeout', 'Immediate', 'TickObject', 'Microtask']);
+const SERVERS = new Set(['TCPSERVERWRAP', 'PIPESERVERWRAP']);
 
 const hook = createHook({ init: mark });
 /** The origins of the calls that are under way, the innermost last. */
 const calls: Origin[] = [];
-let ofFailedMicrotask: Origin | undefined;
+/** By their async ids. Node.js creates an accepted socket outside of any callback, and names its server as the trigger. */
+const servers = new Map<number, Mark>();
+const closedServers = new FinalizationRegistry<number>((id) => servers.delete(id));
+let ofFailedMicrotask: Mark | undefined;
 let onFirstOrigin: (() => void) | undefined;
 let hasOrigins = false;
 
@@ -78,16 +92,16 @@ export class OriginWatch implements CallWatch {
   }
 }
 
-/** The origin of the code that has created this promise. */
-export function originOfPromise(promise: unknown): Origin | undefined {
-  return (promise as Marked | undefined)?.[ORIGIN];
+/** The mark of the code that has created this promise. */
+export function markOfPromise(promise: unknown): Mark | undefined {
+  return (promise as Marked | undefined)?.[MARK];
 }
 
-/** For a listener of `uncaughtException`: the origin of the callback that has thrown. */
-export function originOfException(): Origin | undefined {
-  const origin = ofFailedMicrotask ?? (executionAsyncResource() as Marked)[ORIGIN];
+/** For a listener of `uncaughtException`: the mark of the callback that has thrown. */
+export function markOfException(): Mark | undefined {
+  const found = ofFailedMicrotask ?? (executionAsyncResource() as Marked)[MARK];
   ofFailedMicrotask = undefined;
-  return origin;
+  return found;
 }
 
 function beginTracking(): void {
@@ -97,21 +111,28 @@ function beginTracking(): void {
   onFirstOrigin();
 }
 
-function mark(_id: number, type: string, _trigger: number, resource: object): void {
-  const origin = calls.length > 0 ? calls[calls.length - 1] : (executionAsyncResource() as Marked)[ORIGIN];
-  if (origin === undefined) return;
-  (resource as Marked)[ORIGIN] = origin;
-  if (type === 'Microtask') noteFailure(resource as AsyncResource, origin);
+function mark(id: number, type: string, trigger: number, resource: object): void {
+  let found =
+    calls.length > 0
+      ? { origin: calls[calls.length - 1]!, isIndirect: false }
+      : ((executionAsyncResource() as Marked)[MARK] ?? servers.get(trigger));
+  if (found === undefined) return;
+  if (!found.isIndirect && SCHEDULED.has(type) && isCalledByNode(mark)) found = { ...found, isIndirect: true };
+  (resource as Marked)[MARK] = found;
+  if (type === 'Microtask') noteFailure(resource as AsyncResource, found);
+  if (!SERVERS.has(type)) return;
+  servers.set(id, found);
+  closedServers.register(resource, id);
 }
 
 /** Node.js leaves the scope of a microtask before it reports the exception, unlike that of any other callback. */
-function noteFailure(microtask: AsyncResource, origin: Origin): void {
+function noteFailure(microtask: AsyncResource, found: Mark): void {
   const run = microtask.runInAsyncScope.bind(microtask);
   microtask.runInAsyncScope = (...call) => {
     try {
       return run(...call);
     } catch (error) {
-      ofFailedMicrotask = origin;
+      ofFailedMicrotask = found;
       throw error;
     }
   };

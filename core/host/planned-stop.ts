@@ -258,6 +258,6 @@ export function managesWorkloads({ running, engine }: HostedService): boolean {
   return running && engine.drainNode !== undefined;
 }
 
-function stopTimeoutOf({ running, engine }: HostedService): number {
-  return Math.min(Math.max(STEP_MS, (running && engine.stopTimeoutMs) || 0), MAX_STEP_MS);
+function stopTimeoutOf(service: HostedService): number {
+  return Math.min(Math.max(STEP_MS, (service.running && service.read('stopTimeoutMs')) || 0), MAX_STEP_MS);
 }

@@ -1,19 +1,15 @@
-import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
-import { traceOf } from '../base/errors.js';
+import { attempt, errorNameOf, messageOf, traceOf } from '../base/errors.js';
 import { isViolation } from '../base/invariant.js';
 import type { Logger } from '../base/logger.js';
 import { DEFINITION } from '../protocol/sessions.js';
 import { ModuleOrigin } from './module-origin.js';
-import { isTracking, originOfException, originOfPromise, trackOrigins, type Origin } from './origins.js';
+import { isTracking, markOfException, markOfPromise, trackOrigins, type Mark, type Origin } from './origins.js';
+import { isOwn } from './own-code.js';
 import type { PluginHost } from './plugin-host.js';
 
 /** The default of `Error.stackTraceLimit`. */
 const MAX_FRAMES = 10;
-/** A stack names a module by its URL, and a bundle by its path. */
-const OWN_CODE = ['../', '../../plugins/']
-  .map((path) => new URL(path, import.meta.url))
-  .flatMap((url) => [url.href, fileURLToPath(url)]);
 /** The errors with which the SDK refuses a call. */
 const REFUSALS = ['SaError', 'CsError', 'ClusterError', 'MalformedMessage'];
 
@@ -42,8 +38,9 @@ export function onUncaughtError(next: StrayErrorOptions): void {
 
 /** For the simulator, whose process belongs to a test: a plugin's uncaught error still fails the test, and now names the plugin. */
 export function nameUncaughtErrors(): void {
-  const name = (error: unknown, origin: Origin | undefined, isRejection: boolean): void => {
-    if (origin === undefined || !isOfPlugin(error)) return;
+  const name = (error: unknown, mark: Mark | undefined, isRejection: boolean): void => {
+    const origin = pluginOf(error, mark);
+    if (origin === undefined) return;
     origin.fail(describeWork(isRejection), error);
     const prefix = `${describeWork(isRejection)} of ${origin.name}: `;
     // Test runners print the message or the stack. Other values, and frozen errors, cannot carry the name.
@@ -54,9 +51,9 @@ export function nameUncaughtErrors(): void {
     if (!isNamed) process.stderr.write(`${prefix}${inspect(error)}\n`);
   };
   trackOrigins(() => {
-    process.on('uncaughtExceptionMonitor', (error) => name(error, originOfException(), false));
+    process.on('uncaughtExceptionMonitor', (error) => name(error, markOfException(), false));
     process.prependListener('unhandledRejection', (error, promise) => {
-      name(error, originOfPromise(promise), true);
+      name(error, markOfPromise(promise), true);
       // This listener must not keep the process alive.
       if (process.listenerCount('unhandledRejection') === 1) throw error;
     });
@@ -72,28 +69,32 @@ export function mayBeOwn(stack: string, isRejection: boolean): boolean {
 }
 
 function onException(error: unknown): void {
-  handle(error, originOfException(), false);
+  handle(error, markOfException(), false);
 }
 
 function onRejection(error: unknown, promise: unknown): void {
-  handle(error, originOfPromise(promise), true);
+  handle(error, markOfPromise(promise), true);
 }
 
-function handle(error: unknown, marked: Origin | undefined, isRejection: boolean): void {
+function handle(error: unknown, mark: Mark | undefined, isRejection: boolean): void {
   const { log, host, fatal = endThread } = options!;
   if (isViolation(error)) return fatal(error);
-  const stack = error instanceof Error ? traceOf(error) : inspect(error);
+  const isError = errorNameOf(error) !== undefined;
+  const stack = isError ? traceOf(error) : (attempt(() => inspect(error)) ?? messageOf(error));
   const ignore = (reason: string): void => {
     for (const line of `An uncaught error ${reason}: ${stack}`.split('\n')) log.log('error', line);
   };
   const work = describeWork(isRejection);
-  const origin = marked !== undefined && isOfPlugin(error) ? marked : originOfListener(stack, host);
+  const origin = pluginOf(error, mark) ?? originOfListener(stack, host);
   if (origin !== undefined) {
-    if (origin.fail(work, error instanceof Error ? error : stack) || logged.has(origin)) return;
+    if (origin.fail(work, isError ? error : stack) || logged.has(origin)) return;
     logged.add(origin);
     return ignore(`comes from ${work} of ${origin.name}, which has no running engine here. Correct the plugin`);
   }
-  if (mayBeOwn(stack, isRejection)) return fatal(error);
+  const frames = framesInFiles(stack);
+  // A truncated stack with only foreign frames is more likely a plugin's package than a call of the node, which guards those.
+  const isForeign = isTracking() && frames.length > 0 && !frames.some(isOwn);
+  if (!isForeign && mayBeOwn(stack, isRejection)) return fatal(error);
   // The work that a defined service without a worker thread has left running, such as a `fetch`, cannot write to the state, and the
   // client's retry would end one node after another.
   const defined = (host?.services ?? [])
@@ -104,7 +105,7 @@ function handle(error: unknown, marked: Origin | undefined, isRejection: boolean
       `is ignored, probably from asynchronous work of service ${defined.join(' or ')}; move that work to the caller`,
     );
   // The node throws only Errors, and one without a file comes from a resource of Node.js that no plugin has created.
-  if (!isTracking() || (error instanceof Error && framesInFiles(stack).length === 0)) return fatal(error);
+  if (!isTracking() || (isError && frames.length === 0)) return fatal(error);
   const suspects = (host?.services ?? [])
     .filter(({ plugin }) => ModuleOrigin.of(plugin))
     .map(({ plugin }) => plugin.name);
@@ -112,13 +113,15 @@ function handle(error: unknown, marked: Origin | undefined, isRejection: boolean
 }
 
 /**
- * For an error in marked work. The node's own work is marked too if a plugin's call has started it, as a multicast starts a flush.
- * So an error that only the node's files have handled is the node's, unless it is the SDK's answer to a call.
+ * The plugin to which an error in marked work belongs. In indirect work, an error that only the node's files have handled is the node's,
+ * unless it is the SDK's answer to a call.
  */
-function isOfPlugin(error: unknown): boolean {
-  if (!(error instanceof Error) || REFUSALS.includes(error.name)) return true;
+function pluginOf(error: unknown, mark: Mark | undefined): Origin | undefined {
+  if (mark === undefined || isViolation(error)) return undefined;
+  const name = errorNameOf(error);
+  if (!mark.isIndirect || name === undefined || REFUSALS.includes(name)) return mark.origin;
   const frames = framesInFiles(traceOf(error));
-  return !isViolation(error) && (frames.length === 0 || !frames.every(isOwn));
+  return frames.length > 0 && frames.every(isOwn) ? undefined : mark.origin;
 }
 
 /** A listener on an object that the plugin has not created, such as `process`, runs without a mark. */
@@ -144,10 +147,6 @@ function framesOf(stack: string): string[] {
 
 function framesInFiles(stack: string): string[] {
   return framesOf(stack).filter((frame) => /[ (](file:|\/)/.test(frame));
-}
-
-function isOwn(frame: string): boolean {
-  return OWN_CODE.some((own) => frame.includes(own));
 }
 
 function endThread(error: unknown): void {

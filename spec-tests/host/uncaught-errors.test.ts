@@ -1,6 +1,6 @@
 // @slow
 import { execFile } from 'node:child_process';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
@@ -16,11 +16,22 @@ const BUILT = new URL('../../dist/core/', import.meta.url);
 const IMPORTS = `
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
 import * as sdk from 'chorale/sdk';
 import * as dependency from './dependency.mjs';
 const fail = () => { throw new Error('late'); };
-const deep = (depth) => (depth === 0 ? fail() : deep(depth - 1) + 1);`;
-const DEPENDENCY = `export const work = async () => { await null; throw new Error('late'); };`;
+const deep = (depth) => (depth === 0 ? fail() : deep(depth - 1) + 1);
+const unreadable = (name) => Object.defineProperty(new Error('late'), name, { get: fail });
+const revoked = () => { const { proxy, revoke } = Proxy.revocable({}, {}); revoke(); return proxy; };
+class InvariantViolation extends Error { name = 'InvariantViolation'; }
+const serve = (accepted, connected) => {
+  const server = net.createServer((socket) => (server.close(), accepted(socket))).listen(0, '127.0.0.1', () => {
+    const client = net.connect(server.address().port, '127.0.0.1').once('data', () => connected(client));
+  });
+};`;
+const DEPENDENCY = `
+export const work = async () => { await null; throw new Error('late'); };
+export const deep = (depth) => { if (depth === 0) throw new Error('deep'); return deep(depth - 1) + 1; };`;
 
 /** Code that fails after its handler has returned, and what the status then shows. */
 const MISTAKES: Record<string, RegExp> = {
@@ -41,6 +52,19 @@ const MISTAKES: Record<string, RegExp> = {
   "setImmediate(() => new EventEmitter().emit('error', 'late'))": /callback .*late/,
   'context.clock.timer(async () => fail()).start(1)': /dropped promise .*late/,
   "process.once('SIGUSR2', fail), process.kill(process.pid, 'SIGUSR2')": /callback .*late/,
+  'setTimeout(sdk.formatRingId)': /callback .*undefined/,
+  'Promise.resolve().then(sdk.formatRingId)': /dropped promise .*undefined/,
+  "fs.stat('/', () => setImmediate(sdk.formatRingId))": /callback .*undefined/,
+  "serve((socket) => socket.write('.'), (client) => client.resetAndDestroy())": /callback .*ECONNRESET/,
+  "serve((socket) => socket.on('data', () => dependency.deep(50)).write('.'), (client) => client.end('.'))":
+    /callback .*deep/,
+  "Promise.reject(new InvariantViolation('late'))": /dropped promise .*late/,
+  "context.clock.timer(() => { throw new InvariantViolation('late'); }).start(1)": /timer: late/,
+  "Promise.reject(unreadable('name'))": /dropped promise/,
+  "Promise.reject(unreadable('stack'))": /dropped promise .*late/,
+  "context.clock.timer(() => { throw unreadable('message'); }).start(1)": /timer/,
+  'setTimeout(() => { throw revoked(); })': /callback/,
+  'context.clock.timer(() => { throw revoked(); }).start(1)': /timer/,
 };
 
 /** A low-level engine whose requests run these expressions. */
@@ -94,7 +118,8 @@ describe('an uncaught error', function () {
       await ask('one', request);
       await daemon.log.find(/bug in plugin one 1, /, from);
       expect(await failureOf('one'), code).to.match(failure);
-      expect((await statusOf('one')).remedy).to.include('chorale plugin restart one --fresh');
+      if (!failure.source.startsWith('timer'))
+        expect((await statusOf('one')).remedy).to.include('chorale plugin restart one --fresh');
       await chorale('plugin', 'restart', 'one');
     }
     expect(await statusOf('two')).to.include({ state: 'running', bugs: 0 });
@@ -112,6 +137,32 @@ describe('an uncaught error', function () {
     expect(await statusOf('one')).to.include({ state: 'running', bugs: 0 });
     await chorale('plugin', 'unload', 'one');
     expect(daemon.log.text.match(/has no running engine/g)).to.have.length(1);
+  });
+
+  it("in a package's listener on the process is logged", async () => {
+    const listen = "process.once('SIGUSR2', dependency.deep.bind(null, 50)), process.kill(process.pid, 'SIGUSR2')";
+    mkdirSync(join(cluster.directory, 'node_modules/package'), { recursive: true });
+    write('node_modules/package/index', DEPENDENCY);
+    const text = pluginText('one', 60, [listen]).replace('./dependency.mjs', 'package/index.mjs');
+    services.push(write('one', text));
+    const daemon = await start();
+    await ask('one', 0);
+    await daemon.log.find(/Look for a listener in plugin one/);
+    expect(await statusOf('one')).to.include({ state: 'running' });
+  });
+
+  it('does not come from getters that throw, or from a dump with a cycle', async () => {
+    const members = `dump() { const state = {}; return (state.parent = state); }, prepareStop: (done) => done(),
+      get isTransferring() { fail(); }, get stopTimeoutMs() { fail(); }, get asksOutside() { fail(); }, messages`;
+    services.push(write('one', pluginText('one', 60, []).replace('messages', members)));
+    const daemon = await start();
+    daemon.child.kill('SIGUSR2');
+    await daemon.log.find(/State of service one: .*circular/);
+    await cluster.command(1, 'dump');
+    await chorale('status');
+    await chorale('plugin', 'restart', 'one');
+    daemon.child.kill('SIGTERM');
+    expect(await daemon.ended()).to.equal(0);
   });
 
   it("of a module fails the check, and isolates the module's engine until it is corrected", async () => {
@@ -141,9 +192,9 @@ describe('an uncaught error', function () {
   });
 
   const OWN_BUGS = {
-    'a violated invariant':
-      "setTimeout(() => { throw Object.assign(new Error('own'), { name: 'InvariantViolation' }); })",
-    "an exception that has passed only the node's code": 'setTimeout(sdk.formatRingId)',
+    'a violated invariant': `import('${new URL('base/invariant.js', BUILT).href}').then((own) => own.invariant(false, 'own'))`,
+    "an exception in work that the node's code has scheduled": `import('${new URL('platform/timeout-alarm.js', BUILT).href}')
+      .then((own) => new own.TimeoutAlarm(sdk.formatRingId).set(1))`,
   };
   for (const [name, code] of Object.entries(OWN_BUGS)) {
     it(`still ends the daemon if it is ${name}`, async () => {
