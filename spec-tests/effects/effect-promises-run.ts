@@ -51,7 +51,11 @@ async function results(world: EffectWorld): Promise<void> {
   const { dated, ...others } = await world.outcomes();
   world.expect('a Date is stored', dated, values['dated']);
   const found = [others, world.attempts.length, world.engine(1).current.timers.failedCount];
-  world.expect('a run that has returned is final', found, [{ aware: 'done', late: 'done' }, 5, 2]);
+  world.expect('a run that has returned is final', found, [
+    { aware: 'done', huge: 'done', late: 'done', map: 'done' },
+    5,
+    0,
+  ]);
 }
 
 async function plannedWork(world: EffectWorld): Promise<void> {

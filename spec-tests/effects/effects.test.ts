@@ -163,13 +163,31 @@ describe('an effect', () => {
     expect([runs.length, await call('outcome')]).to.deep.equal([1, ['receipt']]);
   });
 
-  it('is not repeated for a late result that cannot be stored', async () => {
-    const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(new Map())));
-    await form(shop({ run, done: keep, failed: keep, timeoutMs: 100, backoffMs: 10 }));
-    await call('start');
-    expect((await failed())[0]!.error).to.include('has done its work');
-    expect([runs.length, await call('outcome')]).to.deep.equal([1, undefined]);
-  });
+  for (const [kind, result] of Object.entries({ Response: new Response(), 'long text': 'x'.repeat(2 << 20) })) {
+    it(`has succeeded if it returns a ${kind}, which cannot be stored`, async () => {
+      const lines: string[] = [];
+      const run: Effect['run'] = ({ signal }) => new Promise((resolve) => (signal.onabort = () => resolve(result)));
+      const done: Effect['done'] = (context, given) => keep(context, String(given));
+      await form(shop({ run, done, failed: keep, timeoutMs: 100, backoffMs: 10 }), { log: (line) => lines.push(line) });
+      await call('start');
+      expect([runs.length, await call('outcome'), await failed()]).to.deep.equal([1, ['undefined'], []]);
+      expect(lines.join()).to.include('shop.effects.work has succeeded, but "done" gets undefined');
+    });
+  }
+
+  for (const nodes of [[1], [1, 2, 3]]) {
+    it(`has succeeded if it returns when it is already kept as failed, on ${nodes.length} nodes`, async () => {
+      let finish!: (result: string) => void;
+      const run = () => new Promise((resolve) => (finish = resolve));
+      await form(shop({ run, done: keep, timeoutMs: 100, attempts: 1 }), { nodes });
+      await call('start');
+      await cluster!.run(60_000);
+      expect(await failed()).to.have.length(1);
+      finish('receipt');
+      await cluster!.run(1000);
+      expect([runs.length, await call('outcome'), await failed()]).to.deep.equal([1, ['receipt'], []]);
+    });
+  }
 
   it('stores the causes of an error that has no message', async () => {
     const cause = new AggregateError([new Error('refused by ::1'), { code: 7 }]);

@@ -238,7 +238,7 @@ export class Executor {
   private runTimers(draft: Draft): void {
     const { host, suspects } = this;
     const { due, header } = host.current;
-    if (due.size === 0 || !host.isInCharge) return;
+    if (due.size + host.effectRuns.scheduler.ends.size === 0 || !host.isInCharge) return;
     const timers = this.nextTimers(draft);
     if (timers.length === 0) return;
     const tasks = timers.map(

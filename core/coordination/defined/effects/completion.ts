@@ -46,7 +46,7 @@ export function completeEffect(
   if (!hasHandler(code, timer.name) && !end?.isFinal) return entry;
   if (end?.error !== undefined) {
     const next = afterFailure(entry, end.error, code, end.isFinal);
-    // `failed` would compensate for work that was done.
+    // Release 0.7.0 reports a result that cannot be stored as an error. `failed` would compensate for work that was done.
     if (end.hasReturned) return next;
     if (!hasFailed(Invocation.view(next.value)) || !has('failed')) return next;
     const error = call('failed', encodeValue(end.error));

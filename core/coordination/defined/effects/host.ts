@@ -102,7 +102,7 @@ function stored(result: unknown, path: string): EffectEnd {
     // A copy, because a message to another thread would include the pool of which the bytes are a part.
     return { result: new Uint8Array(result === undefined ? NO_BYTES : encodeWithDates(result, 'its result')) };
   } catch (error) {
-    return { error: `${path} has done its work, which a retry would repeat, but ${messageOf(error)}`, isFinal: true };
+    return { error: `${path} has succeeded, but "done" gets undefined, because ${messageOf(error)}` };
   }
 }
 

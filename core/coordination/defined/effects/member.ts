@@ -1,5 +1,4 @@
 import type { Timer } from '../../../base/clock.js';
-import { hasFailed } from '../../protocol/defined.js';
 import { Invocation } from '../../protocol/defined.proto.js';
 import { effectOf } from '../../protocol/timer-call.js';
 import type { DefinedEngine } from '../engine.js';
@@ -207,8 +206,8 @@ export class EffectMember {
   }
 }
 
-/** Whether the run has returned, and the timer is one of the same effect that waits for a further attempt. */
+/** Whether the run has returned, and the timer is one of the same effect that has no return yet. */
 function completes(run: Run, timer: Invocation): boolean {
-  if (!run.hasReturned || timer.history?.hasReturned || hasFailed(timer)) return false;
+  if (!run.hasReturned || timer.history?.hasReturned) return false;
   return effectOf(timer)?.id === effectOf(Invocation.view(run.timer))?.id;
 }

@@ -194,9 +194,19 @@ export class EffectThread {
     else if (event.kind === 'handler-line') this.host.writeLine(event);
     else if (event.kind === 'stray') this.host.incidents.stray(event.origin, event.stack);
     else if (event.kind === 'effect-exited' && run) this.exited(run, event.cause);
-    else if (event.kind === 'effect-ended' && run)
-      this.end(run, run.phase === 'running' || event.hasReturned ? event : run.failure);
-    else if (event.kind === 'effect-ended' && event.hasReturned) this.givenUp.get(event.run)?.ended(event);
+    else if (event.kind === 'effect-ended' && event.hasReturned) this.returned(event.run, event);
+    else if (event.kind === 'effect-ended' && run) this.end(run, run.phase === 'running' ? event : run.failure);
+  }
+
+  /** A result that cannot be stored is left out, because the work is done all the same. */
+  private returned(number: number, end: EffectEnd): void {
+    if (end.error !== undefined) {
+      this.host.incidents.report(`the result of an effect of service ${this.host.name}`, end.error);
+      end = { hasReturned: true, result: NO_BYTES };
+    }
+    const run = this.runs.get(number);
+    if (run === undefined) this.givenUp.get(number)?.ended(end);
+    else this.end(run, end);
   }
 
   /** The start of the thread and its import are not the effects' time. */

@@ -70,23 +70,16 @@ export const effectMutations: readonly Mutation[] = [
   inScenario(
     'a run that has returned is final',
     'repeat-for-a-bad-result',
-    'defined/effects/host.ts',
-    '`, isFinal: true',
-    '`, isFinal: false',
-  ),
-  inScenario(
-    'a run that has returned is final',
-    'compensate-for-a-bad-result',
-    'defined/effects/completion.ts',
-    'if (end.hasReturned) return next;',
+    'defined/effects/thread.ts',
+    'end = { hasReturned: true, result: NO_BYTES };',
     '',
   ),
   inScenario(
     'a run that has returned is final',
     'ignore-a-late-result',
     'defined/effects/thread.ts',
-    ' || event.hasReturned',
-    '',
+    "=== 'effect-ended' && event.hasReturned",
+    "=== 'effect-ended' && event.hasReturned && run?.phase === 'running'",
   ),
   inScenario(
     'only an able node runs them',
