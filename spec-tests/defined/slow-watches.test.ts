@@ -11,6 +11,7 @@ const shop = defineService({
   changes: { set: ({ state }, key: string, value: number) => state.set(key, value) },
   reads: {
     watched: ({ state }, key: string) => state.get<number>(key) ?? 0,
+    timed: ({ now }) => now,
     quick: () => true,
   },
 });
@@ -26,7 +27,8 @@ describe('a client with watches of a defined service', () => {
 
   async function watch(keys: readonly string[], readMs: number): Promise<void> {
     [reads, shown] = [0, new Map()];
-    const handlerFaults = ({ handler }: { handler: string }): number => (handler === 'watched' && ++reads ? readMs : 0);
+    const handlerFaults = ({ handler }: { handler: string }): number =>
+      ['watched', 'timed'].includes(handler) && ++reads ? readMs : 0;
     cluster = new SimulatedCluster({ nodes: [1, 2], plugins: () => [shop], handlerFaults, checkServices: false });
     cluster.start();
     await cluster.formed(1, 2);
@@ -61,6 +63,10 @@ describe('a client with watches of a defined service', () => {
       const publish = () => till.topic('news').publish([value, cluster.now]);
       void till.service(shop).set('total', value).then(publish);
       void dashboard.map.get('key').then(() => since(now));
+      void dashboard
+        .service(shop)
+        .quick()
+        .then(() => since(now));
       await cluster.run(10);
     }
     await cluster.run(2000);
@@ -83,6 +89,14 @@ describe('a client with watches of a defined service', () => {
       expect((await load()).delayMs).to.be.at.most(MAX_DELAY_MS);
     });
   }
+
+  it('gets its results in time beside a slow read that uses the time', async () => {
+    await watch(['total'], 400);
+    void (async () => {
+      for await (const now of dashboard.service(shop).timed.watch()) shown.set('now', now);
+    })();
+    expect((await load()).delayMs).to.be.at.most(MAX_DELAY_MS);
+  });
 
   it('causes no read of a watch whose keys were not written', async () => {
     await watch(['total', ...Array.from({ length: 200 }, (_, at) => `key ${at}`)], 0);

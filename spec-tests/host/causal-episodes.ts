@@ -391,8 +391,8 @@ class Episode extends ClusterRun {
   async idleWatch(): Promise<void> {
     const { sender, receiver } = this;
     const seen = await this.follow(receiver.client.service(register).unused.watch());
-    const { runner } = this.registerEngine.reads;
-    runner.run = () => this.violate(CAUSAL, 'a watch whose keys were not written has read again');
+    for (const runner of this.registerEngine.reads.runners)
+      runner.run = () => this.violate(CAUSAL, 'a watch whose keys were not written has read again');
     await sender.client.service(register).set('1');
     await sender.client.topic('prices').publish(1);
     await this.expectSeen(seen, '0,told 1');

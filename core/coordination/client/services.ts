@@ -74,11 +74,16 @@ export class Services {
           const invocation = await prepare(code, name, args);
           // Only the first read has a timeout, so that a service which cannot serve at all is reported.
           const readNow = (isFirst: boolean): Promise<Uint8Array> =>
-            read(link, code.name, isFirst ? { ...invocation, startsWatch: true } : invocation, {
-              signal,
-              timeoutMs: isFirst ? options.timeoutMs : Infinity,
-              isRead: true,
-            });
+            read(
+              link,
+              code.name,
+              { ...invocation, startsWatch: isFirst },
+              {
+                signal,
+                timeoutMs: isFirst ? options.timeoutMs : Infinity,
+                isRead: true,
+              },
+            );
           yield* watchRead(order, { service: code.name, link, invocation, read: readNow }, signal);
         });
       client[name] = Object.assign(call, { watch });

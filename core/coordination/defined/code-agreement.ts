@@ -39,7 +39,7 @@ export class CodeAgreement {
   install(next: LocalCode): void {
     const { code, loads } = next.latest;
     const before = this.local.activeIn(this.host.current);
-    const runners = [this.host.executor.runner, this.host.reads.runner];
+    const runners = [this.host.executor.runner, ...this.host.reads.runners];
     if (code !== this.host.installed) {
       if (loads !== false && runners.filter((runner) => !runner.prepare(code)).length > 0) return;
       if (!this.host.effectRuns.handover.admits(code)) return;

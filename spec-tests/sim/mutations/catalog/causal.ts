@@ -222,7 +222,7 @@ export const causalMutations: readonly Mutation[] = [
   episode(
     'misses-a-restored-result',
     'a watch yields a result that only a publication has seen',
-    'coordination/defined/reads.ts',
+    'coordination/defined/reader.ts',
     'after !== undefined && undo.has(after)',
     'after !== undefined && false',
   ),

@@ -31,7 +31,7 @@ export const definedMutations: readonly Mutation[] = [
   mutation(
     'reads-with-new-code',
     'a handler sees only the state of its version',
-    'reads.ts',
+    'reader.ts',
     'code.version === current.header.version && ',
     '',
     ['defined: a read sees', 'defined: a watch follows'],
@@ -98,7 +98,7 @@ export const definedMutations: readonly Mutation[] = [
   ofHandlers(
     'misses-writes-during-a-read',
     'a watch gets the latest result',
-    'reads.ts',
+    'reader.ts',
     'mayUse(unchanged, runner.staleKeys())',
     'false',
     ['handlers: a watch follows'],
