@@ -42,6 +42,8 @@ export interface ReplicationMode extends Pick<SyncParticipant, 'syncInit' | 'syn
   survives?(operation: number, sequence: number, thrown: unknown): boolean;
   /** Throws an SaError if not even a local operation may read the state. */
   checkReadable?(): void;
+  /** Throws if a client's call of this ordered operation has to wait. */
+  checkOrdered?(operation: number): void;
 }
 
 /** A `ReplicatedEngine` as its mode sees it. The engine documents the methods of the service. */

@@ -324,6 +324,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       },
     };
     this.answer(operation.id, (owner, call, body) => {
+      this.#mode.checkOrdered?.(operation.id);
       // A malformed request is refused here, so that it is never multicast.
       const asked = viewed(request, body);
       validate(operation, asked);

@@ -199,6 +199,13 @@ export class DurableMode<S> implements ReplicationMode {
     if (room !== undefined) throw new RequestPostponed(room);
   }
 
+  /** This node's handler of a volatile operation gives the reply, and may read the state. It needs no quorum. */
+  checkOrdered(operation: number): void {
+    if (this.sessions !== undefined || !this.volatile.has(operation) || !this.replica.causal?.isStarting) return;
+    const room = this.readRoom!;
+    if (!room.isOutOfReach) throw new RequestPostponed(room);
+  }
+
   /** A replay has to reproduce the reply. */
   replied<R>(codec: Codec<R>, reply: R): void {
     try {
