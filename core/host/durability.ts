@@ -154,6 +154,8 @@ export interface Durability {
   readonly failures?: EntryFailures;
   /** @internal The state is empty or in the middle of the replay, so nothing may show it. */
   readonly isLoading?: boolean;
+  /** @internal */
+  readonly causal?: { readonly isStarting?: boolean } | undefined;
   /** Stores a digest of the state, against which the next engine checks its replay. */
   checkpoint?(done: () => void): void;
   /** Ends a divergence of this node's state. */

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
+import { pluginMetrics } from '../../core/monitoring/http/plugin-answers.js';
+import { searchLists } from '../../core/monitoring/overview/plugin-lists.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { CausalCluster, register, type Program } from '../host/causal-cluster.js';
-import { Operations } from './journal.js';
+import { Operations, type JournalEngine } from './journal.js';
 
 const KEY = 'cluster.mode';
 const CHANGES = 30;
@@ -98,8 +100,58 @@ describe('the local reads of a restarted node', () => {
   it('wait while a restarted plugin replays its log', async () => {
     const { host } = cluster.node(1);
     host.restart('journal', host.service('journal')!.plugin);
-    expect(host.service('journal')!.dump()).to.equal('the node is reading its state from disk');
+    expect(host.service('journal')!.dump()).to.equal('the node is loading its state');
     expect(await results(5000)).to.deep.equal(latest);
+  });
+
+  for (const disk of ['its disk', 'an empty disk']) {
+    it(`include the lists, metrics and dumps of a node with ${disk}`, async () => {
+      const service = () => cluster.node(1).host.service('coordination')!;
+      const shown = async (): Promise<Record<string, unknown>> => ({
+        list: (await searchLists([service()], { search: KEY, skip: 0, limit: 1 })).lists.find(
+          ({ name }) => name === 'map',
+        )?.size,
+        metric: pluginMetrics([service()])
+          .find(({ name }) => name.endsWith('budget_used_bytes'))
+          ?.samples.flat()
+          .filter((part) => typeof part === 'number')
+          .join(),
+        dump: (service().dump(1) as { map?: { keys: number } }).map?.keys,
+      });
+      for (let key = 0; key < CHANGES; key++) await cluster.settled(program.client.map.set(`key ${key}`, 1));
+      const before = await shown();
+      cluster.crash(1);
+      if (disk !== 'its disk') cluster.disk(1).volume.clear();
+      cluster.start(1);
+      const refusal = await searchLists([service()], { service: 'coordination', search: '', skip: 0, limit: 1 }).catch(
+        String,
+      );
+      expect(refusal).to.include('still loading its state');
+      let now;
+      do {
+        now = await shown();
+        for (const [name, value] of Object.entries(now)) expect(value, name).to.be.oneOf([undefined, before[name]]);
+        await cluster.run(0.2);
+      } while (Object.values(now).includes(undefined) && cluster.now < 60_000);
+      expect(now).to.deep.equal(before);
+    });
+  }
+
+  it('include the volatile operations that its clients call', async () => {
+    const { host } = cluster.node(1);
+    host.restart('journal', host.service('journal')!.plugin);
+    const engine = host.service('journal')!.engine as JournalEngine;
+    const ping = (): Promise<number> =>
+      world
+        .programOn(1)
+        .then(({ journal }) => journal!.call(Operations.ping, null))
+        .then(
+          () => engine.tip.length,
+          () => world.sleep(0.1).then(ping),
+        );
+    const release = world.replica(1, 'journal')['copy'].machine.hold();
+    void world.sleep(2000).then(release);
+    expect(await cluster.settled(ping())).to.equal(CHANGES);
   });
 
   it('keep a change that preceded a message, although the disk has never got it', async () => {

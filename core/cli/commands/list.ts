@@ -60,14 +60,15 @@ function chosen(lists: readonly ListView[], name: string | undefined): readonly 
 async function readList(control: ControlClient, list: ListView, search: string, limit: number): Promise<ListView> {
   const { service, name } = list;
   const rows: (readonly ShownCell[])[] = [];
+  let { size } = list;
   let more = true;
   while (more && rows.length < limit) {
     const [page] = await control.lists({ service, name, search, skip: rows.length, limit: limit - rows.length });
     if (page === undefined) throw failed(`service ${service} failed to list its ${name}: see "chorale status"`);
     rows.push(...page.rows);
-    more = page.more;
+    ({ size, more } = page);
   }
-  return { ...list, rows: rows.sort(([a], [b]) => ((a as string) < (b as string) ? -1 : 1)), more };
+  return { ...list, size, rows: rows.sort(([a], [b]) => ((a as string) < (b as string) ? -1 : 1)), more };
 }
 
 function listData({ service, name, size, more, columns, rows }: ListView): unknown {
