@@ -126,7 +126,7 @@ describe('the local reads of a restarted node', () => {
       const refusal = await searchLists([service()], { service: 'coordination', search: '', skip: 0, limit: 1 }).catch(
         String,
       );
-      expect(refusal).to.include('still loading its state');
+      expect(refusal).to.include('does not have its state');
       let now;
       do {
         now = await shown();
@@ -136,6 +136,16 @@ describe('the local reads of a restarted node', () => {
       expect(now).to.deep.equal(before);
     });
   }
+
+  it('include the lists of a node that has lost its disk, and cannot fetch the state', async () => {
+    cluster.crash(3);
+    cluster.crash(1);
+    cluster.disk(1).volume.clear();
+    cluster.start(1);
+    await cluster.run(5000);
+    const { services } = cluster.node(1).host;
+    expect((await searchLists(services, { name: 'map', search: '', skip: 0, limit: 1 })).lists).to.deep.equal([]);
+  });
 
   it('include the volatile operations that its clients call', async () => {
     const { host } = cluster.node(1);

@@ -28,7 +28,7 @@ export function pluginRoutes(services: readonly HostedService[]): PluginRoutes[]
 /** A metric with an invalid sample is left out: one bad line would make Prometheus drop the whole scrape. */
 export function pluginMetrics(services: readonly HostedService[]): SampledMetric[] {
   return services
-    .filter(({ running, isReplaying }) => running && !isReplaying)
+    .filter(({ running, lacksState }) => running && !lacksState)
     .flatMap((service) =>
       (service.plugin.monitoring?.metrics ?? []).map((metric) => ({
         name: `chorale_${service.name.replaceAll('-', '_')}_${metric.name}`,
@@ -72,7 +72,7 @@ function checked(samples: readonly Sample[]): Sample[] {
 /** By service: the state of each plugin that has a section on the page, as data that can be passed to the HTTP thread. */
 export function pageStates(services: readonly HostedService[], limit: number): [string, unknown][] {
   return services
-    .filter(({ plugin, isReplaying }) => plugin.monitoring?.page !== undefined && !isReplaying)
+    .filter(({ plugin, lacksState }) => plugin.monitoring?.page !== undefined && !lacksState)
     .map((service) => [
       service.name,
       guarded(service, 'dump', () => JSON.parse(plainJson(synchronous(service.engine.dump?.(limit)) ?? {})) as unknown),

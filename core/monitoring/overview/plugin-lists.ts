@@ -25,9 +25,9 @@ export async function searchLists(services: readonly HostedService[], query: Lis
   for (const service of services) {
     for (const list of service.plugin.monitoring?.lists ?? []) {
       if ((query.service ?? service.name) !== service.name || (query.name ?? list.name) !== list.name) continue;
-      if (service.running && service.isReplaying) {
+      if (service.running && service.lacksState) {
         if (query.service !== undefined)
-          throw new Error(`service ${service.name} is still loading its state on this node; try again`);
+          throw new Error(`service ${service.name} does not have its state on this node yet; see chorale status`);
         // A command first asks only for the names, and must not conclude that the list does not exist.
         const { name, title, columns } = list;
         if (query.limit === 0)
