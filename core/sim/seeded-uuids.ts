@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import type { Entropy } from '../base/entropy.js';
 
 /** The source of `randomUUID` while a handler runs. */
-let source: (() => string) | undefined;
+let source: (() => string | undefined) | undefined;
 let isInstalled = false;
 
 /** Answers `randomUUID` in the runs of one call: from the node's seeded entropy in the first, and with the same ids in the others. */
@@ -26,6 +26,18 @@ export class SeededUuids {
   private draw(): string {
     const digit = (place: string): number => (place === 'x' ? this.entropy.below(16) : 8 + this.entropy.below(4));
     return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (place) => digit(place).toString(16));
+  }
+}
+
+/** Calls `onUse` whenever `work` asks for a UUID, which stays random. */
+export function watchingUuids<T>(work: () => T, onUse: () => void): T {
+  if (!isInstalled) install();
+  const outer = source;
+  source = () => void onUse();
+  try {
+    return work();
+  } finally {
+    source = outer;
   }
 }
 

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import {
   DurableEngine,
@@ -83,6 +84,7 @@ const byGuest = ({ seats }: State): Seat[] => [...seats.values()].sort((a, b) =>
 
 const MISTAKES: Record<string, [Variant, RegExp]> = {
   'a random value': [{ note: () => Math.random() }, /operation 0 is not deterministic.*Math\.random/],
+  'a UUID': [{ note: () => randomUUID() }, /operation 0 is not deterministic.*randomUUID/],
   'the time of day': [{ note: () => Date.now() }, /operation 0, which is not deterministic.*It uses Date/],
   "the node's id": [{ note: ({ nodeId }) => nodeId }, /not deterministic: .*note is \d on node \d, and \d on node \d/],
   'a local handler that writes': [
@@ -136,7 +138,7 @@ for (const Base of [ReplicatedEngine, DurableEngine]) {
     for (const [name, [variant, message]] of Object.entries(MISTAKES))
       it(`fails with ${name}`, async () => expect(await failureOf(variant)).to.match(message));
 
-    for (const name of ['a random value', 'a local handler that writes', 'a snapshot without a field'])
+    for (const name of ['a random value', 'a UUID', 'a local handler that writes', 'a snapshot without a field'])
       it(`fails with ${name}, on a single node too`, async () =>
         expect(await failureOf(MISTAKES[name]![0], [1])).to.match(MISTAKES[name]![1]));
 

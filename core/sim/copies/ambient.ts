@@ -1,3 +1,5 @@
+import { watchingUuids } from '../seeded-uuids.js';
+
 /** Every field of a date differs after this time. */
 const LATER_MS = 401 * 86_400_000 + 3_661_001;
 
@@ -20,7 +22,7 @@ export function later<T>(work: () => T, times = 1, onUse?: () => void): T {
   }
 }
 
-/** Runs `work` as `later` does, and adds `Date` and `Math.random` to `used` if it calls them. */
+/** Runs `work` as `later` does, and adds `Date`, `Math.random` and `randomUUID` to `used` if it calls them. */
 export function watchingAmbientValues<T>(work: () => T, times: number, used: Set<string>): T {
   const { random } = Math;
   Math.random = () => {
@@ -28,7 +30,8 @@ export function watchingAmbientValues<T>(work: () => T, times: number, used: Set
     return random();
   };
   try {
-    return later(work, times, () => used.add('Date'));
+    const watched = (): T => watchingUuids(work, () => used.add('randomUUID'));
+    return later(watched, times, () => used.add('Date'));
   } finally {
     Math.random = random;
   }

@@ -43,7 +43,7 @@ interface Entry {
   readonly bytes: number;
   readonly weight: number;
   readonly outputs: Outputs;
-  /** `Date` or `Math.random`, if the handler has used them. */
+  /** `Date`, `Math.random` or `randomUUID`, if the handler has used them. */
   readonly ambient: Set<string>;
   /** The output may differ between nodes, for example because the handler has asked which clients are local. */
   isNodeDependent: boolean;
@@ -263,7 +263,7 @@ export class ObservedCopy<S> {
     else this.compare(entry, first, result);
     if (snapshot === undefined) return;
     if (before !== undefined && before.snapshot.whole !== snapshot.whole) {
-      if (entry.ambient.has('Math.random')) mistakes.usedRandom(entry.kind);
+      for (const source of entry.ambient) if (source !== 'Date') mistakes.usedRandom(entry.kind, source);
       if (before.stable !== undefined && !this.isEqual(new ReadSnapshot(before.stable), before.snapshot))
         mistakes.unstableSnapshot();
     }

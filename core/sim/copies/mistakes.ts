@@ -16,9 +16,9 @@ export class Mistakes<S> {
     private readonly report: (problem: string) => void,
   ) {}
 
-  usedRandom(handler: string): void {
+  usedRandom(handler: string, source: string): void {
     this.report(
-      `${handler} is not deterministic: it changes the state, and uses Math.random. Let the client send the random value`,
+      `${handler} is not deterministic: it changes the state, and uses ${source}. Let the client send the random value`,
     );
   }
 
