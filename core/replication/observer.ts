@@ -7,7 +7,7 @@ import type { LogLimits } from './storage/durable-log.js';
 
 /** The simulator's access to one copy of a replicated state. A daemon has none. */
 export interface ReplicaObserver {
-  /** For a durable engine. Its own limits take precedence. */
+  /** For a durable engine, which reads them after `observe`. Its own limits take precedence. */
   readonly logLimits?: Partial<LogLimits>;
   /** Takes a result or a notice of the present entry that is not sent with the engine's `reply` or `notify`. */
   output<T>(owner: OwnerId, kind: string, codec: Codec<T>, body: T): void;

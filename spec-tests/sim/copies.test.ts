@@ -117,7 +117,7 @@ const CORRECT: Record<string, Variant> = {
 for (const Base of [ReplicatedEngine, DurableEngine]) {
   describe(`an ordinary test of a ${Base.name} in the simulator`, () => {
     /** Resolves to the first line of the error, if there is one. */
-    async function failureOf(variant: Variant, nodes = [1, 2, 3]): Promise<string | undefined> {
+    async function failureOf(variant: Variant, nodes = [1, 2, 3], restarted?: number): Promise<string | undefined> {
       const plugins = () => [seatsPlugin(Base as typeof ReplicatedEngine<State>, variant)];
       const cluster = new SimulatedCluster({ nodes, plugins });
       try {
@@ -126,6 +126,12 @@ for (const Base of [ReplicatedEngine, DurableEngine]) {
         const client = new JournalClient(cluster.node(1).connect(SEATS.name));
         for (const guest of ['Zoe', 'Ann', 'Max']) await cluster.settled(client.call(book, guest));
         await cluster.settled(client.call(look, 'Ann'));
+        await cluster.run(1000);
+        if (restarted === undefined) return undefined;
+        cluster.crash(restarted);
+        cluster.start(restarted);
+        await cluster.formed(...nodes);
+        await cluster.settled(client.call(book, 'Eve'));
         await cluster.run(1000);
         return undefined;
       } catch (error) {
@@ -141,6 +147,14 @@ for (const Base of [ReplicatedEngine, DurableEngine]) {
     for (const name of ['a random value', 'a UUID', 'a local handler that writes', 'a snapshot without a field'])
       it(`fails with ${name}, on a single node too`, async () =>
         expect(await failureOf(MISTAKES[name]![0], [1])).to.match(MISTAKES[name]![1]));
+
+    it('fails with a counter outside this.state, once a node has restarted', async () => {
+      const counts = new WeakMap<PluginContext, number>();
+      const note: Variant['note'] = (context) => counts.set(context, (counts.get(context) ?? 0) + 1).get(context)!;
+      expect(await failureOf({ note }, [1, 2, 3], 3)).to.match(
+        /note is \d on node 1, and \d on node 3.*Node 3 has loaded a snapshot/,
+      );
+    });
 
     for (const [name, variant] of Object.entries(CORRECT))
       it(`passes with ${name}`, async () => expect(await failureOf(variant)).to.equal(undefined));

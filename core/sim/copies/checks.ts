@@ -8,8 +8,9 @@ import type { ReplicaObserver } from '../../replication/observer.js';
 import { ObservedCopy } from './copy.js';
 import { ServiceHistory } from './history.js';
 
-/** A few dozen entries lead to a compaction, so that a restart in an ordinary test loads a snapshot. */
-const LOG_LIMITS = { snapshotAfterBytes: 2048 };
+/** A few dozen entries lead to a compaction, so that a restart in an ordinary test loads a snapshot. A plugin's test may have only two. */
+const OWN_SNAPSHOT_AFTER_BYTES = 2048;
+const PLUGIN_SNAPSHOT_AFTER_BYTES = 1;
 /** See `ServiceHistory`. A plugin's test is short, and Chorale's own services also run in the tests of all others. */
 const PLUGIN_COST_PER_ENTRY = 64 * 1024;
 const OWN_COST_PER_ENTRY = 512;
@@ -37,11 +38,14 @@ export class CopyChecks {
    */
   observerOf(nodeId: number, rank: number, user: CapabilityUser, versionOf: () => string): ReplicaObserver {
     let copy: Pick<ObservedCopy<unknown>, 'output' | 'checkUnchanged'> | undefined;
+    const logLimits: { snapshotAfterBytes?: number } = {};
     return {
-      logLimits: this.compactsEarly ? LOG_LIMITS : {},
+      logLimits,
       output: (owner, kind, codec, body) => copy?.output(owner, kind, codec, body),
       observe: <S>(engine: ServiceEngine, port: EnginePort<S>, turns: Turns, mode: () => ReplicationMode) => {
         const isPlugin = (): boolean => isThirdPartyId(port.id) && !(DEFINITION in engine);
+        if (this.compactsEarly)
+          logLimits.snapshotAfterBytes = isPlugin() ? PLUGIN_SNAPSHOT_AFTER_BYTES : OWN_SNAPSHOT_AFTER_BYTES;
         const history = (): ServiceHistory<S> =>
           this.historyOf(`${port.name} ${versionOf()} ${port.generation}`, isPlugin());
         const report = (problem: string): void => {
