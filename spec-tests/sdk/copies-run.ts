@@ -1,3 +1,4 @@
+import { USER_SERVICE_IDS } from '../../core/base/service-table.js';
 import { repairState } from '../../core/daemon/durable-repair.js';
 import type { RepairOptions } from '../../core/host/durability.js';
 import { inMemoryReplicaOf } from '../../core/host/in-memory-replica.js';
@@ -20,13 +21,16 @@ const Property = {
   REPAIRED: 'copies: after a repair all nodes serve the chosen state',
 } as const;
 
+/** The journal's own id belongs to a service of Chorale, whose copies would be merged. */
+const SERVICE = { ...JOURNAL, id: USER_SERVICE_IDS.first };
+
 interface State {
   used: number;
 }
 
 class SumEngine extends ReplicatedEngine<State> {
   constructor(context: PluginContext, requireQuorum: boolean) {
-    super(context, { ...JOURNAL, requireQuorum }, { used: 0 });
+    super(context, { ...SERVICE, requireQuorum }, { used: 0 });
     this.serve(Quota.take, (taken) => (this.state.used += taken));
     // A request other than 0 makes the mistake of changing the state on one node.
     this.serveLocal(Quota.usedStale, (added) => (this.state.used += added));
@@ -67,7 +71,7 @@ class CopiesRun extends ClusterRun {
     this.nodeIds = Array.from({ length: 2 + (seed % 4) }, (_, at) => at + 1);
     const requireQuorum = random.chance(0.5);
     const create = (context: PluginContext) => new SumEngine(context, requireQuorum);
-    const plugin = definePlugin({ name: 'sum', version: '1.0.0', sdk: 1, service: JOURNAL, create });
+    const plugin = definePlugin({ name: 'sum', version: '1.0.0', sdk: 1, service: SERVICE, create });
     this.cluster = new JournalCluster({
       nodes: this.nodeIds,
       seed,
