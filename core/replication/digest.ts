@@ -25,6 +25,11 @@ export class StateDigest {
     return (this.chain ^ this.deadlines) >>> 0;
   }
 
+  /** Like `whole`, with a hash of the service's replies in place of the records' order. */
+  unordered(replies: number): number {
+    return hashOf(encoder.encode(`${this.sum} ${this.deadlines} ${replies}`));
+  }
+
   addRecord(record: Uint8Array): void {
     const hash = hashOf(record);
     this.sum = (this.sum + hash) >>> 0;

@@ -1,0 +1,112 @@
+import { expect } from 'chai';
+import { USER_SERVICE_IDS } from '../../core/base/service-table.js';
+import {
+  DurableEngine,
+  ReplicatedEngine,
+  definePlugin,
+  jsonCodec,
+  ordered,
+  type Branch,
+  type EngineIdentity,
+  type Operation,
+  type PluginContext,
+} from '../../core/sdk/index.js';
+import { JournalCluster } from '../durable/journal-cluster.js';
+import { JOURNAL } from '../durable/journal.js';
+import { COMPARED_MS } from '../durable/quota.js';
+
+const SERVICE = { ...JOURNAL, id: USER_SERVICE_IDS.first };
+const number = jsonCodec<number>();
+/** `add` adds so many numbers. Only the reply of `first` depends on their order. */
+const Numbers = {
+  add: ordered(0, number, number),
+  first: ordered(1, number, number),
+};
+
+type State = Set<number>;
+
+function numbersPlugin(Base: typeof ReplicatedEngine<State>, identity: Partial<EngineIdentity>) {
+  class NumbersEngine extends Base {
+    constructor(context: PluginContext) {
+      super(context, { ...SERVICE, ...identity }, new Set());
+      this.serve(Numbers.add, (count) => {
+        for (let left = count; left > 0; left--) this.state.add(this.state.size);
+        return this.state.size;
+      });
+      this.serve(Numbers.first, () => [...this.state][0]!);
+    }
+
+    protected stage(): State {
+      return new Set();
+    }
+
+    protected snapshot(state: State): Uint8Array[] {
+      return [...state].map((one) => number.encode(one));
+    }
+
+    protected load(stage: State, record: Uint8Array): void {
+      stage.add(number.decode(record));
+    }
+
+    protected merge(branches: readonly Branch<State>[]): State {
+      return branches[0]!.state;
+    }
+
+    protected ownersGone(): void {}
+  }
+  const create = (context: PluginContext) => new NumbersEngine(context);
+  return definePlugin({ name: 'numbers', version: '1.0.0', sdk: 1, service: SERVICE, create });
+}
+
+describe("the comparison of a plugin's copies", () => {
+  let cluster: JournalCluster;
+  afterEach(() => cluster.close());
+
+  async function start(nodes: number[], Base: unknown, identity: Partial<EngineIdentity> = {}): Promise<void> {
+    const plugin = numbersPlugin(Base as typeof ReplicatedEngine<State>, identity);
+    cluster = new JournalCluster({ nodes, quorum: {}, checkServices: false, plugin: () => plugin });
+    await cluster.together(...nodes);
+    await ask(1, Numbers.add, 3);
+    await cluster.run(COMPARED_MS);
+  }
+
+  function ask(node: number, operation: Operation<number, number>, request = 0): Promise<number | string> {
+    const call = async (): Promise<number> => cluster.client(node).call(operation, request);
+    return cluster.settled(call().catch((error: Error) => error.message));
+  }
+
+  function stateOf(node: number): State {
+    return Reflect.get(cluster.engine(node), 'state') as unknown as State;
+  }
+
+  async function reorder(node: number): Promise<void> {
+    stateOf(node).delete(0);
+    stateOf(node).add(0);
+    await ask(1, Numbers.add);
+    await cluster.run(COMPARED_MS);
+  }
+
+  for (const Base of [DurableEngine, ReplicatedEngine]) {
+    it(`lets a ${Base.name} serve with another order of its records, until a reply differs`, async () => {
+      await start([1, 2], Base);
+      await reorder(2);
+      for (const node of [1, 2, 1]) {
+        expect(await ask(node, Numbers.add)).to.equal(3);
+        await cluster.run(COMPARED_MS);
+      }
+      await ask(1, Numbers.first);
+      await cluster.run(COMPARED_MS);
+      for (const node of [1, 2]) expect(await ask(node, Numbers.add)).to.include('has diverged');
+    });
+
+    it(`outvotes other records of a ${Base.name} whose orders differ too`, async () => {
+      await start([1, 2, 3], Base);
+      await reorder(2);
+      stateOf(3).add(100);
+      await ask(1, Numbers.add);
+      await cluster.run(COMPARED_MS);
+      for (const node of [1, 2]) expect(await ask(node, Numbers.add)).to.equal(3);
+      expect(await ask(3, Numbers.add)).to.include('has diverged');
+    });
+  }
+});
