@@ -1,5 +1,7 @@
 import { expect } from 'chai';
 import { USER_SERVICE_IDS } from '../../core/base/service-table.js';
+import type { Steps } from '../../core/base/turns.js';
+import { SIMULATED_STEPS } from '../../core/host/turns/time-slice.js';
 import {
   DurableEngine,
   ReplicatedEngine,
@@ -107,6 +109,23 @@ describe("the comparison of a plugin's copies", () => {
       await cluster.run(COMPARED_MS);
       for (const node of [1, 2]) expect(await ask(node, Numbers.add)).to.equal(3);
       expect(await ask(3, Numbers.add)).to.include('has diverged');
+    });
+  }
+
+  for (const catchUp of [true, false]) {
+    it(`lets other services go ahead during a long snapshot only with a catch-up: ${catchUp}`, async () => {
+      const paused = new Set<boolean>();
+      abstract class SlowEngine extends ReplicatedEngine<State> {
+        protected override *stableSnapshotInSteps(state: State): Steps<Uint8Array[]> {
+          let hasPaused = false;
+          this.clock.timer(() => (hasPaused = true)).start(0);
+          for (let step = 0; step < 10 * SIMULATED_STEPS; step++) yield;
+          paused.add(hasPaused);
+          return [...state].map((one) => number.encode(one));
+        }
+      }
+      await start([1, 2], SlowEngine, { catchUp });
+      expect([...paused]).to.deep.equal([catchUp]);
     });
   }
 });

@@ -20,6 +20,7 @@ import type { Answer } from './verdict.js';
 export interface CopyCheckListener {
   /** See `MemoryComparisonsOptions`. */
   mayCompare(): boolean;
+  mayLag(): boolean;
   multicast(content: Pick<Chunk, 'comparison' | 'choice'>): void;
   /** Some member has stopped serving. */
   diverged(): void;
@@ -56,6 +57,7 @@ export class CopyCheck<S> implements CopyComparisons {
       engine,
       expiries,
       mayCompare: () => listener.mayCompare(),
+      mayLag: () => listener.mayLag(),
       isCopy: () => this.isCopy,
       send: (comparison) => listener.multicast({ comparison: { ...comparison, ringSeq: ringSeq() } }),
       compared: (answers) => this.compared(answers),

@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
 import { isThirdPartyId } from '../../base/service-table.js';
-import type { Steps, TurnTask } from '../../base/turns.js';
+import { finishSteps, type Steps, type TurnTask } from '../../base/turns.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
 import type { Codec } from '../../protocol/operations.js';
@@ -24,6 +24,8 @@ export interface MemoryComparisonsOptions<S> {
   readonly expiries: Expiries;
   /** All members have the state, and this node serves it. Call `proceed` when that may have become true. */
   mayCompare(): boolean;
+  /** The engine may handle a message after other services have handled later ones. */
+  mayLag(): boolean;
   isCopy(): boolean;
   send(comparison: Omit<CopyComparison, 'ringSeq'>): void;
   /** Called on every member at the same position in the order. */
@@ -121,7 +123,10 @@ export class MemoryComparisons<S> {
     this.answers = new Map();
     this.hasChanged = false;
     this.timer.stop();
-    if (this.codes.has(context.nodeId)) turnsOf(context).inOrder(this.orNoDigest(this.read()));
+    if (!this.codes.has(context.nodeId)) return;
+    const reading = this.orNoDigest(this.read());
+    if (this.options.mayLag()) turnsOf(context).inOrder(reading);
+    else finishSteps(reading);
   }
 
   /** The engine's messages wait for these steps. With a stable snapshot they only copy references. */
