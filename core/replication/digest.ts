@@ -1,13 +1,34 @@
+import type { Steps } from '../base/turns.js';
 import type { Deadline } from './expiries.js';
+
+const OFFSET = 0x811c9dc5;
 
 /** A 32-bit hash that continues from `seed`. It detects accidents, and is not cryptographic. */
 export function hashOf(bytes: Uint8Array, seed = 0): number {
-  let hash = seed ^ 0x811c9dc5;
+  return endHash(mix(seed ^ OFFSET, bytes), bytes.length);
+}
+
+/** `hashOf` without a seed, with a step for each `stepBytes`. */
+export function* hashInSteps(bytes: Uint8Array, stepBytes: number): Steps<number> {
+  let hash = OFFSET;
+  for (let at = 0; at < bytes.length; at += stepBytes) {
+    yield;
+    hash = mix(hash, bytes.subarray(at, at + stepBytes));
+  }
+  return endHash(hash, bytes.length);
+}
+
+function mix(start: number, bytes: Uint8Array): number {
+  let hash = start | 0;
   for (let at = 0; at < bytes.length; at++) {
     hash = Math.imul(hash ^ bytes[at]!, 0x5bd1e995);
     hash ^= hash >>> 15;
   }
-  hash = Math.imul(hash ^ bytes.length, 0x85ebca6b);
+  return hash;
+}
+
+function endHash(mixed: number, length: number): number {
+  const hash = Math.imul(mixed ^ length, 0x85ebca6b);
   return (hash ^ (hash >>> 13)) >>> 0;
 }
 
@@ -31,7 +52,11 @@ export class StateDigest {
   }
 
   addRecord(record: Uint8Array): void {
-    const hash = hashOf(record);
+    this.addHash(hashOf(record));
+  }
+
+  /** Adds the record that has this hash. */
+  addHash(hash: number): void {
     this.sum = (this.sum + hash) >>> 0;
     const mixed = Math.imul(this.chain ^ hash, 0x5bd1e995);
     this.chain = mixed ^ (mixed >>> 15);

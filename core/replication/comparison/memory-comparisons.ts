@@ -10,7 +10,7 @@ import { hashOf } from '../digest.js';
 import type { Expiries } from '../expiries.js';
 import type { CopyComparison } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
-import { COST_PER_MS, STEP_PAUSE_MS, digestInSteps, type Digested } from './digest-steps.js';
+import { STEP_PAUSE_MS, digestInSteps, type Digested } from './digest-steps.js';
 import { orderWarning, verdictOf, type Answer } from './verdict.js';
 
 /** The time from a change to the comparison. */
@@ -150,8 +150,8 @@ export class MemoryComparisons<S> {
 
   private *answerAfter(steps: Steps<Digested>, replies: number): Steps {
     const { options } = this;
-    const { digest, cost } = yield* steps;
-    this.notBefore = options.context.clock.now() + cost / COST_PER_MS;
+    const { digest, intervalMs } = yield* steps;
+    this.notBefore = options.context.clock.now() + intervalMs;
     const lenient = isThirdPartyId(options.engine.id) && { unordered: digest.unordered(replies) };
     options.send({ number: this.number, request: false, digest: digest.whole, ...lenient, isCopy: options.isCopy() });
   }
