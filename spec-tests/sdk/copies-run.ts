@@ -1,7 +1,7 @@
 import { USER_SERVICE_IDS } from '../../core/base/service-table.js';
 import { repairState } from '../../core/daemon/durable-repair.js';
 import type { RepairOptions } from '../../core/host/durability.js';
-import { inMemoryReplicaOf } from '../../core/host/in-memory-replica.js';
+import { inMemoryReplicaOf, type CopyComparisons } from '../../core/host/in-memory-replica.js';
 import {
   ReplicatedEngine,
   definePlugin,
@@ -29,7 +29,12 @@ interface State {
 }
 
 class SumEngine extends ReplicatedEngine<State> {
-  constructor(context: PluginContext, requireQuorum: boolean) {
+  /** @param ballast the number of further records; a large state is fetched after the synchronization */
+  constructor(
+    context: PluginContext,
+    requireQuorum: boolean,
+    private readonly ballast: number,
+  ) {
     super(context, { ...SERVICE, requireQuorum }, { used: 0 });
     this.serve(Quota.take, (taken) => (this.state.used += taken));
     // A request other than 0 makes the mistake of changing the state on one node.
@@ -41,7 +46,7 @@ class SumEngine extends ReplicatedEngine<State> {
   }
 
   protected snapshot({ used }: State): Uint8Array[] {
-    return [Quota.take.reply.encode(used)];
+    return Array<Uint8Array>(1 + (used === 0 ? 0 : this.ballast)).fill(Quota.take.reply.encode(used));
   }
 
   protected load(stage: State, record: Uint8Array): void {
@@ -70,7 +75,8 @@ class CopiesRun extends ClusterRun {
     const random = (this.random = new Random(seed, 'copies'));
     this.nodeIds = Array.from({ length: 2 + (seed % 4) }, (_, at) => at + 1);
     const requireQuorum = random.chance(0.5);
-    const create = (context: PluginContext) => new SumEngine(context, requireQuorum);
+    const ballast = random.pick([0, 1500]);
+    const create = (context: PluginContext) => new SumEngine(context, requireQuorum, ballast);
     const plugin = definePlugin({ name: 'sum', version: '1.0.0', sdk: 1, service: SERVICE, create });
     this.cluster = new JournalCluster({
       nodes: this.nodeIds,
@@ -113,14 +119,33 @@ class CopiesRun extends ClusterRun {
         }
       }
     }
-    for (const node of hasMajority ? wrong : others) await this.repair(node, hasMajority ? {} : { from: right });
+    if (random.chance(0.5)) await this.interruptRepair(wrong[0]!, right);
+    for (const node of hasMajority ? wrong : others)
+      if (!hasMajority || this.copies(node).hasDiverged) await this.repair(node, hasMajority ? {} : { from: right });
     await cluster.run(COMPARED_MS);
     for (const node of nodeIds) {
       const answer = await this.ask(node, Quota.take);
-      const { conditions } = inMemoryReplicaOf(cluster.engine(node))!.copies!;
+      const { conditions } = this.copies(node);
       if (answer !== used || conditions.length > 0)
         this.violate(Property.REPAIRED, `node ${node} answers ${answer}, with ${conditions.length} warnings`);
     }
+  }
+
+  /** A second fault at a random moment of the repair. The node that is right keeps running. */
+  private async interruptRepair(node: number, from: number): Promise<void> {
+    const { cluster, random, nodeIds } = this;
+    repairState(cluster.node(node).host, JOURNAL.name, { from }).catch(() => undefined);
+    await cluster.run(random.logUniform(0.05, 200));
+    if (random.chance(0.5)) cluster.crash(random.pick(nodeIds.filter((other) => other !== from)));
+    else this.part([random.pick(nodeIds)]);
+    await cluster.run(5000);
+    cluster.partition();
+    await cluster.together(...nodeIds);
+    await cluster.run(COMPARED_MS);
+  }
+
+  private copies(node: number): CopyComparisons {
+    return inMemoryReplicaOf(this.cluster.engine(node))!.copies!;
   }
 
   private async repair(node: number, options: RepairOptions): Promise<void> {
