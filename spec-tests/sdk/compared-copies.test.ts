@@ -1,6 +1,8 @@
 import { expect } from 'chai';
-import { USER_SERVICE_IDS } from '../../core/base/service-table.js';
+import { SERVICE_IDS, USER_SERVICE_IDS } from '../../core/base/service-table.js';
 import type { Steps } from '../../core/base/turns.js';
+import { repairState } from '../../core/daemon/durable-repair.js';
+import { inMemoryReplicaOf } from '../../core/host/in-memory-replica.js';
 import { SIMULATED_STEPS } from '../../core/host/turns/time-slice.js';
 import {
   DurableEngine,
@@ -57,7 +59,13 @@ function numbersPlugin(Base: typeof ReplicatedEngine<State>, identity: Partial<E
     protected ownersGone(): void {}
   }
   const create = (context: PluginContext) => new NumbersEngine(context);
-  return definePlugin({ name: 'numbers', version: '1.0.0', sdk: 1, service: SERVICE, create });
+  return definePlugin({
+    name: 'numbers',
+    version: '1.0.0',
+    sdk: 1,
+    service: { ...SERVICE, id: identity.id ?? SERVICE.id },
+    create,
+  });
 }
 
 describe("the comparison of a plugin's copies", () => {
@@ -111,6 +119,35 @@ describe("the comparison of a plugin's copies", () => {
       expect(await ask(3, Numbers.add)).to.include('has diverged');
     });
   }
+
+  it('merges the copies of a manager, and warns if that does not help', async () => {
+    let isStubborn = false;
+    abstract class ManagerEngine extends ReplicatedEngine<State> {
+      protected override activated(): void {
+        if (isStubborn) this.state.add(-this.nodeId);
+      }
+    }
+    const warnings = (): string =>
+      inMemoryReplicaOf(cluster.engine(1))!
+        .copies!.conditions.map(({ text }) => text)
+        .join();
+    const differ = async (): Promise<void> => {
+      stateOf(1).add(100);
+      await ask(1, Numbers.add);
+      await cluster.run(3 * COMPARED_MS);
+    };
+    await start([1, 2, 3], ManagerEngine, { id: SERVICE_IDS.rgmanager });
+    await differ();
+    expect([await ask(1, Numbers.add), warnings()]).to.deep.equal([3, '']);
+    isStubborn = true;
+    await differ();
+    expect(await ask(1, Numbers.add)).to.be.a('number');
+    expect(warnings()).to.include('chorale plugin repair journal');
+    isStubborn = false;
+    await cluster.settled(repairState(cluster.node(1).host, SERVICE.name, {}));
+    expect(warnings()).to.equal('');
+    for (const node of [2, 3]) expect(stateOf(node)).to.deep.equal(stateOf(1));
+  });
 
   for (const catchUp of [true, false]) {
     it(`lets other services go ahead during a long snapshot only with a catch-up: ${catchUp}`, async () => {

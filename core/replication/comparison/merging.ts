@@ -13,7 +13,6 @@ import { differenceOf, verdictOf, type Answer } from './verdict.js';
 export class Merging implements Reaction {
   /** Gives each of the different states a lineage of its own in the next transfer. */
   private suffix = '';
-  private digest: number | undefined;
   /** The result of the last comparison, if it has found a difference. */
   private difference: string | undefined;
   private hasMergeFailed = false;
@@ -43,7 +42,8 @@ export class Merging implements Reaction {
     const { context, name, done, difference: before } = this;
     const verdicts = answers.map(({ code }) => verdictOf(answers, code, answers.length));
     const verdict = verdicts.find(({ groups }) => groups.length > 1);
-    this.digest = answers.find(({ node }) => node === context.nodeId)?.digest;
+    // Every member needs it, although a repair runs on only one.
+    this.suffix = verdict === undefined ? '' : `~${answers.find(({ node }) => node === context.nodeId)?.digest}`;
     this.difference = verdict && differenceOf(verdict);
     // If a merge has not helped, further ones would only disturb the cluster every second.
     this.hasMergeFailed = verdict !== undefined && before !== undefined;
@@ -54,7 +54,7 @@ export class Merging implements Reaction {
       'error',
       `Service ${name} has diverged, and merges its states: ${this.difference!}; please report it`,
     );
-    this.merge();
+    context.synchronizeAgain?.();
   }
 
   repair({ from, keep }: RepairOptions, done: RepairDone): void {
@@ -62,16 +62,11 @@ export class Merging implements Reaction {
     if (!this.hasMergeFailed) return done(NOT_DIVERGED);
     if (from !== undefined || keep === true) return done('its states are merged, so leave out --from and --keep');
     this.done = done;
-    this.merge();
+    this.context.synchronizeAgain?.();
   }
 
   /** No comparison will follow, because this node is the only holder. */
   isAlone(): void {
     this.compared([]);
-  }
-
-  private merge(): void {
-    this.suffix = `~${this.digest}`;
-    this.context.synchronizeAgain?.();
   }
 }
