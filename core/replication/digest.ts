@@ -46,11 +46,6 @@ export class StateDigest {
     return (this.chain ^ this.deadlines) >>> 0;
   }
 
-  /** Like `whole`, with a hash of the service's replies in place of the records' order. */
-  unordered(replies: number): number {
-    return hashOf(encoder.encode(`${this.sum} ${this.deadlines} ${replies}`));
-  }
-
   addRecord(record: Uint8Array): void {
     this.addHash(hashOf(record));
   }

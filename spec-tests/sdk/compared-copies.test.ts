@@ -97,26 +97,17 @@ describe("the comparison of a plugin's copies", () => {
   }
 
   for (const Base of [DurableEngine, ReplicatedEngine]) {
-    it(`lets a ${Base.name} serve with another order of its records, until a reply differs`, async () => {
+    it(`stops a pair of a ${Base.name} whose records have different orders, before a reply differs`, async () => {
       await start([1, 2], Base);
       await reorder(2);
-      for (const node of [1, 2, 1]) {
-        expect(await ask(node, Numbers.add)).to.equal(3);
-        await cluster.run(COMPARED_MS);
-      }
-      await ask(1, Numbers.first);
-      await cluster.run(COMPARED_MS);
-      for (const node of [1, 2]) expect(await ask(node, Numbers.add)).to.include('has diverged');
+      for (const node of [1, 2]) expect(await ask(node, Numbers.first)).to.include('has diverged');
     });
 
-    it(`outvotes other records of a ${Base.name} whose orders differ too`, async () => {
+    it(`outvotes a ${Base.name} whose records have another order`, async () => {
       await start([1, 2, 3], Base);
       await reorder(2);
-      stateOf(3).add(100);
-      await ask(1, Numbers.add);
-      await cluster.run(COMPARED_MS);
-      for (const node of [1, 2]) expect(await ask(node, Numbers.add)).to.equal(3);
-      expect(await ask(3, Numbers.add)).to.include('has diverged');
+      for (const node of [1, 3]) expect(await ask(node, Numbers.first)).to.equal(0);
+      expect(await ask(2, Numbers.first)).to.include('has diverged');
     });
   }
 

@@ -5,7 +5,6 @@ import type { RepairOptions } from '../../host/durability.js';
 import type { CopyComparisons } from '../../host/in-memory-replica.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { SaError } from '../../protocol/ais/error.js';
-import type { Codec } from '../../protocol/operations.js';
 import { codeName } from '../durable/operations.js';
 import type { Expiries } from '../expiries.js';
 import type { Chunk, Divergence, Hello } from '../messages.proto.js';
@@ -115,10 +114,6 @@ export class CopyCheck<S> implements CopyComparisons {
 
   changed(): void {
     this.comparisons.changed();
-  }
-
-  replied<R>(codec: Codec<R>, reply: R): void {
-    this.comparisons.replied(codec, reply);
   }
 
   proceed(): void {

@@ -29,9 +29,7 @@ export class DivergedMembers {
         if (majority !== undefined && (own !== code || digest === undefined || majority.includes(node))) continue;
         const isEqual = (other: Answer): boolean =>
           other.node === node || (digest !== undefined && other.digest === digest);
-        const side = [
-          ...(groups.find((nodes) => nodes.includes(node)) ?? answers.filter(isEqual).map((other) => other.node)),
-        ];
+        const side = answers.filter(isEqual).map((other) => other.node);
         this.byNode.set(node, { cause, dispute: majority === undefined ? id : NO_DISPUTE, side, takes: false });
       }
     }

@@ -1,17 +1,14 @@
 import type { Timer } from '../../base/clock.js';
 import { messageOf } from '../../base/errors.js';
 import { rethrowViolation } from '../../base/invariant.js';
-import { isThirdPartyId } from '../../base/service-table.js';
 import { finishSteps, type Steps, type TurnTask } from '../../base/turns.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { turnsOf } from '../../host/turns/scheduler.js';
-import type { Codec } from '../../protocol/operations.js';
-import { hashOf } from '../digest.js';
 import type { Expiries } from '../expiries.js';
 import type { CopyComparison } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import { STEP_PAUSE_MS, digestInSteps, type Digested } from './digest-steps.js';
-import { orderWarning, verdictOf, type Answer } from './verdict.js';
+import type { Answer } from './verdict.js';
 
 /** The time from a change to the comparison. */
 const DELAY_MS = 1000;
@@ -44,9 +41,6 @@ export class MemoryComparisons<S> {
   private hasChanged = false;
   private notBefore = 0;
   private hasFailed = false;
-  /** The hash of the replies since a comparison on this ring has found different orders. Until then they need not be encoded. */
-  private replies: number | undefined;
-  private hasWarnedOfOrder = false;
   /** The rest of a digest whose records no longer depend on the state. */
   private background: Steps | undefined;
   private readonly timer: Timer;
@@ -64,7 +58,6 @@ export class MemoryComparisons<S> {
     this.codes = codes;
     this.generation = generation;
     this.number = 0;
-    this.replies = undefined;
   }
 
   endRing(): void {
@@ -78,15 +71,6 @@ export class MemoryComparisons<S> {
     if (this.hasChanged) return;
     this.hasChanged = true;
     this.proceed();
-  }
-
-  replied<R>(codec: Codec<R>, reply: R): void {
-    if (this.replies === undefined) return;
-    try {
-      this.replies = hashOf(codec.encode(reply), this.replies);
-    } catch {
-      // A reply that is not sent from this node need not be valid.
-    }
   }
 
   /** Plans the next comparison, if one is needed. */
@@ -136,7 +120,7 @@ export class MemoryComparisons<S> {
     const compared = engine.comparedRecords(state);
     const stable = compared === undefined ? engine.stableSnapshotInSteps(state, this.generation) : undefined;
     const records = stable === undefined ? (compared ?? engine.snapshot(state, this.generation)) : yield* stable;
-    const digesting = this.answerAfter(digestInSteps(records, expiries.replicated()), this.replies ?? 0);
+    const digesting = this.answerAfter(digestInSteps(records, expiries.replicated()));
     if (stable === undefined) return yield* digesting;
     this.background = this.orNoDigest(digesting);
     this.task.schedule();
@@ -148,12 +132,11 @@ export class MemoryComparisons<S> {
     return false;
   }
 
-  private *answerAfter(steps: Steps<Digested>, replies: number): Steps {
+  private *answerAfter(steps: Steps<Digested>): Steps {
     const { options } = this;
     const { digest, intervalMs } = yield* steps;
     this.notBefore = options.context.clock.now() + intervalMs;
-    const lenient = isThirdPartyId(options.engine.id) && { unordered: digest.unordered(replies) };
-    options.send({ number: this.number, request: false, digest: digest.whole, ...lenient, isCopy: options.isCopy() });
+    options.send({ number: this.number, request: false, digest: digest.whole, isCopy: options.isCopy() });
   }
 
   /** The state itself may be sound, so a failing snapshot does not isolate the engine. */
@@ -174,19 +157,12 @@ export class MemoryComparisons<S> {
     const { answers, codes } = this;
     if (answers === undefined || [...codes.keys()].some((node) => !answers.has(node))) return;
     this.answers = undefined;
-    const all = [...codes].map(([node, code]) => {
-      const { digest, unordered, isCopy } = answers.get(node)!;
-      return { node, code, digest, unordered, isCopy };
-    });
-    if ([...new Set(codes.values())].some((code) => verdictOf(all, code, all.length).ignoresOrder)) this.watchReplies();
-    this.options.compared(all);
+    this.options.compared(
+      [...codes].map(([node, code]) => {
+        const { digest, isCopy } = answers.get(node)!;
+        return { node, code, digest, isCopy };
+      }),
+    );
     this.proceed();
-  }
-
-  private watchReplies(): void {
-    const { context, engine } = this.options;
-    this.replies ??= 0;
-    if (!this.hasWarnedOfOrder) context.log.log('warning', orderWarning(engine.name));
-    this.hasWarnedOfOrder = true;
   }
 }

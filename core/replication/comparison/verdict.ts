@@ -7,8 +7,6 @@ export interface Answer {
   readonly code: string;
   /** Undefined if the member takes no part. */
   readonly digest: number | undefined;
-  /** `StateDigest.unordered`, if a user's plugin has written the snapshot. */
-  readonly unordered?: number | undefined;
   /** Its state comes from another member's snapshot, and no comparison has confirmed it since. */
   readonly isCopy: boolean;
 }
@@ -18,8 +16,6 @@ export interface Verdict {
   readonly groups: readonly (readonly number[])[];
   /** The group that counts as right. */
   readonly majority: readonly number[] | undefined;
-  /** Some states count as equal although their records have different orders. */
-  readonly ignoresOrder: boolean;
 }
 
 /**
@@ -29,36 +25,17 @@ export interface Verdict {
  * Each of two different states may have answered clients, so a choice between them discards acknowledged results. Without such a
  * majority, only the operator makes that choice. A copy of a snapshot would just repeat its sender's vote, and so has none.
  *
- * The order of a plugin's records may be a mere accident of its `load`, which no repair would end, and release 0.7.0 has allowed that. So
- * it counts only if the replies differ too.
- *
  * @param electorate the number of members, and of absent nodes that are known to differ
  */
 export function verdictOf(answers: readonly Answer[], code: string, electorate: number): Verdict {
-  const groupsBy = (digestOf: (answer: Answer) => number | undefined): Answer[][] => {
-    const byDigest = new Map<number, Answer[]>();
-    for (const answer of answers) {
-      const digest = digestOf(answer);
-      if (digest !== undefined) byDigest.set(digest, [...(byDigest.get(digest) ?? []), answer]);
-    }
-    // Another version may serialize the same state differently, so its digest counts only where it equals one of this version.
-    return [...byDigest.values()].filter((group) => group.some((answer) => answer.code === code));
-  };
-  const ordered = groupsBy(({ digest }) => digest);
-  const unordered = groupsBy(({ digest, unordered }) => unordered ?? digest);
-  const ignoresOrder = unordered.length < ordered.length;
-  const groups = ignoresOrder ? unordered : ordered;
+  const byDigest = new Map<number, Answer[]>();
+  for (const answer of answers)
+    if (answer.digest !== undefined) byDigest.set(answer.digest, [...(byDigest.get(answer.digest) ?? []), answer]);
+  // Another version may serialize the same state differently, so its digest counts only where it equals one of this version.
+  const groups = [...byDigest.values()].filter((group) => group.some((answer) => answer.code === code));
   const majority = groups.find((group) => 2 * group.filter(({ isCopy }) => !isCopy).length > electorate);
   const nodesOf = (group: readonly Answer[]): number[] => group.map(({ node }) => node);
-  return { groups: groups.map(nodesOf), majority: majority && nodesOf(majority), ignoresOrder };
-}
-
-/** The line of the log for `Verdict.ignoresOrder`. */
-export function orderWarning(service: string): string {
-  return (
-    `The nodes have the records of service ${service} in different orders. It goes on until a reply differs; ` +
-    'let its snapshot and load keep one order'
-  );
+  return { groups: groups.map(nodesOf), majority: majority && nodesOf(majority) };
 }
 
 export function differenceOf({ groups }: Verdict): string {

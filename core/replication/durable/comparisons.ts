@@ -57,11 +57,7 @@ export class Comparisons<S> {
     const { copy, reader } = this.options;
     const answer = (own: Checkpoint | undefined): void => {
       this.own = own;
-      const result = own && {
-        digest: own.compared,
-        ...(own.unordered !== undefined && { unordered: own.unordered }),
-        ...(copy.metadata.isCopy === true && { isCopy: true }),
-      };
+      const result = own && { digest: own.compared, ...(copy.metadata.isCopy === true && { isCopy: true }) };
       this.options.send({ number: this.number, request: false, ...result });
     };
     this.number++;
@@ -79,8 +75,8 @@ export class Comparisons<S> {
     this.dueAt = clock.now() + Math.max(MIN_INTERVAL_MS, (own?.cost ?? 0) / COST_PER_MS);
     if (own === undefined) return;
     const answers = [...codes].map(([node, code]) => {
-      const { digest, unordered, isCopy = false } = received.get(node) ?? {};
-      return { node, code, digest, unordered, isCopy };
+      const { digest, isCopy = false } = received.get(node) ?? {};
+      return { node, code, digest, isCopy };
     });
     const electorate = new Set([...members.map(({ node }) => node), ...(copy.metadata.dispute?.rivals ?? [])]);
     options.compared(verdictOf(answers, own.code, electorate.size), own);

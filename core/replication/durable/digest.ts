@@ -83,7 +83,6 @@ export class DigestReader<S> {
     const sample = last.length > MAX_SAMPLE_BYTES ? NO_SAMPLE : new Uint8Array(last);
     const code = codeName(this.copy.service.operations.own);
     const compared = keepsOrder ? digest.whole : digest.sum;
-    const lenient = keepsOrder && this.copy.service.hasUsersSnapshot() && { unordered: digest.unordered(replies) };
-    return { ...position, revision, digest: digest.sum, compared, ...lenient, replies, cost, sample, code };
+    return { ...position, revision, digest: digest.sum, compared, replies, cost, sample, code };
   }
 }

@@ -3,7 +3,7 @@ import type { RepairOptions } from '../../host/durability.js';
 import type { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { Remedies } from '../comparison/remedies.js';
-import { differenceOf, orderWarning, type Verdict } from '../comparison/verdict.js';
+import { differenceOf, type Verdict } from '../comparison/verdict.js';
 import { recovering, unavailable, type Availability } from './availability.js';
 import { Comparisons } from './comparisons.js';
 import { DigestReader } from './digest.js';
@@ -39,7 +39,6 @@ export class Divergence<S> {
   private readonly remedies: Remedies;
   private readonly disputes: Disputes<S>;
   private majority: readonly number[] = [];
-  private hasWarnedOfOrder = false;
   private plan: Plan | undefined;
   private comparisons: Comparisons<S> | undefined;
   private repairing: (RepairOptions & { readonly done: (error?: string) => void }) | undefined;
@@ -185,9 +184,7 @@ export class Divergence<S> {
   }
 
   private compared(verdict: Verdict, own: Checkpoint): void {
-    const { majority, ignoresOrder } = verdict;
-    if (ignoresOrder && !this.hasWarnedOfOrder) this.context.log.log('warning', orderWarning(this.service.name));
-    this.hasWarnedOfOrder ||= ignoresOrder;
+    const { majority } = verdict;
     if (majority?.includes(this.context.nodeId) === false) {
       const difference = `${differenceOf(verdict)} at revision ${own.revision}`;
       this.majority = majority;

@@ -1,4 +1,3 @@
-import { isThirdPartyId } from '../../base/service-table.js';
 import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Turns } from '../../base/turns.js';
@@ -241,7 +240,6 @@ export class DurableMode<S> implements ReplicationMode {
         const stable = isForDigest && this.sessions ? this.sessions.digestRecords() : this.hooks?.stableSnapshot();
         return { records: stable ?? engine.snapshot(engine.state()), stable: stable !== undefined };
       },
-      hasUsersSnapshot: () => isThirdPartyId(engine.id) && this.sessions === undefined,
       replace: (state, start) => {
         engine.assign({ state, generation: start?.generation ?? 0, participants: participantsOf(start) });
         timekeeper.stateReplaced();

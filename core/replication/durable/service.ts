@@ -24,8 +24,6 @@ export interface DurableService<S> extends Pick<
    * @param isForDigest omits the records that a node may keep or drop as it likes
    */
   snapshot(isForDigest?: boolean): { readonly records: Iterable<SnapshotRecord<S>>; readonly stable: boolean };
-  /** The records come from the `snapshot` of a user's plugin, so their order may mean nothing. */
-  hasUsersSnapshot(): boolean;
   /** Replaces the state with a snapshot, which was taken in the epoch of `start`. */
   replace(state: S, start: EpochStart | undefined): void;
   /** Applies the first entry of an epoch. `replaced`: a snapshot has replaced the state since the last one. */
