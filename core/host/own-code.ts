@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
-/** A stack names a module by its URL, and a bundle by its path. */
-const OWN_CODE = ['../', '../../plugins/']
+/** A stack names a module by its URL, and a bundle by its path. A program's CommonJS bundle has no URL, and no frame is only Chorale's. */
+const OWN_CODE = (import.meta.url ? ['../', '../../plugins/'] : [])
   .map((path) => new URL(path, import.meta.url))
   .flatMap((url) => [url.href, fileURLToPath(url)]);
 /** Enough for the frames of Node.js between a call of `setTimeout` or the like and an async hook. */
