@@ -13,6 +13,7 @@ const foldersOf = (path) =>
 const foundations = {
   base: [],
   platform: ['base'],
+  migrations: ['base'],
   protocol: ['base', 'platform'],
   client: ['base', 'platform', 'protocol'],
 };
@@ -25,7 +26,7 @@ const ringAndHost = {
   // The host depends on the ring contract in base, never on an implementation of it.
   host: ['base', 'sync', 'protocol'],
   node: ['base', 'net', 'totem', 'host', 'protocol', 'sync'],
-  recorder: ['base', 'net', 'totem', 'host', 'node', 'protocol'],
+  recorder: ['base', 'migrations', 'net', 'totem', 'host', 'node', 'protocol'],
   ipc: ['base', 'platform', 'protocol', 'host'],
 };
 

@@ -1,4 +1,4 @@
-/** The budget of the map and of each defined service, in bytes. The default holds every state that 0.5.0 accepts. */
+/** The budget of the map and of each defined service, in bytes. */
 export const BUDGET_BYTES = { default: 2 ** 30, min: 2 ** 16, max: 16 * 2 ** 30 } as const;
 
 export const MAP_BUDGET = 'budget.map';

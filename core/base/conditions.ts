@@ -84,7 +84,7 @@ export function bySeverity<C extends Pick<Condition, 'severity'>>(conditions: re
   return SEVERITIES.flatMap((wanted) => conditions.filter(({ severity }) => severity === wanted));
 }
 
-/** The conditions, the most severe first, and their texts as `warnings`, which is all that releases up to 0.5.0 read. */
+/** The conditions, the most severe first, and their texts as `warnings`. */
 export function withWarnings(found: readonly Condition[]): { conditions: Condition[]; warnings: string[] } {
   const conditions = bySeverity(found);
   return { conditions, warnings: conditions.map(({ text }) => text) };

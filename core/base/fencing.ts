@@ -46,7 +46,7 @@ export interface Fencing {
   readonly failures?: number;
   /** @internal */
   readonly fabricPort?: FabricPort;
-  /** @internal The node's watchdog is armed, and a graceful stop leaves it so while work remains. Releases up to 0.5.0 disarm it. */
+  /** @internal The node's watchdog is armed, and a graceful stop leaves it so while work remains. */
   keepsWatchdog?(nodeId: number): boolean;
   /** @internal The node is absent, and has left the domain with nothing running. */
   hasStopped?(nodeId: number): boolean;

@@ -5,7 +5,7 @@ export interface Files {
    * path is resolved against the directory of the node's configuration.
    */
   read(path: string): string | undefined;
-  /** @internal Whether `read` gives another text than the file's bytes in UTF-8, which releases up to 0.5.0 gave. */
+  /** @internal Whether `read` gives another text than the file's bytes in UTF-8. */
   isTranscoded?(path: string): boolean;
   /** The names in a directory; none if it cannot be read. */
   list?(directory: string): readonly string[];

@@ -1,7 +1,7 @@
 /**
  * What another node has stored for a durable service.
  * - `state`, `empty`: its answer.
- * - `unknown`: it runs but does not tell, because its nodelist lacks this node, it is of an earlier release, or it is paused.
+ * - `unknown`: it runs but does not tell, because its nodelist lacks this node, or it is paused.
  * - `down`: it cannot be reached, or is a Corosync node.
  */
 export type PeerState = 'state' | 'empty' | 'unknown' | 'down';

@@ -1,4 +1,4 @@
-/** The effect of a reader's backlog on its group. Recordings contain these numbers, and those of 0.4.0 also 2 to 4 for a hold. */
+/** The effect of a reader's backlog on its group. Recordings contain these numbers. */
 export const ReaderState = {
   KEEPS_UP: 0,
   /** The group's senders are slowed down. */

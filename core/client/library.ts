@@ -25,7 +25,7 @@ export type { QueueOptions, SelectionObject } from '../client/ais/dispatch.js';
 export { checkFlags } from '../client/ais/flags.js';
 export { TrackFlags, checkBuffer, fillBuffer, readTrackFlags } from '../client/ais/track.js';
 export type { TrackBuffer, TrackMode, TrackRequest } from '../client/ais/track.js';
-export { AisHandle, AisLibrary, withCallerStack } from '../client/ais/library.js';
+export { AisHandle, AisLibrary } from '../client/ais/library.js';
 export type {
   CallOptions,
   InitializeOptions,
@@ -63,5 +63,3 @@ export type { ConnectOptions } from '../client/connect.js';
 export { socketPath } from '../protocol/socket-path.js';
 export { ControlClient } from '../client/control-client.js';
 export { MalformedMessage, MessageView } from '../base/message-view.js';
-/** @internal */
-export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';

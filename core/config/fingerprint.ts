@@ -11,7 +11,7 @@ export function fingerprint(secret: string): string {
   return `${HIDDEN} ${createHmac('sha256', processKey).update(secret).digest('hex').slice(0, 8)}`;
 }
 
-/** A setting as it may leave the process. It also removes the unkeyed digests that daemons up to 0.5.0 send. */
+/** A setting as it may leave the process. */
 export function withoutFingerprints<T>(value: T, replacement = HIDDEN): T | string {
   return typeof value === 'string' ? value.replace(FINGERPRINTS, replacement) : value;
 }

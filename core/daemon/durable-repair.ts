@@ -3,12 +3,12 @@ import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
 import type { PluginHost } from '../host/plugin-host.js';
 import { durableService } from './accept-loss.js';
 
-const OLD_SDK = 'the plugin brings the SDK of an earlier release; update its dependency on chorale';
+const OLD_SDK = 'the plugin brings the SDK of 0.7.0; update its dependency on chorale';
 
 /** Restarts a service without the entry that has failed. The other nodes follow when they see its report. */
 export function skipEntry(host: PluginHost, name: string, revision: number): void {
   const { failures } = durableService(host, name).durability;
-  const refusal = failures === undefined ? OLD_SDK : failures.skip(revision);
+  const refusal = failures.skip(revision);
   if (refusal !== undefined) throw new Error(`service ${name} does not skip revision ${revision}: ${refusal}`);
   host.restart(name);
 }
@@ -26,13 +26,12 @@ export function repairState(host: PluginHost, name: string, options: RepairOptio
       return named.runCallback('a repair', () => replica.copies!.repair(options, done));
     }
     const { state, durability } = durableService(host, name);
-    if (durability.failures === undefined) return done(OLD_SDK);
     if (state === 'failed') {
       const refusal = options.keep ? 'it has failed, so leave out --keep' : durability.failures.discardState();
       if (refusal !== undefined) return done(refusal);
       host.restart(name);
     }
     const service = durableService(host, name);
-    service.runCallback('a repair', () => service.durability.repair!(options, done));
+    service.runCallback('a repair', () => service.durability.repair(options, done));
   });
 }

@@ -26,13 +26,13 @@ export async function currentIndices(host: PluginHost, waitMs = 0): Promise<Curr
   );
 }
 
-/** A plugin for an earlier release may have the deployment service's name. */
+/** A user's plugin may have the deployment service's name. */
 function deployedNames(host: PluginHost): string[] {
   const hosted = host.service(DEPLOYMENTS);
   return (hosted?.running && (hosted.engine as { deployedNames?: string[] }).deployedNames) || [];
 }
 
-/** The deployment service has no state until enough members run it, which some releases never do. */
+/** The deployment service has no state until enough members run it, which Corosync nodes never do. */
 function isUnfounded({ name, durability }: HostedService): boolean {
   const { state, epoch, isUsed } = durability!.status;
   return name === DEPLOYMENTS && state === 'unavailable' && epoch === 0 && !isUsed;

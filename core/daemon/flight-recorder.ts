@@ -1,4 +1,5 @@
 import type { UncaughtError } from '../host/errors.js';
+import { ALL_GAINED_PARTS, type GainedParts } from '../migrations/files/recordings.js';
 import type { Grant } from '../base/grant.js';
 import type { Logger } from '../base/logger.js';
 import { CLUSTER_DOCUMENT_KEY } from '../base/cluster-document.js';
@@ -17,17 +18,11 @@ import type { FrameMemory } from '../net/frame-memory.js';
 import { packageVersion } from '../platform/version.js';
 
 /** The data from which a replay rebuilds the daemon's node. */
-export interface DaemonComposition {
+export interface DaemonComposition extends GainedParts {
   readonly kind: 'choraled';
   readonly config: ClusterConfig;
   /** The key that the node started with. Missing in old recordings. */
   readonly key?: KeyId;
-  /** The node has the capability `peerStates`. Missing in old recordings. */
-  readonly asksPeers?: true;
-  /** A ring node has the maintenance service. Missing in recordings of releases up to 0.4.0. */
-  readonly hasMaintenance?: true;
-  /** The node has the confdb service. Missing in recordings of releases up to 0.6.0. */
-  readonly hasConfdb?: true;
 }
 
 /** The daemon's recorded commands to its node, by name, with the data of each. */
@@ -77,8 +72,6 @@ export interface DaemonCommands {
   /** A graceful shutdown begins. */
   plannedStop: null;
   stopWorkloads: null;
-  /** The same in releases up to 0.4.0, in which each service prepared on its own. */
-  prepareStop: null;
   drain: { readonly id: number; readonly nodeId: number; readonly skipsStartCheck?: boolean };
   cancelDrain: { readonly id: number };
   resume: { readonly nodeId: number };
@@ -139,9 +132,7 @@ export function openFlightRecorder(
     kind: 'choraled',
     config: withoutKey(config),
     key,
-    asksPeers: true,
-    hasMaintenance: true,
-    hasConfdb: true,
+    ...ALL_GAINED_PARTS,
   };
   try {
     const recorder = new FlightRecorder({

@@ -6,7 +6,7 @@ import { ControlRequest } from '../protocol/control.js';
 import { LongResponse } from '../protocol/control.proto.js';
 
 const PART_BYTES = 128 * 1024;
-/** For each client. One of release 0.4.0 fetches none. */
+/** For each client, which may never fetch them. */
 const MAX_KEPT = 16;
 
 /** Sends the control service's responses, and keeps those that exceed one message until their clients have fetched them. */

@@ -164,7 +164,7 @@ export class NodePlugins {
     this.leftOut = this.leftOut.filter((one) => section === undefined || !sameService(one.section, section));
     const text = `service ${name} (id ${id}) loaded: ${describePlugin(plugin)} ${await this.outcome(name)}`;
     const service = host.service(name);
-    const conflict = service?.naming.conflicts[0]?.text;
+    const conflict = service?.nameConflicts[0]?.text;
     if (conflict !== undefined) throw new Error(service!.running ? `the plugin is loaded, but ${conflict}` : text);
     return text;
   }
@@ -417,7 +417,7 @@ export class NodePlugins {
       if (warning !== undefined && !diverged) return `serves, but ${warning}`;
       if (ready && state === 'serving') return diverged ? `serves, but ${warnings!.join('; ')}` : 'serves';
       if (ready && state === 'unavailable' && (isLate || !awaitsPeers)) {
-        const pending = awaitsPeers ? undefined : durability?.failures?.remedy;
+        const pending = awaitsPeers ? undefined : durability?.failures.remedy;
         return `does not serve: ${text}${pending === undefined ? '' : `. An entry has failed before: ${pending}`}`;
       }
       if (isLate) return ready ? `does not serve yet: ${text}` : 'serves when the ring has formed again';

@@ -35,8 +35,8 @@ export interface NodeReport {
   /** The file or the key file cannot be used as it is now. */
   readonly isFileInvalid: boolean;
   readonly disk: DiskSpace;
-  /** The daemon's time of day, since 1970; missing from earlier releases. */
-  readonly nowMs?: number;
+  /** The daemon's time of day, since 1970. */
+  readonly nowMs: number;
 }
 
 /** The nodelist has resolved addresses, which show the effect of `ip_version`. */
@@ -114,11 +114,11 @@ export function decodeReport(line: string, keys: KeyRing): NodeReport | 'other k
 
 function parsed(text: string): NodeReport | undefined {
   try {
-    const report = JSON.parse(withoutFingerprints(text)) as NodeReport;
+    const report = JSON.parse(text) as NodeReport;
     const { nodeId, settings, file, pending, disk } = report;
     const texts = [file, disk.stateDir, disk.failure ?? '', ...pending.values(), ...Object.values(settings)];
     return texts.every((one) => typeof one === 'string') &&
-      [nodeId, disk.freeBytes, report.nowMs ?? 0].every(Number.isFinite)
+      [nodeId, disk.freeBytes, report.nowMs].every(Number.isFinite)
       ? report
       : undefined;
   } catch {

@@ -3,7 +3,7 @@ import { duration } from '../base/duration.js';
 import { findDirective } from '../config/directives/index.js';
 import type { ClusterConfig } from '../config/model.js';
 import { differingSettings, sharedSettings, type DiskSpace, type NodeReport } from '../daemon/node-report.js';
-import { ok, problem, unchecked, warning, type Finding } from './finding.js';
+import { ok, problem, warning, type Finding } from './finding.js';
 
 const MIB = 1024 * 1024;
 const FULL_BYTES = MIB;
@@ -93,8 +93,7 @@ export function clockOffset(nowMs: number, [fromMs, toMs]: readonly [number, num
   return nowMs - Math.min(toMs, Math.max(fromMs, nowMs));
 }
 
-export function clockFinding(aheadMs: number | undefined): Finding {
-  if (aheadMs === undefined) return unchecked('clock', 'it does not tell its time', 'compare "date" on both nodes');
+export function clockFinding(aheadMs: number): Finding {
   if (Math.abs(aheadMs) <= MAX_CLOCK_OFFSET_MS) return ok('clock', "its clock agrees with this node's");
   const text = `its clock is ${duration(Math.round(Math.abs(aheadMs) / 1000) * 1000)} ${aheadMs > 0 ? 'ahead of' : 'behind'} this node's`;
   return warning('clock', text, 'run NTP on all nodes: logs, and fencing tokens after a restore, rely on the clocks');

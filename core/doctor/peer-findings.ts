@@ -205,7 +205,7 @@ function reportFindings(
 ): Finding[] {
   if (report !== undefined) {
     const { askedMs } = links.find((link) => link.report === report)!;
-    const clock = clockFinding(report.nowMs === undefined ? undefined : clockOffset(report.nowMs - aheadMs, askedMs));
+    const clock = clockFinding(clockOffset(report.nowMs - aheadMs, askedMs));
     return [
       settingsFinding(config, node.nodeId, report, isMember),
       ...fileFindings(config, report),
@@ -214,8 +214,7 @@ function reportFindings(
     ];
   }
   let why = 'no Chorale daemon answers on its TCP port, and Corosync does not tell them';
-  if (links.some(({ tcp }) => tcp === 'chorale'))
-    why = 'its daemon tells them only to nodes with its key, and older versions do not';
+  if (links.some(({ tcp }) => tcp === 'chorale')) why = 'its daemon tells them only to nodes with its key';
   if (links.some((link) => link.report === 'cleartext')) why = 'its report is unauthenticated';
   return [unchecked('settings', `its settings, its clock and its state directory are not known: ${why}`, SAME_FILE)];
 }

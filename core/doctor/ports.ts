@@ -1,14 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6, type Socket } from 'node:net';
 import { withScope } from '../base/ip-address.js';
-import { BANNER, OLD_BANNER, REPORT_REQUEST } from '../net/failure-detector/liveness-connections.js';
+import { BANNER, REPORT_REQUEST } from '../net/failure-detector/liveness-connections.js';
 import { connectTo, probePeer, type Route } from '../platform/peer-probe.js';
 
 /** `refused` and `unreachable` are ICMP errors or a reset, from the host or from a firewall. */
 export type NoAnswer = 'refused' | 'unreachable' | 'silent';
 
 export type TcpAnswer =
-  /** `line` is missing if the daemon is of an older version, or is stalled. */
+  /** `line` is missing if the daemon is stalled. */
   | { readonly kind: 'chorale'; readonly line?: string }
   /** The connection was accepted, and closed or left open without a banner. */
   | { readonly kind: 'closed' | 'mute' | NoAnswer }
@@ -34,14 +34,14 @@ function askListener(socket: Socket): Promise<TcpAnswer> {
       clearTimeout(timer);
       socket.destroy();
       const [, line, rest] = received.split('\n');
-      if (!received.startsWith(BANNER) && !received.startsWith(OLD_BANNER)) resolve({ kind: otherwise });
+      if (!received.startsWith(BANNER)) resolve({ kind: otherwise });
       else resolve({ kind: 'chorale', ...(rest !== undefined && { line: line! }) });
     };
     const timer = setTimeout(() => finish('mute'), TCP_TIMEOUT_MS);
     socket.on('data', (text: string) => {
       received += text;
       if (received === BANNER) socket.write(REPORT_REQUEST);
-      else if (received === OLD_BANNER || received.length > MAX_REPORT_CHARACTERS) finish('mute');
+      else if (received.length > MAX_REPORT_CHARACTERS) finish('mute');
     });
     socket.on('end', () => finish('closed'));
     socket.on('error', () => finish('closed'));

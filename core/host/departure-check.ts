@@ -18,7 +18,7 @@ export function answersOf(service: HostedService, nodeId: number, departure: Dep
   try {
     return service
       .watched('checkDeparture', () => [
-        replicaAnswer(service, nodeId, departure),
+        replicaAnswer(service, departure),
         engine.checkDeparture ? synchronous(engine.checkDeparture(departure)) : {},
       ])
       .map(validated)
@@ -32,16 +32,11 @@ export function answersOf(service: HostedService, nodeId: number, departure: Dep
   }
 }
 
-function replicaAnswer({ engine, durability }: HostedService, nodeId: number, departure: Departure): DepartureAnswer {
+function replicaAnswer({ engine, durability }: HostedService, departure: Departure): DepartureAnswer {
   const inMemory = (engine as { [REPLICA_CHECK]?: ServiceEngine['checkDeparture'] })[REPLICA_CHECK];
-  const answer = durability?.checkDeparture?.(departure) ?? inMemory?.(departure);
-  if (answer !== undefined) return answer;
-  // Other engines, such as those that bring an earlier SDK, only tell about their own node.
-  if (engine.isTransferring === true) return { obstacle: 'its state is being transferred' };
-  if (durability === undefined || !stays(departure, nodeId)) return {};
-  const { state, counts, isUsed } = durability.status;
-  if (!isUsed || (state === 'serving' && counts)) return {};
-  return { obstacle: `the copy on node ${nodeId} does not count`, catchingUp: [nodeId] };
+  const answer = durability?.checkDeparture(departure) ?? inMemory?.(departure);
+  // Other engines only tell about their own node.
+  return answer ?? (engine.isTransferring === true ? { obstacle: 'its state is being transferred' } : {});
 }
 
 /** A hook in JavaScript that returns `false` or a promise must not pass for a yes. */

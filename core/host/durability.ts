@@ -107,7 +107,7 @@ export interface DurabilityStatus {
   readonly direct?: Readonly<Record<'leader' | 'leaderChanges' | 'repairs' | 'multicasts', number>>;
   /** While the service is unavailable: the code of that condition. */
   readonly code?: string;
-  readonly conditions?: readonly Condition[];
+  readonly conditions: readonly Condition[];
   /** The texts of the conditions. */
   readonly warnings: readonly string[];
 }
@@ -146,24 +146,23 @@ export interface Durability {
    * @param keep among states of different clusters, none of which can serve, chooses that of this node
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
-  /** The optional members are missing in a plugin that brings the SDK of release 0.3. */
-  readonly lease?: AuthorityLease;
-  prepareStop?(done: () => void): void;
-  /** @internal Missing in a plugin that brings the SDK of release 0.4.0. */
-  checkDeparture?(departure: Departure): DepartureAnswer;
-  readonly failures?: EntryFailures;
+  readonly lease: AuthorityLease;
+  prepareStop(done: () => void): void;
+  /** @internal */
+  checkDeparture(departure: Departure): DepartureAnswer;
+  readonly failures: EntryFailures;
   /** @internal The state is empty or in the middle of the replay, so nothing may show it. */
   readonly isLoading?: boolean;
   /** @internal */
   readonly causal?: { readonly isStarting?: boolean } | undefined;
   /** Stores a digest of the state, against which the next engine checks its replay. */
-  checkpoint?(done: () => void): void;
+  checkpoint(done: () => void): void;
   /** Ends a divergence of this node's state. */
-  repair?(options: RepairOptions, done: (error?: string) => void): void;
+  repair(options: RepairOptions, done: (error?: string) => void): void;
   /** @param version of the plugin */
   start(version?: string): void;
   /** @internal See `HostedService.startOnRing`. */
-  startOnRing?(configuration: Configuration): void;
+  startOnRing(configuration: Configuration): void;
   configurationChanged(configuration: Configuration): void;
   ringLeft(survivors: readonly number[]): void;
 }

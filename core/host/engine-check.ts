@@ -10,7 +10,6 @@ const HOOKS = [
   'isolated',
   'configurationChanged',
   'ringLeft',
-  'membersHeard',
   'clientConnected',
   'clientDisconnected',
   'clientLeaving',

@@ -31,17 +31,14 @@ export interface InMemoryReplica {
   readonly reliesOnQuorum?: boolean;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
-
-  // A plugin that brings the SDK of release 0.6.0 or earlier lacks the rest.
-
   /** These two get the messages and configurations of an isolated engine. */
-  observe?(fn: number, message: MessageView, sender: number): void;
-  observeConfiguration?(): void;
-  copyStatus?(isIsolated: boolean): CopyStatus;
+  observe(fn: number, message: MessageView, sender: number): void;
+  observeConfiguration(): void;
+  copyStatus(isIsolated: boolean): CopyStatus;
   /** For `inherit`, once this engine has ended. */
-  keptState?(): unknown;
+  keptState(): unknown;
   /** Lets an engine that has not started begin with the state of its predecessor. */
-  inherit?(kept: unknown): void;
+  inherit(kept: unknown): void;
   /** Missing up to the SDK of release 0.7.0. */
   readonly copies?: CopyComparisons;
 }

@@ -5,7 +5,7 @@ import { NODE } from '../protocol/node-conditions.js';
 
 type Service = { readonly id: number; readonly name: string };
 
-export const SHARED_ID_REMEDY = `give one of them a free id from ${USER_SERVICE_IDS_TEXT}, or unload it`;
+const SHARED_ID_REMEDY = `give one of them a free id from ${USER_SERVICE_IDS_TEXT}, or unload it`;
 
 export function sharedIdWarning({ id, name }: Service, nodeId: number, others: string): Condition {
   return NODE.raise('service-id-shared', { name, id, nodeId, others, remedy: SHARED_ID_REMEDY });

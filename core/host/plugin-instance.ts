@@ -46,8 +46,6 @@ export interface LoadRequest {
   readonly before?: Plugin;
   /** @internal The deployment service manages the plugin. */
   readonly isDeployed?: true;
-  /** @internal The result of `PluginHost.deploymentOf`. */
-  readonly deployment?: number | undefined;
   /** See `PluginContext.replaced`. */
   readonly replaced?: readonly Plugin[];
 }

@@ -18,7 +18,7 @@ export function statesToKeep(host: PluginHost, name: string, keepsState?: boolea
         `To start without the state, run: chorale plugin restart ${name} --discard-state`,
     );
   const mustKeep = (service: HostedService): boolean => {
-    const copy = inMemoryReplicaOf(service.engine)?.copyStatus?.(!service.running);
+    const copy = inMemoryReplicaOf(service.engine)?.copyStatus(!service.running);
     if (copy === undefined) {
       // The exceptions of a low-level engine that still runs were in request handlers, for which nobody is told to restart it.
       if (failure === undefined && keepsState === undefined) return false;
@@ -46,7 +46,7 @@ export function keepingStates(host: PluginHost, names: readonly string[], restar
     restart();
   } finally {
     for (const [name, old] of before)
-      if (old?.keptState !== undefined && replicaOf(name) !== old) replicaOf(name)?.inherit?.(old.keptState());
+      if (old !== undefined && replicaOf(name) !== old) replicaOf(name)?.inherit(old.keptState());
   }
 }
 

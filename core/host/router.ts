@@ -3,7 +3,7 @@ import { toByteParts } from '../base/bytes.js';
 import { REQUEST_HEADER } from '../protocol/packet.js';
 import type { Clock } from '../base/clock.js';
 import { RateLimit } from '../base/log-limits.js';
-import { levelOf, type AnnouncedFeature } from '../base/features.js';
+import { levelOf, type Feature } from '../base/features.js';
 import type { Logger } from '../base/logger.js';
 import { MessageView } from '../base/message-view.js';
 import {
@@ -24,7 +24,7 @@ import type { Inbox, RingView } from './turns/inbox.js';
 
 /** The offset of the size field in the message header. */
 const SIZE_AT = 8;
-/** The offset of the sending service's tag, in what is padding for Corosync. Releases up to 0.4.0 write 0 there. */
+/** The offset of the sending service's tag, in what is padding for Corosync. */
 const TAG_AT = 4;
 
 /** The ring's group that carries the services' messages. */
@@ -384,7 +384,7 @@ class RoutedRing implements ServiceRing {
     return (this.gate.view ?? this.router).servicesOf(nodeId);
   }
 
-  supports(feature: AnnouncedFeature): boolean {
+  supports(feature: Feature): boolean {
     return (this.gate.view?.featureLevel ?? this.router.featureLevel()) >= levelOf(feature);
   }
 

@@ -11,7 +11,7 @@ export interface LogEntry {
   readonly text: string;
   /** Counts the lines of a process from 1; missing in recordings and log files. */
   readonly number?: number;
-  /** Missing in log files, and in records of older versions. */
+  /** Missing in log files, and in old recordings. */
   readonly nodeId?: number;
   /** The host name; only log files have it. */
   readonly host?: string;

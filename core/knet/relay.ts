@@ -156,10 +156,7 @@ export class Relay {
   private reviewObstacle(): void {
     const { owner, links } = this;
     const lacking = owner.members().find((nodeId) => links.hosts.get(nodeId)?.path.isOffered === false);
-    this.obstacle =
-      lacking === undefined
-        ? owner.obstacle?.()
-        : `node ${lacking} is Corosync, an older Chorale, or has no totem.relay`;
+    this.obstacle = lacking === undefined ? owner.obstacle?.() : `node ${lacking} is Corosync, or has no totem.relay`;
     const isInForce = this.links.options.relay !== undefined && this.obstacle === undefined;
     if (isInForce === this.isInForce) return;
     this.isInForce = isInForce;

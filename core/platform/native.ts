@@ -149,8 +149,6 @@ export interface CipherOptions {
   readonly cipher: string;
   readonly hash: string;
   readonly key: Uint8Array;
-  /** Another form of the key, which is accepted too and used towards the hosts that use it. */
-  readonly legacyKey?: Uint8Array;
   /** A lower limit for the bytes of one cipher session, for tests. */
   readonly sessionBytes?: number;
 }
@@ -246,11 +244,11 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
   /** Whether processes that this thread starts have ordinary priority, or its own. */
   setChildrenOrdinary(ordinary: boolean): void;
   /**
-   * The value of that setting. The addon of a running 0.6.0 lacks it.
+   * The value of that setting.
    *
    * @internal
    */
-  areChildrenOrdinary?(): boolean;
+  areChildrenOrdinary(): boolean;
   /** Nice value, -20 (first) to 19, for every thread of the process. */
   setNice(value: number): void;
   /**
@@ -262,12 +260,11 @@ export interface NativeAddon extends NativeDirect, NativeIpc, NativeVerbs {
    */
   lowerBackgroundThreads(): boolean;
   /**
-   * Gives this worker the priority and the protection of the main thread, if that has called `lowerBackgroundThreads`. The addon of
-   * a running 0.6.0 lacks it.
+   * Gives this worker the priority and the protection of the main thread, if that has called `lowerBackgroundThreads`.
    *
    * @internal
    */
-  guardEventLoop?(): void;
+  guardEventLoop(): void;
   /**
    * Locks the program, the C heap and all frame memory (including later allocations) in RAM once touched. The JavaScript heap is not
    * locked, because V8 must be able to free its pages. Throws EPERM, ENOMEM or EAGAIN if that is not allowed.

@@ -14,7 +14,7 @@ export function atOwnPriority<T>(native: PriorityControl, start: () => T): T {
 }
 
 function withChildren<T>(areOrdinary: boolean, native: PriorityControl, start: () => T): T {
-  const before = native?.areChildrenOrdinary?.() ?? false;
+  const before = native?.areChildrenOrdinary() ?? false;
   native?.setChildrenOrdinary(areOrdinary);
   try {
     return start();

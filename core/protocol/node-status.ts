@@ -26,7 +26,7 @@ export interface NodeStatus {
   /** Smoothed time between two tokens in milliseconds; 0 before the first. */
   readonly rotationMs: number;
   /** The ring's windows in use, as agreed by its members or as configured. Missing from older daemons. */
-  readonly tuning?: RingTuning & { readonly agreed: boolean; readonly accelerated: number };
+  readonly tuning?: RingTuning & { readonly agreed: boolean };
   /** The reason why the ring makes no progress, with the remedy; missing if it does. */
   readonly trouble?: string;
   /** Growth per second over the last whole second. */

@@ -1,4 +1,4 @@
-import { FEATURES, FEATURE_NAMES, levelOf, type Feature, type FeatureRow } from '../base/features.js';
+import { FEATURES, type FeatureRow } from '../base/features.js';
 import type { NodeView, Overview } from './overview.js';
 
 export interface WaitingFeatures {
@@ -9,28 +9,18 @@ export interface WaitingFeatures {
   readonly nodes: readonly number[];
 }
 
-/** Whether a member may lack a feature. */
-export function mayLack({ version, featureLevel }: NodeView, feature: Feature): boolean {
-  if (featureLevel !== undefined) return featureLevel < levelOf(feature);
-  return version !== undefined && isBefore(version, FEATURES[feature].release);
-}
-
 /** The features that wait for the upgrade of a member. A mixed ring is healthy, so they are no warnings. */
-export function waitingFeaturesOf({ nodes, status }: Overview): WaitingFeatures[] {
-  const waiting: (WaitingFeatures & { features: string[] })[] = [];
-  for (const feature of FEATURE_NAMES) {
-    const { release, text, service }: FeatureRow = FEATURES[feature];
-    const isUsed = service === undefined || status.services.some((each) => each.service === service);
-    const older = nodes.filter((node) => mayLack(node, feature)).map(({ nodeId }) => nodeId);
-    if (text === undefined || !isUsed || older.length === 0) continue;
-    const last = waiting.at(-1);
-    if (last?.version === release && last.nodes.join() === older.join()) last.features.push(text);
-    else waiting.push({ features: [text], version: release, nodes: older });
-  }
-  return waiting;
+export function waitingFeaturesOf({ nodes }: Overview): WaitingFeatures[] {
+  return Object.values<FeatureRow>(FEATURES).flatMap(({ level, shown }) => {
+    if (shown === undefined) return [];
+    const mayLack = ({ version, featureLevel }: NodeView): boolean =>
+      featureLevel === undefined ? version !== undefined && isBefore(version, shown.release) : featureLevel < level;
+    const lacking = nodes.filter(mayLack).map(({ nodeId }) => nodeId);
+    return lacking.length === 0 ? [] : [{ features: shown.texts, version: shown.release, nodes: lacking }];
+  });
 }
 
-/** A range counts as its oldest release, and Corosync as older than all. */
+/** Corosync counts as older than all releases. */
 function isBefore(version: string, release: string): boolean {
   const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
   const [neededMajor, neededMinor] = release.split('.').map(Number);

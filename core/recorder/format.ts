@@ -1,3 +1,4 @@
+import { RETIRED_TAGS } from '../migrations/files/recordings.js';
 import type { Kept } from '../base/store.js';
 import type { NodeOptions } from '../node/node-options.js';
 
@@ -49,8 +50,6 @@ export const Tag = {
   COMMAND: 14,
   /** Id of a node that the failure detector reports as exited. */
   ENDED: 15,
-  /** Only in recordings of release 0.2: a probed host has not answered. One number. */
-  DISTURBED: 16,
   /** Number of the connection, and its ReaderState. */
   BACKLOG: 17,
   /** Number of a connection that has closed while requests of it wait. */
@@ -74,10 +73,9 @@ export const Tag = {
   OUT_END: 39,
   /** Whether a saved value is durable, as an index into KEPT. Without this record, as in older recordings, it is. */
   KEPT: 40,
-  /** Only in recordings of release 0.2: how many probed hosts have answered, then two numbers for each. */
-  ANSWERS: 41,
   /** Count and 32-bit digest of all outputs so far, for each kind in OUTPUTS. */
   DIGEST: 48,
+  ...RETIRED_TAGS,
 } as const;
 
 /** The results of `Store.kept`, indexed as in a recording. */

@@ -84,7 +84,7 @@ function requireOwnAddress(address: string): void {
   throw new ClusterError('INVALID_ARGUMENT', `${text}: correct "name" or "nodes"`);
 }
 
-/** An earlier release takes no file lock, but only this abstract socket, which holds within a network namespace. */
+/** An abstract socket holds within a network namespace, also where the file system has no locks or is read-only. */
 async function lockStateDirectory(path: string): Promise<void> {
   const { dev, ino } = statSync(path, { bigint: true });
   const lock = createServer((socket) => socket.destroy())

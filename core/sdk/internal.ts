@@ -1,9 +1,10 @@
 /**
  * The code that the bundled plugins share with the core: `import ... from 'chorale/sdk/internal'`. Any release may change it.
- * The other parts of the SDK keep the internal names that they were released with, and get no new ones.
  */
 export { OVERHEAD_BYTES } from '../base/ais-limits.js';
+export { printedConditions } from '../base/conditions.js';
 export { listsService } from '../base/configuration.js';
+export { BELOW_WRAP, counterStart, nextNumber } from '../base/counters.js';
 export type { FabricPort } from '../base/fencing.js';
 export { KNOWN_GROUPS } from '../base/known-groups.js';
 export type { ProgramState } from '../base/processes.js';
@@ -20,6 +21,7 @@ export type { RecoveryPlan } from '../base/recovery-plan.js';
 export { sortedJson } from '../base/sorted-json.js';
 export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
+export { withCallerStack } from '../client/ais/library.js';
 export { stays } from '../host/departure.js';
 export { isReleasedFailure } from '../protocol/released-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
@@ -45,3 +47,4 @@ export { TakeoverGate, clearanceOf } from '../supervision/takeover.js';
 export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js';
 export type { Supervised } from '../supervision/warnings.js';
 export type { BundledHostCheck } from '../host/plugin.js';
+export { outageCondition } from '../host/workload.js';

@@ -31,7 +31,7 @@ export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   readonly nodes: readonly number[];
   /** The plugins that a node runs besides CPG, quorum, votequorum, cmap and the services of `connect()`; called at each of its starts. */
   readonly plugins: (nodeId: number) => readonly Plugin[];
-  /** @deprecated The nodes always run the core services. `true` has no effect, and `false` is refused. */
+  /** The nodes always run the core services. `true` has no effect, and `false` is refused. */
   readonly coreServices?: boolean;
   /** Whether a run ends when a handler of a defined service is not deterministic, or its replicas differ. Default: true. */
   readonly checkServices?: boolean;

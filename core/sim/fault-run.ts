@@ -56,7 +56,7 @@ export class FaultRun<T> {
   ) {
     const { nodes, services = [], log, checkServices, effects, settings } = setup;
     const own = services.filter((service): service is Plugin => !isFile(service));
-    // A plugin for an earlier release may have that name.
+    // A user's plugin may have that name.
     const mayDeploy = !own.some((plugin) => plugin.service?.name === DEPLOYMENTS);
     const plugins = (node: number) => (mayDeploy ? [...own, this.deployments.pluginOf(node)] : own);
     const isChecked = checkServices !== false;

@@ -7,7 +7,7 @@ export interface Owner {
   readonly cluster: string;
   readonly nodeId: number;
   readonly name: string;
-  /** The `cluster_uuid`, if there is one. Releases up to 0.6.0 do not record it. */
+  /** The `cluster_uuid`, if there is one. */
   readonly uuid?: string;
   /** The node is taking over the files of this id. */
   readonly formerId?: number;
@@ -24,7 +24,7 @@ export function ownerNameOf(nodeId: number): string {
   return `owner_${nodeId}`;
 }
 
-/** Undefined in a directory of an earlier release. Throws if the record exists and cannot be read. */
+/** Undefined if there is no record. Throws if the record exists and cannot be read. */
 export function readOwner(directory: string, nodeId: number): Owner | 'damaged' | undefined {
   const bytes = new FileDisk(directory).read(ownerNameOf(nodeId));
   if (bytes === undefined) return undefined;

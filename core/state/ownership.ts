@@ -113,7 +113,7 @@ class Inspection {
     return former;
   }
 
-  /** Whether another daemon shares the directory with this one. Earlier releases have left neither a lock nor a record. */
+  /** Whether another daemon shares the directory with this one. A stopped one holds no lock. */
   private async isNeighbour(nodeId: number): Promise<boolean> {
     const { directory, owner, kind, listed } = this.claimant;
     if (kind === 'embedded') return false;

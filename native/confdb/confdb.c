@@ -42,10 +42,7 @@ static cs_error_t store(const struct fields *response, const struct results *to)
     return CS_OK;
 }
 
-/*
- * The library of releases up to 0.6.0 could only find the object "cman_private" and list its keys, and always allocated their values.
- * A program for it may pass a pointer that is uninitialized or freed.
- */
+/* confdb_overview(3) promises to allocate each value of "cman_private", so the pointer may be uninitialized or freed. */
 static void keep_allocating(struct session *session, const struct fields *request, hdb_handle_t found, void **value) {
     static const char name[] = "cman_private";
     if (request->id != CURSOR_NEXT) return;

@@ -30,7 +30,6 @@ cs_error_t session_call(struct session *session, const struct fields *request, s
     if (is_missing(name) || is_missing(key) || is_missing(value)) return CS_ERR_INVALID_PARAM;
     if (name.length > MAX_NAME || key.length > MAX_NAME) return CS_ERR_NAME_TOO_LONG;
     if (value.length > MAX_MESSAGE / 2) return CS_ERR_TOO_BIG;
-    if (instance->wire == NULL && session->helper == 0) return older_daemon_call(session, request, response);
     if (instance->wire == NULL && (request->id == TRACK_START || request->id == TRACK_STOP)) return CS_ERR_NOT_SUPPORTED;
 
     struct message message = {.header = {.id = request->id, .size = sizeof message + name.length + key.length + value.length},
@@ -97,8 +96,7 @@ cs_error_t confdb_initialize(confdb_handle_t *handle, confdb_callbacks_t *callba
     /* Standalone mode runs a command from the PATH, so the caller of a setuid program must not be able to choose it. */
     bool is_standalone = secure_getenv("COROSYNC_DEFAULT_CONFIG_IFACE") != NULL;
     cs_error_t error = is_standalone ? standalone_start(session) : instance_connect(&session->instance, "confdb");
-    /* older_daemon.c answers for a daemon without the service. */
-    error = instance_register(&session->instance, error == CS_ERR_NOT_SUPPORTED ? CS_OK : error, handle);
+    error = instance_register(&session->instance, error, handle);
     if (error != CS_OK || !is_standalone) return error;
     /* The helper answers once it has read the configuration. If it cannot, it says why on standard error, and exits. */
     hdb_handle_t root;

@@ -12,8 +12,6 @@ struct session {
     int helper_socket;
     /* The object of this name, once the program has found it. No object has the handle 0. */
     hdb_handle_t cman_private;
-    /* For older_daemon_call. */
-    bool has_listed_key;
 };
 
 /* Sends a request from a thread that has entered the session. The response is valid until it leaves. */
@@ -23,5 +21,3 @@ cs_error_t standalone_start(struct session *session);
 /* Like instance_call. */
 cs_error_t standalone_call(struct session *session, const struct iovec *parts, size_t count);
 void standalone_stop(struct session *session);
-
-cs_error_t older_daemon_call(struct session *session, const struct fields *request, struct fields *response);

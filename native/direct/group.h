@@ -35,7 +35,7 @@ struct Announcement {
   uint64_t incarnation = 0;
   std::array<uint8_t, kKey> key{};
   Cipher cipher = Cipher::kNone;
-  /** Counts the ring's keys from 1. Releases up to 9951e65b send 0, and keep the first key of a pairing. */
+  /** Counts the ring's keys from 1. */
   uint32_t generation = 0;
   std::vector<Address> addresses;
   /** One per address; `packet` is 0 if no RDMA card has the address. */
@@ -81,7 +81,7 @@ class Group {
       if (!place) {
         place = announcement;
         if (known.own && known.other) meet(other.node, Pairing{*known.own, *known.other});
-      } else if (known.own && known.other && known.other->generation != 0 && announcement.generation > place->generation) {
+      } else if (known.own && known.other && announcement.generation > place->generation) {
         place = announcement;
         meet(other.node, Pairing{*known.own, *known.other, true});
       }

@@ -22,7 +22,6 @@ void Remote::ReceiveBy(size_t link, const Card* card, const uint8_t* bytes, size
   const int decrypted = Decrypt(bytes, length, &reply);
   if (!packetCipher_) return peer->Receive(bytes, length, now);
   SendNow(reply);
-  if (packetCipher_->Probe(&probedAt_, &reply)) SendNow(reply);
   if (decrypted > 0) peer->Receive(plaintext_.data(), static_cast<size_t>(decrypted), now);
 }
 

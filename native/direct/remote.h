@@ -88,7 +88,6 @@ class Remote : public PeerSink {
   int timeouts_ = 0;
   std::unique_ptr<PacketCipher> packetCipher_;
   std::vector<std::unique_ptr<PacketCipher>> laterCiphers_;
-  uint64_t probedAt_ = 0;
   /** Buffers for encrypted packets that are queued, and for one decrypted packet. */
   std::vector<std::unique_ptr<uint8_t[]>> ciphertexts_;
   size_t nextCiphertext_ = 0;

@@ -69,8 +69,6 @@ class Endpoints {
   Napi::FunctionReference onReceive_;
   /** Null without encryption. */
   std::shared_ptr<Keys> keys_;
-  /** The time of the last probe for the next cipher session. */
-  uint64_t probedAt_ = 0;
   uv_loop_t* loop_ = nullptr;
   SharedArrays shared_;
   // Views of `shared_`.

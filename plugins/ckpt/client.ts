@@ -1,14 +1,13 @@
+import { counterStart, nextNumber } from 'chorale/sdk/internal';
 import {
   AisHandle,
   AisLibrary,
   B_01_01,
   HandleType,
   SaError,
-  counterStart,
   daemonBindings,
   invalid,
   nameBytes,
-  nextNumber,
   type CallOptions,
   type LibraryOptions,
   type Operation,

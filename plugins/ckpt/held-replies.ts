@@ -1,4 +1,4 @@
-import { BELOW_WRAP, nextNumber } from 'chorale/sdk/library';
+import { BELOW_WRAP, nextNumber } from 'chorale/sdk/internal';
 
 /** Replies to writes that wait until a later safe message of this node shows that every replica has the write. */
 export class HeldReplies {

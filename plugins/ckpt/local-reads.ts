@@ -1,5 +1,5 @@
-import { OVERHEAD_BYTES, type ServiceCapacity } from 'chorale/sdk/internal';
-import { BELOW_WRAP, SaError, nextNumber } from 'chorale/sdk/library';
+import { BELOW_WRAP, nextNumber, OVERHEAD_BYTES, type ServiceCapacity } from 'chorale/sdk/internal';
+import { SaError } from 'chorale/sdk/library';
 import type { OwnerId, Steps } from 'chorale/sdk/engine';
 import { concatInSteps, lengthOf } from './copy.js';
 import { Iteration } from './iteration.js';

@@ -1,3 +1,4 @@
+import { counterStart, nextNumber } from 'chorale/sdk/internal';
 import {
   AisHandle,
   AisLibrary,
@@ -6,11 +7,9 @@ import {
   SA_TIME_END,
   SaError,
   badHandle,
-  counterStart,
   daemonBindings,
   invalid,
   nameBytes,
-  nextNumber,
   toMilliseconds,
   type LibraryOptions,
   type SaName,

@@ -1,3 +1,4 @@
+import { withCallerStack } from 'chorale/sdk/internal';
 import {
   SA_TIME_UNKNOWN,
   SaError,
@@ -7,7 +8,6 @@ import {
   nameBytes,
   toBytes,
   toWritableBytes,
-  withCallerStack,
   type Bytes,
   type SaName,
   type SaTime,

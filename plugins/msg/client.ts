@@ -1,3 +1,4 @@
+import { counterStart, nextNumber } from 'chorale/sdk/internal';
 import {
   AisHandle,
   AisLibrary,
@@ -6,13 +7,11 @@ import {
   SaError,
   checkBuffer,
   checkFlags,
-  counterStart,
   daemonBindings,
   fillBuffer,
   invalid,
   nameBytes,
   nameKey,
-  nextNumber,
   readTrackFlags,
   type LibraryOptions,
   type Operation,

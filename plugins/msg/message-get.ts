@@ -1,4 +1,5 @@
-import { BELOW_WRAP, SaError, badHandle, nextNumber, timeoutMs, type SaTime } from 'chorale/sdk/library';
+import { BELOW_WRAP, nextNumber } from 'chorale/sdk/internal';
+import { SaError, badHandle, timeoutMs, type SaTime } from 'chorale/sdk/library';
 import { capacityOf, messageOf, tooSmall, type MessageBuffer, type ReceivedMessage, type Taken } from './message.js';
 import type { TakeReply } from './messages.proto.js';
 

@@ -9,12 +9,10 @@ import { WARNED, withFailover, withQuorum, withRoundTrip, withStatus, withTotals
 
 describe('cli: chorale status', () => {
   it('shows the version of each node and the features that wait, without a warning', () => {
-    const nodes = overview().nodes.map((node, at) => ({ ...node, version: ['0.3', '0.10.0', 'Corosync'][at]! }));
+    const nodes = overview().nodes.map((node, at) => ({ ...node, version: ['0.7.0', '0.10.0', 'Corosync'][at]! }));
     expect(statusText(overview({ nodes }), plainStyle))
-      .to.match(/^versions +0\.3 on node 1; /m)
-      .and.match(/^waiting for Chorale 0\.3 on node 3: leases/m)
-      .and.match(/^waiting for Chorale 0\.4 on node 1, 3: key rotate/m)
-      .and.match(/^waiting for Chorale 0\.5 on node 1, 3: service deploy/m);
+      .to.match(/^versions +0\.7\.0 on node 1; /m)
+      .and.match(/^waiting for Chorale 0\.7 on node 3: larger windows, /m);
     expect(warningsOf(overview({ nodes }))).to.deep.equal([]);
   });
 
@@ -141,7 +139,7 @@ describe('cli: the failover line of chorale status', () => {
     );
   });
 
-  it('is missing for an older daemon and for a satellite', () => {
+  it('is missing without timeouts and for a satellite', () => {
     expect(lineOf(withFailover({ hostTimeoutMs: 350, timeoutsMs: 0 }))).to.equal(undefined);
     const parent = { nodeId: 2, address: '10.0.0.2', state: 'seeking' } as const;
     expect(lineOf({ ...withFailover({}), parent })).to.equal(undefined);

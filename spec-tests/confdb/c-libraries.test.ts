@@ -1,8 +1,6 @@
 // @slow
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
@@ -159,14 +157,6 @@ describe('libconfdb and libevs', function () {
       ...['created child', 'destroyed child', 'created child', '0 child/key=one', 'destroyed child'],
       ...['reload 0', '1 cluster/config_version=2', 'reload 1', 'reload 0', 'reload 2'],
     ]);
-  });
-
-  it('libconfdb gives cman_tool its variable under a daemon without the service', async () => {
-    const older = { CHORALE_SOCKET: join(cluster.runDirectory, 'choraled-older.sock') };
-    const control = createServer((socket) => socket.destroy()).listen(older.CHORALE_SOCKET);
-    await once(control, 'listening');
-    const lines = await linesOf('cman_private', older).finally(() => control.close());
-    expect(lines).to.deep.equal(['COROSYNC_DEFAULT_CONFIG_IFACE=xmlconfig:cmanpreconfig']);
   });
 
   it('libconfdb notices the end of the daemon, whose recording replays without the passwords of the file', async () => {

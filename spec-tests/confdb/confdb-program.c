@@ -104,7 +104,7 @@ static void change_settings(void) {
     OK(confdb_key_create_typed(db, variables, "COROSYNC_LDAP_BINDPWD", NAME("sesame"), CONFDB_VALUETYPE_STRING));
     print_keys(find(ROOT, "cman_private"), "");
 
-    /* A program for a release up to 0.6.0 need not initialize this pointer. */
+    /* For this object, a program need not initialize this pointer. */
     char key[256];
     void *value = (void *)1;
     size_t length;

@@ -135,7 +135,7 @@ describe('the confdb service', () => {
       expect(await take(deep, 9)).to.deep.equal(events);
       expect(await take(near, 5)).to.deep.equal(events.filter((event) => /size|child$/.test(event)));
     };
-    scenario(`agrees with cmap, ${hasService ? 'and' : 'and a node without it'} behaves like release 0.6.0`, run, {
+    scenario(`agrees with cmap, on a node ${hasService ? 'with' : 'without'} the service`, run, {
       hasService,
     });
   }

@@ -56,7 +56,7 @@ describe('the settings in effect', () => {
     });
   }
 
-  it('are shown without the digests that an old daemon sends', () => {
+  it('are shown without their fingerprints', () => {
     const shown = shownDifference({ before: '-p (not shown) 03ac6742', after: '-p (not shown) 310ced37' });
     expect(shown).to.deep.equal({ before: '-p (not shown)', after: '-p (changed, not shown)' });
   });

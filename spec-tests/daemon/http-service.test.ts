@@ -11,7 +11,10 @@ describe('daemon: the thread that serves HTTP', () => {
     const said = new PassThrough();
     const log: Logger = { ...silentLogger, log: (severity, text) => void said.write(`${severity} ${text}\n`) };
     const priorities: boolean[] = [];
-    const native = { setChildrenOrdinary: (ordinary: boolean) => void priorities.push(ordinary) };
+    const native = {
+      setChildrenOrdinary: (ordinary: boolean) => void priorities.push(ordinary),
+      areChildrenOrdinary: () => false,
+    };
     const answers = {
       alive: () => null,
       ready: () => {

@@ -87,17 +87,13 @@ describe('the keys of a node', () => {
       return { cryptor };
     }
 
-    it('send as Corosync does, and also accept the form of earlier versions', () => {
+    it('end it as Corosync does', () => {
       const node = nodeWith(inline('a'));
-      const [corosync, earlier] = [endingIn(0, 'aes256', 'sha256'), endingIn(0xdb, 'aes256', 'sha256')];
-      expect([reaches(node, corosync), reaches(corosync, node), reaches(earlier, node)]).to.deep.equal([
-        true,
-        true,
-        true,
-      ]);
+      const corosync = endingIn(0, 'aes256', 'sha256');
+      expect([reaches(node, corosync), reaches(corosync, node)]).to.deep.equal([true, true]);
     });
 
-    it("keep the form of earlier versions for Chorale's own ciphers", () => {
+    it("end it with 0xdb for Chorale's own ciphers", () => {
       expect(reaches(nodeWith(inline('a', 'aes256-gcm')), endingIn(0xdb, 'aes256-gcm', 'none'))).to.equal(true);
     });
   });

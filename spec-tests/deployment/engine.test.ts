@@ -50,15 +50,6 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'confdb'))).to.include({ count: 1 });
   });
 
-  it("gives the host the revision of a service's latest deployment", async () => {
-    await start();
-    const revision = (): number | undefined => rig.sim.node(1).host.deploymentOf('a');
-    await settled(rig.deploy(1, FIRST));
-    const first = revision()!;
-    await settled(rig.deploy(1, { ...FIRST, mark: 'second' }));
-    expect(revision()).to.be.above(first).and.equal(rig.engine(1).current.services.get('a')!.revision);
-  });
-
   it("keeps the rules of an earlier release while that release's node is down", async () => {
     await start();
     await settled(rig.deploy(1, FIRST));

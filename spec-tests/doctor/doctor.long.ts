@@ -9,10 +9,8 @@ import type { Finding } from '../../core/doctor/index.js';
 import { warningsOf } from '../../core/protocol/node-warnings.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, namespaceOf, needsLab, type Daemon, type Kind } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
 import { execFileSync } from '../support/commands.js';
 import { eventually } from '../support/wait.js';
-import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 const KNET = { nodes: 3, transport: 'knet', encryption: ['aes256', 'sha256'], token: 3000 } as const;
@@ -25,7 +23,6 @@ const isVerbose = process.env['DOCTOR_VERBOSE'] !== undefined;
 describe('chorale doctor on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases(commitOf('0.2'));
   let lab: Lab;
   afterEach(() => lab.close());
 
@@ -140,18 +137,6 @@ describe('chorale doctor on laboratory hosts', function () {
       expect(daemons[0]!.output.text).not.to.match(/Key rotation|decrypt/);
     });
   }
-
-  it('leaves the ring and the failure detector of a released peer alone', async () => {
-    const [first] = create(KNET).start('chorale');
-    const released = Object.assign(lab.daemon(2, 'chorale'), { program: releasedDaemon(commitOf('0.2')) }).start();
-    const ring = await lab.oneRing();
-    const isWatched = async () => (await overviewOf(first!)).failover!.members.some(({ process }) => process);
-    await eventually('the liveness connection', isWatched);
-    const result = await doctor(1);
-    expectFaults(result, /^3 problem ring-port: nothing listens/);
-    expect(result.findings.map(lineOf).join('\n')).to.match(/^2 unchecked settings: .*older versions/m);
-    expect([await isWatched(), await first!.on([1, 2]), await released.on([1, 2])]).to.deep.equal([true, ring, ring]);
-  });
 
   it('says what an ordinary user cannot check, and raises no false alarm', async () => {
     create({ ...KNET, nodes: 2 }).start('chorale', 'chorale');

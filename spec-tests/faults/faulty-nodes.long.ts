@@ -9,9 +9,7 @@ import { warningsOf } from '../../core/protocol/node-warnings.js';
 import { report } from '../interop/failure-scenarios.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, needsLab, type Daemon } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
-import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const KNET = { transport: 'knet', encryption: ['aes256', 'sha256'] } as const;
 const LEASES = 'host_timeout: 500';
@@ -21,7 +19,6 @@ const WRITE_PAUSE_MS = 20;
 describe('one faulty node among laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases(commitOf('0.3'));
   let lab: Lab;
   /** The last node. */
   let sick: Daemon;
@@ -49,11 +46,10 @@ describe('one faulty node among laboratory hosts', function () {
     'blocking node 1': () => lab.filter([sick.host], ['ip saddr 10.77.0.1 drop'], 15_000),
   };
 
-  async function start(settings: ClusterSettings, released?: number): Promise<void> {
-    const program = released && releasedDaemon(commitOf('0.3'));
+  async function start(settings: ClusterSettings): Promise<void> {
     lab = new Lab({ token: 'default', clientsOutside: true, system: ['busy_poll: 0'], ...settings });
     for (let host = 1; host <= settings.nodes; host++) {
-      sick = Object.assign(lab.daemon(host, 'chorale'), host === released && { program }).start();
+      sick = lab.daemon(host, 'chorale').start();
     }
     await lab.oneRing();
   }
@@ -157,16 +153,4 @@ describe('one faulty node among laboratory hosts', function () {
     lab.heal();
     await eventually('the end of the warning', async () => (await causesAt(3)) === '');
   });
-
-  for (const released of [1, 3]) {
-    it(`keeps no node waiting while node ${released} runs an earlier release`, async () => {
-      await start({ ...KNET, nodes: 3, totem: [LEASES] }, released);
-      for (let i = 0; i < 3; i++) {
-        await faults.flapping();
-        await lab.oneRing(5000);
-      }
-      expect(sick.output.text).to.contain('The lease of node 3 has expired').and.not.contain('twice');
-      expect((await overviewOf(released)).totals.dropped).to.equal(0);
-    });
-  }
 });

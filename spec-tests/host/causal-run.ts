@@ -1,4 +1,3 @@
-import { levelOf } from '../../core/base/features.js';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { DEVICE_TIMEOUT_MS, QuorumDevice } from '../authority/quorum-device.js';
@@ -22,7 +21,7 @@ const SETTINGS = [
   'satellite',
   'crash',
   'short turns',
-  'earlier release',
+  'no causal order',
   'new ring',
   'quorum device',
   'lossy node',
@@ -97,8 +96,9 @@ class CausalRun extends ClusterRun {
   protected async go(): Promise<void> {
     const { cluster, nodeIds, setting } = this;
     cluster.start();
-    if (setting === 'earlier release')
-      for (const node of nodeIds) cluster.node(node)['services'].router.featureLevel = () => levelOf('directPath');
+    // That is the level of a ring with Corosync.
+    if (setting === 'no causal order')
+      for (const node of nodeIds) cluster.node(node)['services'].router.featureLevel = () => 0;
     await cluster.formed(...nodeIds);
     if (setting === 'quorum device') await this.startDevice();
     for (const node of setting === 'satellite' ? [...nodeIds, SATELLITE] : nodeIds)

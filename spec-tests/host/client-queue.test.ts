@@ -28,8 +28,7 @@ describe('a program that sends as fast as it may', () => {
     while (delivered < messages) {
       await cluster.clock.advance(0.1);
       longest = Math.max(longest, node.ringCounters.waiting);
-      expect(node.hub.queue.isSated).to.equal(node.hub.queue.hasEnoughQueued);
-      sated.add(node.hub.queue.isSated);
+      sated.add(node.hub.queue.hasEnoughQueued);
     }
     expect([...sated]).to.have.members([true, false]);
     // Two visits of the token take them; the last frame was begun below the limit.

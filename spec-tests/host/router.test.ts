@@ -120,12 +120,12 @@ describe('router', () => {
 
   it('makes a message longer, with the size in its header, for a service that runs', () => {
     const { totem, router, gate } = setUp();
-    const ring = router.ringOf(40, gate);
+    const appender = router.ringOf(40, gate).extensions!.appendInPlace!;
     const parts = [Uint8Array.of(4)];
-    expect(ring.lengthen!(ring.lastMessage!, parts)).to.equal(true);
+    expect(appender.lengthen(appender.lastMessage, parts)).to.equal(true);
     expect(totem.lengthened).to.deep.equal([[3, parts, 8]]);
     gate.open = false;
-    expect(ring.lengthen!(3, parts)).to.equal(false);
+    expect(appender.lengthen(3, parts)).to.equal(false);
   });
 
   it('refuses a function that the service does not have: its own bug', () => {

@@ -7,7 +7,7 @@ import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { Tally, tallyPlugin, type TallyEngine } from './tally.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
 
-/** Node 3 never pauses, like one of release 0.4.0. */
+/** Node 3 never pauses. */
 const STEPS = [4, 7, Infinity];
 const DEADLINES = MAX_ANNOUNCED + 200;
 

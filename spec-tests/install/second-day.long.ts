@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsLab } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { execFileSync } from '../support/commands.js';
 import { DebianHosts, blocksOf } from './debian-hosts.js';
 import { releasedPackage } from '../released/builds.js';
@@ -23,7 +23,7 @@ const TIMEOUTS = '--set totem.host_timeout=5000 --set totem.token=6000';
 const netlab = (...words: (string | number)[]): string =>
   execFileSync(join(CHECKOUT, 'spec-tests/lab/netlab'), words.map(String), { encoding: 'utf8' });
 
-describe('a cluster in use, from the Debian package of release 9951e65b, by the commands of the manual', function () {
+describe('a cluster in use, from the Debian package of the previous release, by the commands of the manual', function () {
   this.timeout(1_200_000);
   // Each test goes on from where the one before it has left the cluster.
   this.bail(true);
@@ -85,12 +85,14 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
     hosts = new DebianHosts([...HOSTS, ...NEW_HOSTS]);
     await hosts.start(HOSTS);
     mkdirSync(join(hosts.files, 'released'));
-    copyFileSync(releasedPackage(commitOf('0.3')), join(hosts.files, 'released/chorale_0.1.0.deb'));
+    copyFileSync(
+      releasedPackage(PREVIOUS_RELEASE.commit),
+      join(hosts.files, `released/chorale_${PREVIOUS_RELEASE.version}.deb`),
+    );
     workloads = new Workloads(hosts);
     await Promise.all(HOSTS.map((host) => prepare(host, '/mnt/released')));
     await joinAll([2, 3], await hosts.exec(1, `chorale init shop --link 10.77.0.1 ${TIMEOUTS}`));
-    // That release reports a failure when it has added a service.
-    await hosts.exec(1, `printf '${SERVICES}' >> ${FILE}; chorale config push || true`);
+    await hosts.exec(1, `printf '${SERVICES}' >> ${FILE}; chorale config push`);
     for (const host of HOSTS) workloads.start(host);
     await workloads.verify(HOSTS);
   });
@@ -106,20 +108,15 @@ describe('a cluster in use, from the Debian package of release 9951e65b, by the 
     await hosts.close();
   });
 
-  it('is upgraded node by node, and shows how far it has come', async () => {
-    const [first, further] = blocksOf('reference/cluster/old-releases.md', 'From 0.4.0');
-    const [drain, restart] = further!.split('\n');
+  it('is upgraded node by node, and shows the version of each', async () => {
+    const [restart] = blocksOf('guides/operators/upgrade.md', 'Upgrading a node');
     for (const host of HOSTS) {
       await install(host, '/mnt');
-      if (host > 1) await hosts.follow(1, drain!.replace('n2', `n${host}`));
-      await hosts.follow(host, host === 1 ? first! : restart!);
+      await hosts.follow(host, restart!);
       await workloads.verify(HOSTS);
-      const { nodes, waitingFeatures } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as {
-        nodes: { version: string }[];
-        waitingFeatures: { nodes: number[] }[];
-      };
-      expect(nodes.map(({ version }) => version)).to.deep.equal(HOSTS.map((id) => (id <= host ? VERSION : '0.3')));
-      expect([...new Set(waitingFeatures.flatMap((each) => each.nodes))]).to.deep.equal(HOSTS.slice(host));
+      const { nodes } = JSON.parse(await hosts.exec(1, 'chorale status --json')) as { nodes: { version: string }[] };
+      const expected = HOSTS.map((id) => (id <= host ? VERSION : PREVIOUS_RELEASE.version));
+      expect(nodes.map(({ version }) => version)).to.deep.equal(expected);
     }
   });
 

@@ -40,7 +40,7 @@ import { needsLab, type Kind } from '../interop/lab.js';
 import type { Engine, WatchedCluster } from '../interop/watched-cluster.js';
 import { eventually } from '../support/wait.js';
 import { ManagedResource, type Policy } from './managed-resource.js';
-import { RELEASES, commitOf } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
@@ -78,7 +78,7 @@ const median = (values: readonly number[]): number => [...values].sort((a, b) =>
 describe('failure detection on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases(...RELEASES.map(({ commit }) => commit));
+  needsReleases(PREVIOUS_RELEASE.commit);
   const start = useClusters();
 
   const startIn = ({ engine, leases }: Mode, settings: Settings = PCS): Promise<WatchedCluster> =>
@@ -404,31 +404,26 @@ describe('failure detection on laboratory hosts', function () {
     const others = new Map<string, Engine>([['Corosync', 'corosync']]);
     before(function () {
       this.timeout(1_800_000);
-      for (const { commit } of RELEASES) others.set(commit, { program: releasedDaemon(commit) });
+      others.set(PREVIOUS_RELEASE.version, { program: releasedDaemon(PREVIOUS_RELEASE.commit) });
     });
 
-    for (const name of ['Corosync', ...RELEASES.map(({ commit }) => commit)]) {
+    for (const name of ['Corosync', PREVIOUS_RELEASE.version]) {
       for (const leases of [false, true]) {
         for (const count of [1, 2]) {
           it(`${count} of 3 nodes run ${name}, ${leases ? 'with' : 'without'} host_timeout${markOf(leases)}`, async () => {
             const other = others.get(name)!;
-            // The first release has no knet.
             const cluster = await start(['chorale', count === 1 ? 'chorale' : other, other], leases ? LEASES : {});
             await unnoticed(cluster, 'an idle ring', () => sleep(2000));
-            // Among themselves, nodes of 4eb924b exclude a silent host after 0.35 s.
-            const hasFastFailover = name === commitOf('0.2');
-            const hasLeases = leases && !['Corosync', commitOf('0.1'), commitOf('0.2')].includes(name);
+            const hasLeases = leases && name !== 'Corosync';
             const outages = [
               [1, leases ? WITHIN_LEASE_MS : 1500],
-              ...(hasFastFailover && count === 2 ? [] : [[3, hasLeases ? WITHIN_LEASE_MS : 1500]]),
+              [3, hasLeases ? WITHIN_LEASE_MS : 1500],
             ];
             for (const [host, ms] of outages as [number, number][]) {
               const from = await cluster.lab.block([host], ms);
               await sleep(2000);
               await cluster.settled();
-              // Such a node also reports a loss of quorum while it is cut off.
-              const losses = cluster.losses(from).filter((loss) => !(hasFastFailover && host === 3 && loss.host === 3));
-              expect(losses, `losses after ${ms} ms without host ${host}`).to.deep.equal([]);
+              expect(cluster.losses(from), `losses after ${ms} ms without host ${host}`).to.deep.equal([]);
             }
             for (const host of [1, 3]) {
               const { overlap } = await cutOff(cluster, host);

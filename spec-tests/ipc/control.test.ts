@@ -170,7 +170,7 @@ describe('control service', () => {
 
   it('gives the status whole, also before the node is on a ring', async () => {
     expect(await client.status()).to.deep.equal(status);
-    current = { ...status, tuning: { agreed: true, windowSize: 50, maxMessages: 17, accelerated: 0 } };
+    current = { ...status, tuning: { agreed: true, windowSize: 50, maxMessages: 17 } };
     expect(await client.status()).to.deep.equal(current);
     const { nodeId, rotationMs, rates } = status;
     const early: NodeStatus = { nodeId, rotationMs, rates, state: 'gather', members: [], services: [] };

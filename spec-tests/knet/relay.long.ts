@@ -7,9 +7,7 @@ import { connect } from '../../core/coordination/client/index.js';
 import { all, PCS, reload, report, unnoticed, useClusters } from '../interop/failure-scenarios.js';
 import { addressOf } from '../interop/lab-configuration.js';
 import { Lab, needsLab } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
-import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const LEASES = 'host_timeout: 500';
 const RELAY = { ...PCS, totem: [LEASES, 'relay: yes'], token: 'default', system: [] } as const;
@@ -53,7 +51,6 @@ const logged = (lab: Lab, host: number, pattern: RegExp): Promise<string> =>
 describe('the relay on laboratory hosts', function () {
   this.timeout(300_000);
   needsLab(this);
-  needsReleases(commitOf('0.3'));
   const start = useClusters();
   let current: Lab | undefined;
   afterEach(async () => {
@@ -135,13 +132,8 @@ describe('the relay on laboratory hosts', function () {
     await lab.oneRing();
   });
 
-  for (const [name, engine] of [
-    ['Corosync', () => 'corosync' as const],
-    ['an earlier release', () => ({ program: releasedDaemon(commitOf('0.3')) })],
-  ] as const) {
-    it(`is not in force beside ${name}`, async () => {
-      const cluster = await start([...all('chorale'), engine()], RELAY);
-      for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4 is/);
-    });
-  }
+  it('is not in force beside Corosync', async () => {
+    const cluster = await start([...all('chorale'), 'corosync'], RELAY);
+    for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4 is/);
+  });
 });

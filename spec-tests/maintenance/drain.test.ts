@@ -167,7 +167,7 @@ describe('drains', () => {
     expect(removal.result ?? removal.waiting).to.match(/coordination runs neither on node 1/);
   });
 
-  it('are held for a node of an earlier release until it restarts', async () => {
+  it('are held for a node without the service until it restarts', async () => {
     await form({ size: 3, old: [2, 3] });
     await cluster.resultOf(cluster.drain(2, 1));
     const next = cluster.drain(3, 1);

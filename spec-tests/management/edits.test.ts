@@ -23,7 +23,7 @@ const configOf = async ({ bytes }: ConfigText) =>
 /** Changes node 3. Every step must give a valid file. */
 async function edited(text: ConfigText, kinds: ChangeKind[], fields: Partial<Change> = {}): Promise<string> {
   for (const kind of kinds) {
-    const change = changeOf({ kind, nodeId: 3, name: 'n3', addresses: ['10.0.0.3'], wholeFile: true, ...fields });
+    const change = changeOf({ kind, nodeId: 3, name: 'n3', addresses: ['10.0.0.3'], ...fields });
     editNodelist(text, change, await configOf(text), [nodeReferences]);
     const { nodes, quorum } = await configOf(text);
     if (quorum.device.canOperate) for (const { votes } of nodes) expect(votes).to.equal(1);
@@ -48,9 +48,8 @@ describe('management: the edits of a join and a removal', () => {
     });
   }
 
-  it('refuse expected votes that are not the sum, and a device beside an earlier release', async () => {
+  it('refuse expected votes that are not the sum', async () => {
     expect(await edited(fileOf(3, 'expected_votes: 5'), [DEMOTE]).catch(messageOf)).to.include('delete that line');
-    expect(await edited(fileOf(3, FFSPLIT), [DEMOTE], { wholeFile: false }).catch(messageOf)).to.include('upgrade');
   });
 
   for (const [before, after] of [

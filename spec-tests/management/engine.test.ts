@@ -227,11 +227,6 @@ describe('management: changes of a simulated cluster', () => {
     expect(await resultOf(outcome)).to.equal('applied');
   });
 
-  it('pushes without a trial while a member has none', async () => {
-    await formed(3, () => Object.assign(cluster.host(3), { lacksTrials: true, trouble: 'reload' }));
-    expect(await resultOf(cluster.push(1, 'a'))).to.equal('applied');
-  });
-
   it('refuses to remove a node on which Pacemaker runs', async () => {
     await formed(3);
     cluster.host(3).isInUse = true;
@@ -286,7 +281,7 @@ describe('management: changes of a simulated cluster', () => {
 
   for (const [program, text] of [
     ['corosync', 'n3 runs Corosync'],
-    ['released', 'n3 runs an earlier release'],
+    ['unmanaged', 'n3 was started without'],
   ] as const) {
     it(`refuses with "${text}"`, async () => {
       await formed(3, () => (cluster.host(3).program = program));

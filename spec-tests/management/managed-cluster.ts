@@ -50,19 +50,13 @@ export interface Host {
   file: File | undefined;
   readonly prepared: Map<number, File>;
   alternates?: readonly File[];
-  /** The daemon has the service of a release without trials. */
-  lacksTrials?: boolean;
-  /** The daemon acts like release 0.4.0, which has no maintenance service. */
-  lacksDrains?: boolean;
   /** The step at which the disk fails. */
   trouble?: 'prepare' | 'reload' | 'install' | 'hangs' | undefined;
   /** The daemon lacks the service. */
-  program?: 'corosync' | 'released';
+  program?: 'corosync' | 'unmanaged';
   isInUse?: boolean;
   daemon: Daemon | undefined;
 }
-
-const isEarlier = ({ lacksTrials, lacksDrains }: Host): boolean => lacksTrials === true || lacksDrains === true;
 
 /** Simulated nodes with votequorum, the management service and a file each. A node drops the packets of nodes that it does not list. */
 export class ManagedCluster {
@@ -212,7 +206,7 @@ class Daemon implements ManagedConfig {
     const cmap = cmapPlugin({ map, statistics, entries: [], addressOf: String, shutdown: () => undefined });
     const common = [cmap, quorumPlugin(true), votequorumPlugin(), ...cluster.services(nodeId)];
     if (this.host.program) return common;
-    return [...common, ...(isEarlier(this.host) ? [] : [maintenancePlugin(host)]), { ...plugin, create }];
+    return [...common, maintenancePlugin(host), { ...plugin, create }];
   }
 
   request(request: Request): Promise<Outcome | undefined> {
@@ -333,8 +327,8 @@ class Daemon implements ManagedConfig {
   }
 
   private announce(promised: number): void {
-    const { alternates = [], lacksTrials } = this.host;
-    const summary = { ...this.summaryOf(this.running), ...(!lacksTrials && { trialMs: TRIAL_MS }) };
+    const { alternates = [] } = this.host;
+    const summary = this.summaryOf(this.running);
     const others = alternates.filter(({ version }) => version !== summary.version);
     this.listener({
       kind: 'running',
@@ -366,7 +360,7 @@ class Daemon implements ManagedConfig {
   private summaryOf({ version, nodes }: File): Summary {
     const rule = { hasDevice: false, deviceVotes: 0, lowersVotes: false, needsMajority: this.cluster.needsMajority };
     const expectedVotes = nodes.reduce((sum, { votes }) => sum + votes, 0);
-    return { version, nodes: [...nodes], expectedVotes, ...(!isEarlier(this.host) && { rule }) };
+    return { version, nodes: [...nodes], expectedVotes, trialMs: TRIAL_MS, rule };
   }
 }
 

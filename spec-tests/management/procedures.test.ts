@@ -1,9 +1,7 @@
 // @simulation
 import { expect } from 'chai';
-import { coordinationPlugin } from '../../core/coordination/engine/index.js';
 import type { Outcome } from '../../core/management/engine/contract.js';
 import { JOIN_TIMEOUT_MS } from '../../core/management/engine/coordinator.js';
-import { NodeState } from '../../core/management/engine/messages.proto.js';
 import type { VotequorumEngine } from '../../core/services/votequorum/index.js';
 import { seeds } from '../support/effort.js';
 import { ManagedCluster } from './managed-cluster.js';
@@ -84,20 +82,6 @@ describe('management: the waits of joins, removals and pushes', () => {
     expect(await resultOf(removed)).to.include('interrupted');
     await cluster.sim.until(() => !workloadOf(cluster, 3).isDrained, 'the end of the drain');
     expect(cluster.installed).to.deep.equal([]);
-  });
-
-  it('keeps a node of release 0.4.0 until the voters have changed', async () => {
-    await formed(2, () => {
-      cluster.services = () => [coordinationPlugin()];
-      cluster.host(1).lacksDrains = true;
-    });
-    const removed = remove(2, 1);
-    await cluster.sim.until(() => cluster.host(2).file!.nodes[0]!.state === NodeState.LEAVING, 'the mark');
-    cluster.sim.disk(2).trouble = 'hangs';
-    await cluster.sim.run(8000);
-    expect(cluster.running).to.deep.equal([1, 2]);
-    cluster.sim.disk(2).trouble = undefined;
-    expect(await resultOf(removed)).to.equal('applied');
   });
 
   it('refuses a push whose reload would end a forced quorum, and names the way out', async () => {

@@ -129,18 +129,6 @@ describe('net: liveness connections to other daemons', () => {
     expect(told).to.deep.equal([3]);
   });
 
-  it('report the end of a 4eb924b daemon too', async () => {
-    const port = reservePort();
-    const told: number[] = [];
-    const { server, sockets } = await daemon(OTHER, port, 'chorale\n');
-    const lines = connectionsOf(OWN, port, OTHER, told);
-    await eventually('the connection', () => lines.has(2));
-    server.close();
-    sockets[0]!.end();
-    await eventually('the report', () => told.length > 0);
-    expect(told).to.deep.equal([2]);
-  });
-
   it('are for the other nodes alone: whoever else connects is sent away, and what is written is not kept', async () => {
     const port = reservePort();
     connectionsOf(OWN, port, OTHER, []);

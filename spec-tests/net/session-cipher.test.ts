@@ -1,13 +1,9 @@
 // @slow
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { freePort } from '../../core/platform/free-port.js';
 import { loadNative, type NativeCryptor } from '../../core/platform/native.js';
-import { eventually } from '../support/wait.js';
 
 const CIPHERS = ['aes256-gcm', 'chacha20-poly1305'] as const;
 const KEY = new Uint8Array(128).fill(5);
@@ -38,7 +34,7 @@ class Life {
 
 const sessionOf = (packet: Uint8Array): Buffer => Buffer.from(packet.subarray(0, 8));
 
-/** Encrypts as 4eb924b does: a kind, and a counter of 56 bits. */
+/** Encrypts without a salt. */
 function encrypt(cipher: string, session: Buffer, kind: number, counter: number, text: Buffer): Uint8Array {
   const header = Buffer.concat([session, Buffer.alloc(8)]);
   header[8] = kind;
@@ -129,9 +125,8 @@ for (const cipher of CIPHERS) {
       expect(sessionOf(a.say('x'))).to.not.deep.equal(sessionOf(first));
     });
 
-    it('have a random part in each nonce once a peer reads it, so that a restored snapshot repeats none', () => {
+    it('have a random part in each nonce, so that a restored snapshot repeats none', () => {
       const [a, b] = [new Life(cipher), new Life(cipher)];
-      expect(prefixOf(a.say('alone'))).to.equal(0);
       a.hear(b.say('proof'), b);
       b.hear(a.say('proof'), a);
       const packets = Array.from({ length: 100 }, () => a.say('x'));
@@ -140,31 +135,18 @@ for (const cipher of CIPHERS) {
       expect(b.got).to.have.length(100);
     });
 
-    it('have no random part after a node of 4eb924b has answered, also with the next key', () => {
-      const [a, b] = [new Life(cipher), new Life(cipher)];
-      a.hear(b.say('proof'), b);
-      const old = Buffer.from('4eb924b!');
-      const replyTo = (packet: Uint8Array): Uint8Array | undefined => {
-        let reply: Uint8Array | undefined;
-        a.cryptor.decrypt(packet, (bytes) => (reply = bytes));
-        return reply;
-      };
-      const question = replyTo(encrypt(cipher, old, 0, 1, Buffer.from('hello')))!;
-      expect(question[8], 'kind').to.equal(1);
+    it('are taken from 0.7.0 before it salts them, but not its announcement of a session', () => {
+      const a = new Life(cipher);
+      const peer = Buffer.from('96463253');
+      let question!: Uint8Array;
+      a.cryptor.decrypt(encrypt(cipher, peer, 0, 1, Buffer.from('hello')), (bytes) => (question = bytes));
       const challenge = decrypt(cipher, question).subarray(8);
-      const own = sessionOf(question);
-      replyTo(encrypt(cipher, old, 2, 2, Buffer.concat([own, challenge])));
-      expect(a.cryptor.decrypt(encrypt(cipher, old, 0, 3, Buffer.from('data')))).to.deep.equal(Buffer.from('data'));
-      const answer = replyTo(encrypt(cipher, old, 1, 4, Buffer.concat([own, Buffer.from('12345678')])))!;
-      expect([answer[8], decrypt(cipher, answer).toString()]).to.deep.equal([2, '4eb924b!12345678']);
-      expect(prefixOf(a.say('x'))).to.equal(0);
-
-      for (const { cryptor } of [a, b]) {
-        cryptor.set(1, { cipher, hash: 'none', key: new Uint8Array(128).fill(6) });
-        cryptor.sendWith(1);
-      }
-      a.hear(b.say('proof'), b);
-      expect(prefixOf(a.say('x'))).to.equal(0);
+      expect([question[8], challenge.toString('latin1', 0, 4)]).to.deep.equal([1, 'salt']);
+      a.cryptor.decrypt(encrypt(cipher, peer, 3, 2, Buffer.concat([sessionOf(question), challenge])));
+      expect(a.cryptor.decrypt(encrypt(cipher, peer, 0, 3, Buffer.from('data')))).to.deep.equal(Buffer.from('data'));
+      const next = Buffer.from('96463254');
+      expect(a.cryptor.decrypt(encrypt(cipher, next, 0, 0, Buffer.of(0)))).to.equal(null);
+      expect(a.cryptor.decrypt(encrypt(cipher, next, 0, 1, Buffer.from('next')))).to.deep.equal(Buffer.from('next'));
     });
 
     it('come in a new session after a gap in the wall clock', async () => {
@@ -193,36 +175,6 @@ for (const cipher of CIPHERS) {
       expect([b.got, late.got, a.cryptor.takeRenewals()]).to.deep.equal([order.map(String), [], 0]);
     });
 
-    it('come in a next session that a silent node of 9951e65b could verify beforehand', async () => {
-      const [a, b] = [new Life(cipher, KEY, { sessionBytes: 100_000 }), new Life(cipher)];
-      const port = await freePort(['127.0.0.1', '127.0.0.2']);
-      const { Arena, UdpEndpoints } = loadNative();
-      const endpoints = new UdpEndpoints(new Arena(2048, 256, 64), () => undefined);
-      const [silent, talking] = [createSocket('udp4').bind(port, '127.0.0.2'), createSocket('udp4')];
-      try {
-        await once(silent, 'listening');
-        endpoints.bind({ address: '127.0.0.1', port, role: 'data' });
-        endpoints.setDestinations([{ address: '127.0.0.2', port, inAll: true }]);
-        endpoints.setSources(['127.0.0.2'], false);
-        endpoints.setCryptor(a.cryptor);
-        endpoints.start();
-        const first = sessionOf(a.say('x'.repeat(50_000)));
-        talking.send(b.say('anything'), port, '127.0.0.1');
-        const [probe] = (await once(silent, 'message')) as [Buffer];
-        // That release challenges data of an unknown session, and delivers no counter below the response's.
-        expect([probe.readBigUInt64BE(8), decrypt(cipher, probe).length]).to.deep.equal([0n, 1]);
-        const next = sessionOf(probe);
-        expect(next).to.not.deep.equal(first);
-        const challenge = Buffer.concat([next, Buffer.from('salt1234')]);
-        let response!: Uint8Array;
-        a.cryptor.decrypt(encrypt(cipher, Buffer.from('9951e65b'), 1, 1, challenge), (bytes) => (response = bytes));
-        expect([sessionOf(response), `${decrypt(cipher, response)}`]).to.deep.equal([next, '9951e65bsalt1234']);
-        await eventually('the next session', () => sessionOf(a.say('x')).equals(next));
-      } finally {
-        for (const socket of [endpoints, silent, talking]) socket.close();
-      }
-    });
-
     it('that were changed, cut, or sealed with another key are nobody’s', () => {
       const [a, b, other] = [new Life(cipher), new Life(cipher), new Life(cipher, new Uint8Array(128))];
       b.hear(a.say('proof'), a);
@@ -241,7 +193,7 @@ for (const cipher of CIPHERS) {
 
     it('have the bytes that are described', () => {
       const packet = Buffer.from(new Life(cipher).say('text'));
-      expect(packet.toString('hex', 8, 16)).to.equal('0000000000000001');
+      expect(packet.toString('hex', 8, 16)).to.match(/^[89a-f].{6}000000001$/);
       expect(decrypt(cipher, packet).toString()).to.equal('text');
     });
 

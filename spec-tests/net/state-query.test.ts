@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect } from 'chai';
-import { BANNER, LivenessConnections, OLD_BANNER } from '../../core/net/failure-detector/liveness-connections.js';
+import { BANNER, LivenessConnections } from '../../core/net/failure-detector/liveness-connections.js';
 import { queryState } from '../../core/net/failure-detector/state-query.js';
 import { reservePort } from '../../core/platform/free-port.js';
 import { eventually } from '../support/wait.js';
@@ -36,7 +36,6 @@ describe("net: the query for another node's state", () => {
   });
 
   for (const [banner, expected] of [
-    [OLD_BANNER, 'empty'],
     [BANNER, 'unknown'],
     ['x'.repeat(1000), 'unknown'],
   ] as const) {

@@ -125,7 +125,7 @@ describe('a recording', () => {
 
   it('has every kind of input in it, and is replayed to the same state', async () => {
     // START came before anybody could look; commands and crashes are in the tests of daemons and clusters.
-    // DISTURBED is only in recordings of 4eb924b.
+    // DISTURBED is only in recordings of 0.2.
     const absent: readonly number[] = [Tag.START, Tag.CRASH, Tag.COMMAND, Tag.DISTURBED];
     const expected = Object.values(Tag).filter((tag) => isInput(tag) && !absent.includes(tag));
     expect([...kinds].sort((a, b) => a - b)).to.deep.equal(expected);

@@ -11,14 +11,13 @@ describe('the table of features', () => {
     overview().nodes.map((node, at) => ({ ...node, ...views[at] }));
 
   it('keeps the levels that nodes announce', () => {
-    expect([levelOf('serviceNames'), levelOf('featureLevels')]).to.deep.equal([18, 19]);
+    expect(levelOf('causalOrder')).to.equal(23);
   });
 
   it('answers a service before it sends its state', async () => {
     const answers: string[] = [];
     const { plugin } = notingPlugin('asking', 50, {}, ({ sync, context }) => {
-      const ask = (step: string) => (): boolean =>
-        answers.push(`${step} ${context.ring.supports!('featureLevels')}`) > 0;
+      const ask = (step: string) => (): boolean => answers.push(`${step} ${context.ring.supports!('causalOrder')}`) > 0;
       Object.assign(sync, { syncInit: ask('init'), syncProcess: ask('process') });
     });
     const cluster = new TestCluster([1, 2], () => [{ plugin }]);
@@ -30,13 +29,12 @@ describe('the table of features', () => {
 
   it('tells builds with the same version apart', () => {
     const nodes = nodesWith(
-      { version: '0.5.0', featureLevel: FEATURE_LEVEL },
-      { version: '0.5.0', featureLevel: levelOf('storedApplications') },
-      { version: '0.4.0' },
+      { version: '0.7.0', featureLevel: FEATURE_LEVEL },
+      { version: '0.7.0', featureLevel: levelOf('causalOrder') - 1 },
+      { version: 'Corosync' },
     );
-    expect(waitingFeaturesOf(overview({ nodes }))).to.deep.equal([
-      { version: '0.5', nodes: [3], features: ['service deploy', 'stored applications'] },
-      { version: '0.5', nodes: [2, 3], features: ['idempotency keys'] },
+    expect(waitingFeaturesOf(overview({ nodes })).map((one) => [one.version, one.nodes])).to.deep.equal([
+      ['0.7', [2, 3]],
     ]);
   });
 });

@@ -5,12 +5,10 @@ import type { TakeOptions, WaitOptions } from 'chorale';
 import type { WriteVectorElement, WriteVectorInput } from 'chorale/ckpt';
 import type { MsgMessage, MsgMessageInput } from 'chorale/msg';
 import type { Bytes, LibraryOptions } from 'chorale/sdk/library';
-import type { ChoraleNode, LibraryBindings, StoredResult } from 'chorale/sdk';
-import type { Ring } from '../../core/base/ring.js';
+import type { LibraryBindings, StoredResult } from 'chorale/sdk';
 import type { CmapInput, CmapTypes } from '../../core/client/cmap/values.js';
 import type { ConnectOptions } from '../../core/client/connect.js';
 import type { SignalName } from '../../core/client/sam/channel.js';
-import type { NodeStatus } from '../../core/protocol/node-status.js';
 import { RELEASES } from './releases.js';
 import { readReport, type Report } from './report.js';
 import type { EmbeddedOptions, StartNodeOptions } from '../../core/client/embedded/options.js';
@@ -30,13 +28,7 @@ export type Proofs =
   | Assignable<Bytes, Uint8Array>
   | Assignable<CmapInput, CmapTypes>
   | Assignable<MsgMessageInput, MsgMessage>
-  | Assignable<WriteVectorInput, WriteVectorElement>
-  | Assignable<number, NonNullable<NodeStatus['tuning']>['accelerated']>
-  | Assignable<number, NonNullable<ChoraleNode['tuningLimits']>['accelerated'] | ChoraleNode['window']['accelerated']>
-  | Assignable<
-      { readonly isSated: boolean } & Pick<Ring, 'hasEnoughQueued' | 'extensions'>,
-      ChoraleNode['hub']['queue']
-    >;
+  | Assignable<WriteVectorInput, WriteVectorElement>;
 
 /** Compiles only if generic code still gets an effect's result with its own type. */
 export const keepsResult = <Result>(stored: StoredResult<Result>): Result => stored;

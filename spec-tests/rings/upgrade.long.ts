@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { configurationText } from '../interop/lab-configuration.js';
 import { Lab, needsLab, type Client, type Daemon } from '../interop/lab.js';
-import { upgradeSources, type Release } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { PATIENCE_MS, connected, viewOf } from './ring-views.js';
@@ -14,15 +14,11 @@ const SHARED = { transport: 'udpu', token: 5000 } as const;
 const HOSTS = [1, 2, 3, 4, 5, 6];
 const ORDERS = { 'gateways first, ring by ring': HOSTS, 'members first, the rings in turns': [6, 3, 5, 2, 4, 1] };
 
-for (const release of upgradeSources('0.3'))
-  describe(`a rolling upgrade of two rings from release ${release.version}, under traffic`, function () {
-    testUpgrade(this, release);
-  });
-
-function testUpgrade(suite: Mocha.Suite, { commit, version }: Release): void {
-  needsLab(suite);
+describe(`a rolling upgrade of two rings from release ${PREVIOUS_RELEASE.version}, under traffic`, function () {
+  const { commit } = PREVIOUS_RELEASE;
+  needsLab(this);
   needsReleases(commit);
-  suite.timeout(1_200_000);
+  this.timeout(1_200_000);
   let lab: Lab;
   let sending: NodeJS.Timeout;
   /** Each step has its own message length, because a new program numbers its messages from 0 again. */
@@ -129,14 +125,6 @@ function testUpgrade(suite: Mocha.Suite, { commit, version }: Release): void {
         await restart(host);
         reload(host, 'news orders');
       }
-      // Only that release needs one list in all rings.
-      if (version === '0.3') {
-        await listIs('news');
-        for (const host of order.slice(0, -1)) {
-          const isWarned = async () => (await viewOf(daemonOf(host)))?.warnings.join().includes('release 0.3');
-          await eventually(`the warning at node ${host}`, isWarned);
-        }
-      }
       daemonOf(last).program = today;
       await restart(last);
       await underTraffic(async () => {
@@ -153,4 +141,4 @@ function testUpgrade(suite: Mocha.Suite, { commit, version }: Release): void {
       await listIs('news');
     });
   }
-}
+});

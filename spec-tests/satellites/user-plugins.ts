@@ -18,7 +18,7 @@ import {
 } from 'chorale/sdk';
 import { SessionEngine, change, type PartHost } from 'chorale/sdk/sessions';
 
-/* Plugins as users write them. They use only the SDK of release 0.6.0. */
+/* Plugins as users write them. */
 
 function pluginOf(id: number, name: string, create: NonNullable<Plugin['create']>): Plugin {
   return definePlugin({ name, version: '1.0.0', sdk: 1, service: { id, name }, create });

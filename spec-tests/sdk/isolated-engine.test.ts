@@ -47,7 +47,7 @@ describe('an engine that is isolated on one node', () => {
     cluster
       .node(2)
       .host.service('register')!
-      .fenced('a handler', () => {
+      .runCallback('a handler', () => {
         throw new Error('it is broken');
       });
     expect(await pending).to.match(/^SA_AIS_ERR_LIBRARY: .*service register has failed on this node.*restart register/);

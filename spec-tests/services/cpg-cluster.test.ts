@@ -291,7 +291,7 @@ describe('CPG on several nodes', () => {
     expect(messages).to.be.greaterThan(0);
   });
 
-  it('does the same where clients send lists, and nodes of an older release come and go', () => {
+  it('does the same where clients send lists, and nodes without them, as Corosync, come and go', () => {
     let messages = 0;
     fc.assert(
       fc.property(fc.integer(), (seed) => {
@@ -322,7 +322,7 @@ describe('CPG on several nodes', () => {
     expect(messages).to.be.greaterThan(0);
   });
 
-  it('delivers what was queued as lists to a member on a node of an older release that joins the ring', () => {
+  it('delivers what was queued as lists to a member on a node without them that joins the ring', () => {
     let listed = 0;
     fc.assert(
       fc.property(fc.integer(), (seed) => {

@@ -57,7 +57,6 @@ export const EPISODES = [
   'hopelessReader',
   'longMessages',
   'stalledNeighbor',
-  'oldLevels',
 ] as const;
 
 /**
@@ -241,17 +240,6 @@ class ReadersRun extends Satellites {
     (await this.member(this.senderNode, this.group, 8000)).mustSend = 220;
     await this.rings.run(500);
     this.check(reader.backlog.state === ReaderState.KEEPS_UP, OTHERS, 'a short backlog holds its group');
-  }
-
-  /** In 0.4.0, level 4 stopped the senders. */
-  private async oldLevels(): Promise<void> {
-    const reader = await this.member(this.readerNode);
-    const sender = await this.flooder();
-    const { holds, proxyAccess } = this.engine(this.senderNode);
-    const group = proxyAccess.table.named(new TextEncoder().encode(this.group))!;
-    holds.delivered(group, { nodeId: this.readerNode, pid: reader.options.pid, level: 4 });
-    await this.rings.run(1500);
-    this.check(sender.refused > 0, STAYS, 'the sender was not slowed down');
   }
 
   private async hang(): Promise<void> {

@@ -10,10 +10,8 @@ import { backlogShare } from '../../core/daemon/backlog-limits.js';
 import { memorySize } from '../../core/platform/memory-size.js';
 import { needsLab, type Daemon, type Kind } from '../interop/lab.js';
 import { SatelliteLab, parentOf } from '../interop/satellite-lab.js';
-import { commitOf } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { Member, compileMember } from './paced-program.js';
-import { releasedDaemon } from '../released/builds.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
 const TOKEN_MS = 5000;
@@ -67,14 +65,13 @@ describe('slow readers under a flood', function () {
   });
 
   async function ring(
-    third: Kind | '0.3' | '0.4.0' = 'chorale',
+    third: Kind = 'chorale',
     clientsOutside = false,
     limits = WRITTEN_LIMIT,
   ): Promise<[Daemon, Daemon, Daemon]> {
     lab = new SatelliteLab(5, TOKEN_MS, clientsOutside, { system: ['sched_rr: no', 'rehearsal: no', ...limits] });
     compileMember(lab);
-    const last = lab.daemon(3, third === 'corosync' ? third : 'chorale');
-    if (third !== last.kind) last.program = releasedDaemon(commitOf(third));
+    const last = lab.daemon(3, third);
     const [one, two] = lab.start('chorale', 'chorale');
     last.start();
     await lab.oneRing(PATIENCE_MS);
@@ -161,19 +158,6 @@ describe('slow readers under a flood', function () {
     expect(sender.errors).to.equal('');
   });
 
-  it('stay on a node of 0.4.0, and beside a sender there', async () => {
-    const [one, , old] = await ring('0.4.0');
-    for (const [from, to] of [
-      [one, old],
-      [old, one],
-    ] as const) {
-      await begin(new Member(from, 'flood', 0), new Member(to, 'read', 2000));
-      await from.output.find(new RegExp(`held back: process \\d+ on node ${to.host}`), 0, from.name, PATIENCE_MS);
-      await finish(8000);
-      for (const { child } of members) child.kill('SIGKILL');
-    }
-  });
-
   it('go on if they answer each message and retry without dispatching', async () => {
     const [one, two] = await ring();
     const reader = new Member(two, 'answer', 1000, 1000);
@@ -202,17 +186,15 @@ describe('slow readers under a flood', function () {
     await finish(15_000);
   });
 
-  for (const other of ['corosync', '0.3'] as const) {
-    it(`stay beside a ${other} node, until a sender there exceeds the memory limit`, async () => {
-      const [one, two, three] = await ring(other);
-      await begin(new Member(one, 'flood', 0), new Member(two, 'read', 2000), new Member(three, 'read', 0));
-      await heldAt(one);
-      await finish(10_000);
-      for (const { child } of members) child.kill('SIGKILL');
-      await begin(new Member(three, 'flood', 0), new Member(two, 'read', 20_000));
-      await two.output.find(/is disconnected: it does not read its messages fast enough/, 0, two.name, PATIENCE_MS);
-    });
-  }
+  it('stay beside Corosync, until a sender there exceeds the memory limit', async () => {
+    const [one, two, three] = await ring('corosync');
+    await begin(new Member(one, 'flood', 0), new Member(two, 'read', 2000), new Member(three, 'read', 0));
+    await heldAt(one);
+    await finish(10_000);
+    for (const { child } of members) child.kill('SIGKILL');
+    await begin(new Member(three, 'flood', 0), new Member(two, 'read', 20_000));
+    await two.output.find(/is disconnected: it does not read its messages fast enough/, 0, two.name, PATIENCE_MS);
+  });
 
   it('stay with chorale/cpg', async () => {
     const [one, two] = await ring('chorale', true);

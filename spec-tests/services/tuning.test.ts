@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MessageView } from '../../core/base/message-view.js';
 import { decodeAnnouncement, encodeAnnouncement } from '../../core/services/tuning/announcement.js';
-import { encodeRelease, inferRelease } from '../../core/services/tuning/release.js';
+import { encodeRelease } from '../../core/services/tuning/release.js';
 import { TuningEngine } from '../../core/services/tuning/engine.js';
 import { AdaptiveWindow } from '../../core/services/tuning/window.js';
 import type { Configuration, RingId, RingTuning, TuningLimits } from '../../core/base/ring.js';
@@ -75,20 +75,13 @@ class Bench {
 }
 
 describe('tuning: the versions of members', () => {
-  it('are announced from 0.4 on, for one ring', () => {
+  it('are announced for one ring', () => {
     const bench = new Bench(LIMITS);
     bench.engine.configurationChanged(regular(RING, [1, 2]));
     bench.deliver(2, encodeAnnouncement({ ringId: RING, tuning: OWN, release: encodeRelease('1.12.300') }, true));
     expect(bench.engine.releaseOf(2)).to.equal('1.12.300');
     bench.engine.configurationChanged(regular({ ...RING, seq: RING.seq + 4 }, [1, 2]));
     expect(bench.engine.releaseOf(2)).to.equal(undefined);
-  });
-
-  it('are inferred from their services before that, as far as the configuration allows', () => {
-    const beside = (...own: number[]) => [[], [47], [43]].map((ids) => inferRelease(new Set(ids), new Set(own)));
-    expect(beside(43, 47)).to.deep.equal(['0.1', '0.2', '0.3']);
-    expect(beside(43)).to.deep.equal(['0.1-0.2', '0.2', '0.3']);
-    expect(beside()).to.deep.equal(['0.1-0.3', '0.2-0.3', '0.3']);
   });
 });
 
@@ -154,17 +147,6 @@ describe('tuning: members agree on the windows of their ring', () => {
     bench.deliver(2, other.subarray(0, 20));
     expect(bench.tuned).to.deep.equal([]);
     expect((bench.engine.dump() as { refused: number }).refused).to.equal(bad.length + 2);
-  });
-
-  it('sends zeros in bytes 40 to 47, which 4eb924b reads as a promise, and ignores what that version sends there', () => {
-    const bench = new Bench(LIMITS);
-    bench.engine.configurationChanged(regular(RING, [1, 2]));
-    expect(messageOf(bench.sent[0]!).u64(40)).to.equal(0n);
-    bench.said(1, OWN);
-    const old = encodeAnnouncement({ ringId: RING, tuning: SMALL }, true);
-    new DataView(old.buffer).setUint32(40 - 16, 350, true);
-    bench.deliver(2, old);
-    expect(bench.tuned).to.deep.equal([{ ringId: RING, tuning: SMALL }]);
   });
 
   it('reads both byte orders', () => {

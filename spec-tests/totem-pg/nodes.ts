@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { silentLogger, type Logger } from '../../core/base/logger.js';
-import { formatRingId, type Group } from '../../core/base/ring.js';
-import { Packing } from '../../core/totem/pg/packing.js';
+import { formatRingId } from '../../core/base/ring.js';
+import { Packing, type Group } from '../../core/totem/pg/packing.js';
 import { CorosyncModel } from './corosync-model.js';
 import { FakePort, FakeRings, type FakePortOptions } from './fake-ring.js';
 

@@ -169,7 +169,7 @@ async function whileLocked<T>(stateDir: string, nodeId: number, work: () => Prom
   });
 }
 
-/** The daemon of an earlier release takes no lock. */
+/** The lock does not suffice, because a daemon also runs on a file system without locks. */
 async function refuseRunningNode(stateDir: string, choice: DaemonChoice): Promise<void> {
   let control: ControlClient;
   try {

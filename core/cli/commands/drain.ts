@@ -55,10 +55,7 @@ async function targetOf(name: string | undefined, { daemon }: CommandContext): P
   if (overview.parent !== undefined)
     throw failed('this is a satellite, which needs no drain: stop it, or run the command on a ring node');
   if (!overview.status.services.some(({ service }) => service === 'maintenance')) {
-    throw failed(
-      'this daemon has no maintenance service, as in releases up to 0.4.0: name this node in the command on an upgraded one, ' +
-        'and see docs/guides/operators/upgrade.md',
-    );
+    throw failed('this daemon has no maintenance service: name this node in the command on another one');
   }
   return { ...overview, nodeId: name === undefined ? overview.status.nodeId : await nodeIdOf(daemon(), name) };
 }
@@ -69,7 +66,7 @@ async function drain(name: string | undefined, options: DrainOptions, context: C
     untilDrained(control, nodeId, options, context),
   );
   const notes = [
-    ...(keepsWorkloads ? ['It runs Corosync or a release without drains, so its workloads were not moved.'] : []),
+    ...(keepsWorkloads ? ['It runs Corosync or has no maintenance service, so its workloads were not moved.'] : []),
     ...(hasGroup(groups, KNOWN_GROUPS.pacemakerController)
       ? ['Pacemaker\'s resources were not moved: Pacemaker does that when it stops, or with "pcs node standby".']
       : []),

@@ -2,26 +2,16 @@ import type { CommandContext } from '../../command/command-io.js';
 import { failed } from '../../command/context.js';
 import { ConfigText } from '../../config/config-text.js';
 import { ConfigError } from '../../config/errors.js';
-import type { ConfigEditOptions, editFile } from '../../management/cli/edit-file.js';
+import type { ConfigEditOptions } from '../../management/cli/edit-file.js';
 
 export type { ConfigEditOptions };
-
-/**
- * Changes the managed corosync.conf of all nodes, as `chorale config push` does. `edit` gets the local node's file, one character for
- * each byte, and is called again if another push comes between. Resolves to undefined if it changes nothing. Rejects with a
- * CommandError, except that a dry run resolves with its `refusal`. Its code is CS_ERR_NOT_EXIST if the node is embedded.
- *
- * @internal
- */
-export const editClusterFile: typeof editFile = async (...args) =>
-  (await import('../../management/cli/edit-file.js')).editFile(...args);
 
 /**
  * Changes the managed corosync.conf of all nodes, as `chorale config push` does. `edit` gets the local node's file, and is called again
  * if another push comes between. Resolves to undefined if it changes nothing. Rejects with a CommandError, except that a dry run
  * resolves with its `refusal`. The error's code is CS_ERR_NOT_EXIST if the node is embedded.
  */
-export function editClusterConfig(
+export async function editClusterConfig(
   context: CommandContext,
   edit: (file: ConfigText) => void,
   options: ConfigEditOptions = {},
@@ -36,5 +26,6 @@ export function editClusterConfig(
       throw error instanceof ConfigError ? failed(error.message) : error;
     }
   };
-  return editClusterFile(context, change, options);
+  const { editFile } = await import('../../management/cli/edit-file.js');
+  return editFile(context, change, options);
 }

@@ -16,7 +16,7 @@ import {
 } from './values.js';
 import { ADJUST_AND_GET_BYTES, RequestId, ResponseId, TrackEvent, VALUE_LIMIT } from '../../protocol/cmap.js';
 
-export type * from './values.js';
+export type { CmapEntry, CmapInput, CmapTypeName, CmapTypes, fromWire, toWire, typeNameOf } from './values.js';
 
 /** The map to use: configuration and runtime state (`icmap`), or read-only statistics (`stats`). */
 export type CmapMap = 'icmap' | 'stats';

@@ -76,7 +76,5 @@ export function publishRingStatistics(statistics: StatisticsMap, node: ChoraleNo
   supply('tuning.agreed', () => Number(node.tuning !== undefined));
   supply('tuning.window_size', () => node.window.windowSize);
   supply('tuning.max_messages', () => node.window.maxMessages);
-  // Kept for scripts that read the keys of earlier releases.
-  supply('tuning.accelerated', () => 0);
   return () => (base = { ...ring() });
 }

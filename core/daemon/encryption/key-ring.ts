@@ -107,12 +107,12 @@ export class KeyRing implements KeyStore {
   private add(encryption: Encryption): void {
     const { cryptoCipher: cipher, cryptoHash: hash, keySource } = encryption;
     if (keySource === undefined) return this.want(NO_KEY, () => CLEAR);
-    withSecret(keySource, cipher, (secret) => {
-      this.want(keyIdOf(cipher, hash, secret.key), () => {
+    withSecret(keySource, cipher, (key) => {
+      this.want(keyIdOf(cipher, hash, key), () => {
         const slot = this.freeSlot();
-        this.cryptor.set(slot, { cipher, hash, ...secret });
+        this.cryptor.set(slot, { cipher, hash, key });
         const name = hash === 'none' ? cipher : `${cipher}/${hash}`;
-        return { slot, name, overhead: overheadOf(encryption), leaseKey: leaseKeyOf(secret.key) };
+        return { slot, name, overhead: overheadOf(encryption), leaseKey: leaseKeyOf(key) };
       });
     });
   }
@@ -156,7 +156,7 @@ export function decryptsAny(encryption: Encryption, packets: readonly Uint8Array
   // Without a key anything would pass.
   if (keySource === undefined) return false;
   const cryptor = new (loadNative().Cryptor)();
-  withSecret(keySource, cipher, (secret) => cryptor.set(0, { cipher, hash, ...secret }));
+  withSecret(keySource, cipher, (key) => cryptor.set(0, { cipher, hash, key }));
   cryptor.acceptClear(false);
   let isAuthentic = false;
   for (const packet of packets) {

@@ -67,7 +67,7 @@ export class MissedKey {
 
 function isAmong({ cryptoCipher, cryptoHash, keySource }: Encryption, ids: readonly KeyId[]): boolean {
   if (keySource === undefined || ids.length === 0) return false;
-  return withSecret(keySource, cryptoCipher, ({ key }) => ids.includes(keyIdOf(cryptoCipher, cryptoHash, key)));
+  return withSecret(keySource, cryptoCipher, (key) => ids.includes(keyIdOf(cryptoCipher, cryptoHash, key)));
 }
 
 /** No node sends with a key of `chorale key rotate` before all have staged it, so its packets prove that the rotation can proceed. */

@@ -8,31 +8,21 @@ import type { KeyId } from '../../services/cfg/key-store.js';
 
 const MIN_BYTES = 128;
 export const MAX_KEY_BYTES = 4096;
-/** Earlier versions of Chorale ended an inline key with this byte, where Corosync has a zero. */
-const LEGACY_TERMINATOR = 0xdb;
+/** Ends an inline key of Chorale's own ciphers. With Corosync's ciphers it ends with a zero, as in Corosync. */
+const OWN_TERMINATOR = 0xdb;
 const KEY_ID_BYTES = 8;
-
-export interface Secret {
-  readonly key: Buffer;
-  /** The same key as earlier versions of Chorale have it. */
-  readonly legacyKey?: Buffer;
-}
 
 /**
  * Reads the shared key into memory that is wiped after `use`, and locked if libsodium is available. Throws an Error with the remedy if
  * the key is unusable. Only the first 4096 bytes of a file count.
  */
-export function withSecret<Result>(source: KeySource, cipher: string, use: (secret: Secret) => Result): Result {
-  const memory = sodium()?.sodium_malloc(2 * MAX_KEY_BYTES) ?? Buffer.alloc(2 * MAX_KEY_BYTES);
+export function withSecret<Result>(source: KeySource, cipher: string, use: (key: Buffer) => Result): Result {
+  const memory = sodium()?.sodium_malloc(MAX_KEY_BYTES) ?? Buffer.alloc(MAX_KEY_BYTES);
   try {
     memory.fill(0);
-    const key = readSecret(source, memory.subarray(0, MAX_KEY_BYTES));
-    if (!('text' in source) || key.at(-1) !== 0) return use({ key });
-    const legacyKey = memory.subarray(MAX_KEY_BYTES, MAX_KEY_BYTES + key.length);
-    key.copy(legacyKey);
-    legacyKey[key.length - 1] = LEGACY_TERMINATOR;
-    // Corosync does not have Chorale's own ciphers, so there is one form of their key, and it stays.
-    return use(isOwnCipher(cipher) ? { key: legacyKey } : { key, legacyKey });
+    const key = readSecret(source, memory);
+    if ('text' in source && key.at(-1) === 0 && isOwnCipher(cipher)) key[key.length - 1] = OWN_TERMINATOR;
+    return use(key);
   } finally {
     memory.fill(0);
   }

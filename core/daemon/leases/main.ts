@@ -14,7 +14,7 @@ import { SharedTable } from './shared-table.js';
  * or the id of a node that does not answer.
  */
 
-loadNative().guardEventLoop?.();
+loadNative().guardEventLoop();
 const { nodeId, fd } = workerData as { readonly nodeId: number; readonly fd: number };
 const shared = new SharedTable(fd);
 const clock: Clock = { now: () => shared.now(), timer: (onExpiry) => nodeClock.timer(onExpiry) };

@@ -2,7 +2,7 @@ import type { Plugin } from '../../host/plugin.js';
 import type { Composition } from './part.js';
 
 /**
- * A built-in service, unless a configured plugin has its name or id, as one that was written for an earlier release may.
+ * A built-in service, unless a configured plugin has its name or id. The manual does not reserve the name.
  * @param consequence ends the warning, with the remedy
  */
 export function unlessDisplaced(daemon: Composition, plugin: Plugin, consequence: string): Plugin[] {

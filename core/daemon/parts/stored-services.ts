@@ -51,7 +51,7 @@ export const storedServicesPart = definePart('stored services', (daemon): Part =
   const durable = (): HostedService[] =>
     daemon.node.host.services.filter(({ id, durability }) => durability !== undefined && id >= USER_SERVICE_IDS.first);
 
-  /** A backup and an earlier release record no id. Such a state is named while the service has none of its own. */
+  /** A backup records no id. Such a state is named while the service has none of its own. */
   const predecessorsOf = ({ id, durability }: HostedService): string[] =>
     stored
       .filter((name) => daemon.node.host.service(name) === undefined && !Object.hasOwn(SERVICE_IDS, name))

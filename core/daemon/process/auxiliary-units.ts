@@ -29,7 +29,7 @@ const CLIENT =
   `require('net').connect(process.argv[1]).setTimeout(${TIMEOUT_MS}, () => process.exit(1))` +
   `.on('error', () => {}).resume().write('${REQUEST}')`;
 
-/** The systemd units that start with the daemon's. They need no files, so they also work with the unit of an earlier release. */
+/** The systemd units that start with the daemon's. They need no files. */
 export class AuxiliaryUnits {
   private stopWorkloads = (): Promise<boolean> => Promise.resolve(false);
 

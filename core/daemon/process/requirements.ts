@@ -142,7 +142,7 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   return warnings;
 }
 
-/** Warns if `system.instance` matches no node. It is not an error, because earlier releases accepted it. */
+/** Warns if `system.instance` matches no node. It is not an error, because the address identifies the node. */
 export function instanceNameWarnings(config: ClusterConfig, call: Call): string[] {
   const { file, nodes, localNode, system } = config;
   const { instance } = system;

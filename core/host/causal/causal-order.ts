@@ -17,7 +17,7 @@ import {
 } from './stamp.js';
 import { Waits, type WaitStart } from './waits.js';
 
-/** A queued stamp can outlast its ring, and Corosync and earlier releases ignore a group that they do not know. */
+/** A queued stamp can outlast its ring, and Corosync ignores a group that it does not know. */
 const STAMP_GROUP = 'seen';
 /** The first byte of a message in that group. Log positions follow, or a count of `OwnMessages` as a little-endian double. */
 const POSITIONS = Uint8Array.of(0);

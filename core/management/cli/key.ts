@@ -41,7 +41,6 @@ export const keyFamily: CommandFamily = (program, { io, daemon }) => {
 
 function explainInterruption(error: unknown): never {
   if (!(error instanceof CommandError) || error.exitCode !== CommandExit.FAILED) throw error;
-  if (error.code === 'CS_ERR_INVALID_PARAM') throw failed('the daemon runs an earlier release: restart it first');
   if (error.code !== 'CS_ERR_LIBRARY' && error.code !== 'CS_ERR_TIMEOUT') throw error;
   throw failed('the daemon has not answered, so the rotation may be unfinished: repeat the command, or add --cancel');
 }

@@ -2,7 +2,6 @@ import { isIPv6 } from 'node:net';
 import { messageOf } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
-import { shownDifference } from '../../config/fingerprint.js';
 import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { namedFile, readStream } from '../../platform/named-file.js';
 import { refusalOf } from '../../protocol/refusals.js';
@@ -105,9 +104,7 @@ export async function pushConfig(
   const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
   const request = { allowDown, force, previous: kind === 'rollback', ...sent };
   const reply: PushReply = await ask({ kind: dryRun ? 'check' : kind, ...request }, context);
-  const { version, notes, refusal } = reply;
-  // Daemons up to 0.5.0 send the digests of secrets.
-  const differences = reply.differences?.map(shownDifference);
+  const { version, notes, refusal, differences } = reply;
   const verdict = refusal === undefined ? 'accepted.' : `refused:\n${refusal}`;
   const lines = [
     ...(differences?.length === 0 && refusal === undefined
@@ -118,7 +115,7 @@ export async function pushConfig(
       : `All ${allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`,
     ...notes.map((note) => `Note: ${note}`),
   ];
-  done(context.io, options, lines.join('\n'), { ...reply, differences, done: !dryRun });
+  done(context.io, options, lines.join('\n'), { ...reply, done: !dryRun });
   if (refusal !== undefined) context.finish(CommandExit.FAILED);
 }
 
@@ -165,8 +162,6 @@ function withResult(error: CommandError, { kind }: ManageRequest): CommandError 
   const { exitCode, code, message } = error;
   const refusal = refusalOf(error);
   const isPush = kind === 'push' || kind === 'rollback';
-  if (refusal === 'request-unknown')
-    return new CommandError(exitCode, 'the daemon runs an earlier release: restart it first', undefined, refusal);
   if (isPush && refusal === 'change-reverted') return new CommandError(CommandExit.REVERTED, message, code, refusal);
   if (isPush && refusal === 'change-unconfirmed') return new CommandError(CommandExit.UNKNOWN, message, code, refusal);
   if (!isPush && kind !== 'remove') return error;

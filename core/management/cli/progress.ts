@@ -22,7 +22,7 @@ export async function manageWithProgress<Request extends ManageRequest>(
   let isOver = false;
   const poll = async (): Promise<void> => {
     if (++polls < QUIET_POLLS) return;
-    // An earlier daemon reports no progress.
+    // The request itself reports a daemon that is lost.
     const asked = withControl(daemon, (other) => other.manage({ kind: 'progress', ticket }));
     const { text } = await asked.catch(() => ({ text: '' }));
     if (isOver || ((text === shown.text || text === '') && polls < shown.at + REPEAT_POLLS)) return;

@@ -38,6 +38,6 @@ export const localConfigHost: ConfigHost = {
   environment: thisHost,
   delay: (milliseconds) => delay(milliseconds, undefined, { ref: false }),
   keyIdOf: ({ keySource, cryptoCipher, cryptoHash }) =>
-    keySource && withSecret(keySource, cryptoCipher, ({ key }) => keyIdOf(cryptoCipher, cryptoHash, key)),
+    keySource && withSecret(keySource, cryptoCipher, (key) => keyIdOf(cryptoCipher, cryptoHash, key)),
   writeOwner,
 };

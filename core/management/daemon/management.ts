@@ -1,5 +1,4 @@
 import { loadConfig } from '../../config/load.js';
-import { membersLacking } from '../../daemon/members-lacking.js';
 import type { ManageReplies, ManageRequest } from '../../protocol/management.js';
 import { Refusal } from '../../protocol/refusals.js';
 import { MANAGED_CONFIG, codeOf, refused, type Outcome, type Request } from '../engine/contract.js';
@@ -99,8 +98,7 @@ class Management {
     try {
       if (request.kind === 'ready') return { version: (await this.change({ kind: 'ready' }, caller)).version };
       if (request.kind === 'remove') return await this.remove(request, caller);
-      const outdated = () => membersLacking(this.daemon.node, 'effects', gone);
-      return await push(request, this.config, (one) => this.request(one, caller), outdated);
+      return await push(request, this.config, (one) => this.request(one, caller));
     } finally {
       this.progress.delete(ticket);
     }
@@ -129,7 +127,7 @@ class Management {
     const { keySource, cryptoCipher, cryptoHash } = this.daemon.config.totem;
     if (keySource === undefined) return undefined;
     const { sending, wanted } = this.daemon.get(networkPart).keys;
-    return withSecret(keySource, cryptoCipher, ({ key }) => {
+    return withSecret(keySource, cryptoCipher, (key) => {
       if (sending === wanted && keyIdOf(cryptoCipher, cryptoHash, key) === sending) return key.toString('base64');
       throw new Error('the key file is not the key in use: finish the key rotation, and try again');
     });

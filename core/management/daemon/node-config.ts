@@ -362,7 +362,7 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
-  private acceptedRisks({ trial, force }: Change, text: ConfigText, loaded: ClusterConfig, verdict: Verdict): string[] {
+  private acceptedRisks({ force }: Change, text: ConfigText, loaded: ClusterConfig, verdict: Verdict): string[] {
     const running = this.dependencies.running();
     const next = withAddressesInUse(loaded, running);
     const known = this.bytes && new ConfigText(this.bytes, running.file).unknownDirectives();
@@ -373,11 +373,8 @@ export class NodeConfig implements ConfigWork {
       ...risksAtStart(running, this.stored, next),
     ];
     if (force) return risks;
-    const mixed = 'a node runs an earlier release, so the push has fewer checks and no automatic rollback';
-    if (!trial && dropsLink(running, next)) risks.push('the file removes or changes a link');
-    if (risks.length + unknown.length === 0) return trial ? [] : [mixed];
-    const remedy = trial ? 'if you intend this, push with --force' : `${mixed}: upgrade it first`;
-    throw new Error([...unknown, ...risks, remedy].join('\n'));
+    if (risks.length + unknown.length === 0) return [];
+    throw new Error([...unknown, ...risks, 'if you intend this, push with --force'].join('\n'));
   }
 
   /** The node takes part in no change before it knows which versions it has prepared. */

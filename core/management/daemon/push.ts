@@ -1,4 +1,3 @@
-import { nodeList } from '../../base/node-list.js';
 import { SERVICE_SETTINGS, hasPasswords } from '../../base/passwords.js';
 import { ConfigText } from '../../config/config-text.js';
 import { MAX_MANAGED_BYTES, MAX_MANAGED_VERSION } from '../../config/managed.js';
@@ -17,8 +16,6 @@ export async function push(
   { kind, text: sent, name, allowDown, force = false, previous = kind === 'rollback' }: PushRequest,
   config: NodeConfig,
   request: (request: Request) => Promise<Outcome>,
-  /** The members that do not know `service_settings`. */
-  findOutdated: () => Promise<readonly number[]> = () => Promise.resolve([]),
 ): Promise<PushReply> {
   if (!['push', 'rollback', 'check'].includes(kind))
     throw new Refusal('request-unknown', `this daemon does not know "${kind}": upgrade it`);
@@ -29,9 +26,6 @@ export async function push(
     throw new Error(`this node has no earlier file (${file}.previous): try another node, or push a file`);
   const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
   const written = checkedVersion(bytes, name ?? file);
-  const outdated = new ConfigText(bytes, name ?? file).hasSection(SERVICE_SETTINGS) ? await findOutdated() : [];
-  if (outdated.length > 0)
-    throw new Error(`releases up to 0.5.0 would show ${SERVICE_SETTINGS} in cmap: upgrade ${nodeList(outdated)} first`);
   // Another copy with the same content is more likely out of date than meant to undo a change.
   const isRollback = old?.equals(bytes) === true;
   const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;

@@ -97,7 +97,7 @@ export class AlternateFile {
     return this.switchAt !== undefined;
   }
 
-  advance({ version, trialMs = 0 }: Summary, isAgreed: boolean): void {
+  advance({ version, trialMs }: Summary, isAgreed: boolean): void {
     const { config, clock, logger, quorum } = this.dependencies;
     if (isAgreed && this.version !== undefined) {
       this.version = undefined;

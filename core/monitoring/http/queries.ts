@@ -44,12 +44,12 @@ export interface ClusterSnapshot {
   readonly linkChanges: readonly TimedLinkChange[];
   readonly rates: readonly RateSample[];
   readonly conditions: readonly Condition[];
-  /** The texts of the conditions, for released clients. */
+  /** The texts of the conditions. */
   readonly warnings: readonly string[];
   readonly waitingFeatures: readonly WaitingFeatures[];
   /** The members that run Corosync. */
   readonly plainMembers: readonly number[];
-  /** By name; absent if the service is not loaded. These are for released clients: the page reads /lists.json. */
+  /** By name; absent if the service is not loaded. These are for scripts: the page reads /lists.json. */
   readonly locks?: Part;
   readonly checkpoints?: Part;
   /** The services that have a section on the page. The state of each is a further member, under the service's name. */

@@ -2,7 +2,6 @@ import type { DurabilityStatus } from '../../host/durability.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { StatusSection } from '../../host/plugin-monitoring.js';
 import type { DurableServiceView } from '../../protocol/control.proto.js';
-import { releasedCondition } from '../../protocol/released-texts.js';
 
 const gauge = (name: string, help: string, of: (status: DurabilityStatus) => number) => ({
   name: `chorale_durable_${name}`,
@@ -69,9 +68,7 @@ export function durableView(service: HostedService): DurableServiceView[] {
 export function durableSection(service: HostedService): StatusSection {
   const status = durableStatusOf(service);
   if (status === undefined) return {};
-  const { state, text, revision, voters, unanimous, isUsed, warnings } = status;
-  // A plugin may bring the SDK of an earlier release.
-  const conditions = status.conditions ?? warnings.map(releasedCondition);
+  const { state, text, revision, voters, unanimous, isUsed, conditions } = status;
   if (!isUsed) return { conditions };
   const rule = `${unanimous ? 'all' : 'a majority'} of ${voters.length === 1 ? 'node' : 'nodes'} ${voters.join(' ')}`;
   const durable =

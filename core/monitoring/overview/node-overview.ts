@@ -133,7 +133,7 @@ export class NodeOverview {
   private failover({ totem }: ClusterConfig): FailoverView {
     const { node, failureDetector } = this.dependencies;
     const { leaseMs = 0, obstacle, roundTripsMs } = node.leaseStatus ?? {};
-    const refusal = obstacle ?? 'a member is Corosync, an older Chorale, or has no host_timeout';
+    const refusal = obstacle ?? 'a member is Corosync, or has no host_timeout';
     return {
       hostTimeoutMs: totem.hostTimeoutMs,
       ...(totem.hostTimeoutMs > 0 && leaseMs === 0 && { refusal }),

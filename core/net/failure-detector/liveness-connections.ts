@@ -2,14 +2,13 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { connectOn, mark } from './marked-sockets.js';
 import { canonicalAddress, type FailureDetectorLink } from './options.js';
 
-/** The banner that a daemon sends on an accepted connection. Release 0.2 sends the old one, and never a goodbye. */
-export const OLD_BANNER = 'chorale\n';
+/** The banner that a daemon sends on an accepted connection. */
 export const BANNER = 'chorale 2\n';
 /** Sent by `chorale doctor`. The answer is one line, and ends the connection. */
 export const REPORT_REQUEST = 'report\n';
-/** Sent by an empty node, with the name of a durable service and a newline. Releases up to 0.3 do not answer. */
+/** Sent by an empty node, with the name of a durable service and a newline. */
 export const STATE_REQUEST = 'state ';
-/** Sent by the coordinator of a key rotation, before a TLS handshake. Releases up to 0.3 do not answer. */
+/** Sent by the coordinator of a key rotation, before a TLS handshake. */
 export const KEY_REQUEST = 'key\n';
 const MAX_REQUEST = 512;
 /** Sent before a running daemon closes a connection, so that its peer does not mistake the close for a process exit. */
@@ -58,8 +57,7 @@ export class LivenessConnections {
 
   constructor(
     readonly link: FailureDetectorLink,
-    /** `saysGoodbye`: the peer's version announces a connection that it closes on purpose. */
-    private readonly ended: (nodeId: number, saysGoodbye: boolean) => void,
+    private readonly ended: (nodeId: number) => void,
     /** Called once if the port cannot be opened, which means that other nodes cannot detect this process's exit. */
     private readonly cannotListen: (why: string) => void,
     private readonly answers: Answers = {},
@@ -94,7 +92,7 @@ export class LivenessConnections {
 
   /** Whether an exit of this node's process would be detected. */
   has(nodeId: number): boolean {
-    return isBanner(this.connections.get(nodeId)?.received);
+    return this.connections.get(nodeId)?.received === BANNER;
   }
 
   /** `goesOn`: the daemon keeps running without this link. */
@@ -175,10 +173,9 @@ export class LivenessConnections {
       connection.retryMs = RETRY_MS;
     });
     socket.on('end', () => {
-      const { received } = connection;
-      if (connection.socket !== socket || !isBanner(received)) return;
+      if (connection.socket !== socket || connection.received !== BANNER) return;
       // The kernel of a running daemon accepts the connection, however busy the daemon is.
-      this.connect(nodeId, connection, () => this.ended(nodeId, received === BANNER));
+      this.connect(nodeId, connection, () => this.ended(nodeId));
     });
     let failure: string | undefined;
     socket.on('error', ({ code }: NodeJS.ErrnoException) => (failure = code));
@@ -200,13 +197,6 @@ export class LivenessConnections {
   }
 }
 
-function isBanner(received: string | undefined): boolean {
-  return received === BANNER || received === OLD_BANNER;
-}
-
-/** Closes with a reset: release 0.2 reads no goodbye, and treats only a graceful close as a process exit. */
 function sayGoodbye(socket: Socket): void {
-  socket.write(GOODBYE, () => {
-    if (!socket.destroyed) socket.resetAndDestroy();
-  });
+  socket.write(GOODBYE, () => socket.destroy());
 }

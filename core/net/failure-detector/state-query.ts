@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { PeerState } from '../../base/peer-states.js';
 import { probePeer } from '../../platform/peer-probe.js';
-import { BANNER, OLD_BANNER, STATE_REQUEST } from './liveness-connections.js';
+import { BANNER, STATE_REQUEST } from './liveness-connections.js';
 import { connectOn } from './marked-sockets.js';
 import type { FailureDetectorLink, FailureDetectorOptions } from './options.js';
 
@@ -40,8 +40,7 @@ function askListener(socket: Socket, service: string): Promise<PeerState> {
   socket.on('data', (bytes: Buffer) => {
     received += bytes.toString('latin1', 0, MAX_RECEIVED);
     if (received === BANNER) socket.write(`${STATE_REQUEST}${service}\n`);
-    // The release of the old banner has no durable state.
-    else if (received === OLD_BANNER || received === `${BANNER}empty\n`) result = 'empty';
+    else if (received === `${BANNER}empty\n`) result = 'empty';
     else if (received === `${BANNER}state\n`) result = 'state';
     if (result !== 'unknown' || received.length >= MAX_RECEIVED) socket.destroy();
   });

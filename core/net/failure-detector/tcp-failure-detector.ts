@@ -56,9 +56,8 @@ export class TcpFailureDetector implements Witness {
         'warning',
         `Cannot listen on TCP port ${link.port} of ${link.localAddress} (${why}): if this daemon is killed, the other nodes detect it only by timeouts`,
       );
-    // Release 0.2 closes the connections of a removed link without a goodbye, so only the loss of all its connections counts.
-    const ended = (nodeId: number, saysGoodbye: boolean): void => {
-      if (!this.isMuted() && (saysGoodbye || !this.hasLivenessConnection(nodeId))) this.ended?.(nodeId);
+    const ended = (nodeId: number): void => {
+      if (!this.isMuted()) this.ended?.(nodeId);
     };
     return new LivenessConnections(link, ended, cannotListen, this.sources);
   }

@@ -23,12 +23,8 @@ export interface Applicant {
 export function refusalsOf(own: Applicant, others: readonly Applicant[]): Map<Applicant, Refusal> {
   const refusals = new Map<Applicant, Refusal>();
   const rings = new Map<string, Applicant[]>();
-  // If one ring refuses another for its list, all must.
-  const needsOneList = [own, ...others].some(
-    ({ ring }) => ring.clusterName === own.ring.clusterName && !ring.acceptsOtherLists,
-  );
   for (const one of [own, ...others]) {
-    const mismatch = mismatchOf(own.ring, one.ring, needsOneList);
+    const mismatch = mismatchOf(own.ring, one.ring);
     if (mismatch !== undefined) refusals.set(one, mismatch);
     else if (rings.has(one.ringKey)) rings.get(one.ringKey)!.push(one);
     else rings.set(one.ringKey, [one]);

@@ -8,8 +8,6 @@ export interface GatewayPeer extends Peer {
   readonly ring: string;
   /** It belongs to this node's ring. */
   readonly isPartner: boolean;
-  /** It has congestion control. */
-  readonly isPaced: boolean;
 }
 
 export interface GatewayPaths extends Paths {
@@ -64,12 +62,11 @@ export function findingsOf(
   return {
     rings: [...roundTrips.keys()].sort().map((name) => ({ name, roundTripMs: roundTrips.get(name)! })),
     gateways: [...latest.values()]
-      .map(({ nodeId, address, ring, last }) => ({
+      .map(({ nodeId, address, ring }) => ({
         nodeId,
         address,
         ring: ring.name,
         isPartner: ring.name === own.name,
-        isPaced: last.paths !== undefined,
       }))
       .sort((a, b) => a.nodeId - b.nodeId),
     rotationMs: Math.max(0, ...alive.map(({ last }) => last.rotationMs)),

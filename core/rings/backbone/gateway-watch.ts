@@ -37,7 +37,7 @@ export class GatewayWatch {
   /** @param peers those of the accepted `gateways` that are on the link; two runs of a node differ in their addresses */
   visited({ nodeIds, at }: TokenVisit, gateways: readonly Neighbour[], peers: readonly GatewayPeer[]): void {
     const addresses = new Set(peers.filter(({ nodeId }) => nodeIds.includes(nodeId)).map(({ address }) => address));
-    this.confirmed.set(gateways.filter(({ last, address }) => last.probesInTurns && addresses.has(address)));
+    this.confirmed.set(gateways.filter(({ address }) => addresses.has(address)));
     this.tokenAt = at - REPLY_AGE_MS;
     this.confirmed.confirm(this.tokenAt);
   }

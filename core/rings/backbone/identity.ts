@@ -7,8 +7,6 @@ export interface RingDescription {
   readonly name: string;
   /** Sorted. */
   readonly wide: readonly string[];
-  /** Default: true. */
-  readonly acceptsOtherLists?: boolean;
   /** With each address as the nodelist writes it, which is the same text on all nodes. */
   readonly nodes: readonly { readonly nodeId: number; readonly ring0Address: string }[];
   readonly satelliteIds: readonly (readonly [number, number])[];
@@ -17,7 +15,7 @@ export interface RingDescription {
 
 /** The kind of a refusal, and its explanation with the remedy. */
 export interface Refusal {
-  readonly cause: 'key' | 'cluster name' | 'wide groups' | 'node id' | 'ring name' | 'refused by peer';
+  readonly cause: 'key' | 'cluster name' | 'node id' | 'ring name' | 'refused by peer';
   readonly text: string;
 }
 
@@ -31,7 +29,7 @@ export function identityOf(cipher: Cipher, ring: RingDescription): RingIdentity 
     clusterName: ring.clusterName,
     name: ring.name,
     wide: digestOf(ring.wide, 8),
-    acceptsOtherLists: ring.acceptsOtherLists ?? true,
+    acceptsOtherLists: true,
     nodeIds: nodes.map(({ nodeId }) => nodeId),
     addressTags: nodes.map(({ ring0Address }) => parseInt(digestOf([ring0Address], 3), 16)),
     satelliteIds: ring.satelliteIds.flat(),
@@ -40,19 +38,10 @@ export function identityOf(cipher: Cipher, ring: RingDescription): RingIdentity 
 }
 
 /** Why a node of `own` refuses a node of `other`, whichever of them was on the backbone first. */
-export function mismatchOf(own: RingIdentity, other: RingIdentity, needsOneList: boolean): Refusal | undefined {
-  if (other.clusterName !== own.clusterName) {
-    const names = `"${other.clusterName}" and "${own.clusterName}"`;
-    return {
-      cause: 'cluster name',
-      text: `the cluster names differ, ${names}: set one totem.cluster_name in all rings`,
-    };
-  }
-  if (other.wide === own.wide || !needsOneList) return undefined;
-  return {
-    cause: 'wide groups',
-    text: 'the lists of wide groups differ: set the same rings.wide on all nodes, until none runs release 0.3',
-  };
+export function mismatchOf(own: RingIdentity, other: RingIdentity): Refusal | undefined {
+  if (other.clusterName === own.clusterName) return undefined;
+  const names = `"${other.clusterName}" and "${own.clusterName}"`;
+  return { cause: 'cluster name', text: `the cluster names differ, ${names}: set one totem.cluster_name in all rings` };
 }
 
 /** Why two rings of one cluster cannot both be on the backbone. */

@@ -87,8 +87,7 @@ export class Neighbour implements Applicant {
   }
 
   get expiresAt(): number {
-    const { isGateway, probesInTurns } = this.last;
-    return this.seenAt + (this.isVerified && (isGateway || probesInTurns) ? REMEMBER_MS : FORGET_MS);
+    return this.seenAt + (this.isVerified ? REMEMBER_MS : FORGET_MS);
   }
 
   isAlive(now: number): boolean {

@@ -34,7 +34,7 @@ import { Seeds } from './seeds.js';
 const REMEMBER_MS = 3_600_000;
 const ADDRESS_RETRY_MS = 2000;
 
-type ListInForce = Pick<RingDescription, 'wide' | 'acceptsOtherLists'>;
+type ListInForce = Pick<RingDescription, 'wide'>;
 
 export function ringsOf(daemon: Composition): Part<RingsKey[]> {
   const rings = new Rings(daemon);
@@ -64,7 +64,7 @@ export function serviceOf(
       reloaded = () => user.run('a reload', listener);
       user.onEnd(() => (reloaded = undefined));
     },
-    announce: (wide, acceptsOtherLists) => rings?.configure({ wide, acceptsOtherLists }),
+    announce: (wide) => rings?.configure({ wide }),
     reform: () => daemon.get(actionsPart).actions.reform(),
   });
   const linksOf = (user: CapabilityUser): RingLinks => ({

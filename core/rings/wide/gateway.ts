@@ -90,13 +90,12 @@ export class Gateway {
     if (backbone === undefined) return undefined;
     const { namesDigest } = this.ring.list();
     const others = [...this.sequencer.claims.values()].filter(({ ring }) => ring !== this.ring.name);
-    const differing = others.filter((claim) => claim.acceptsOtherLists && claim.namesDigest !== namesDigest);
+    const differing = others.filter((claim) => claim.namesDigest !== namesDigest);
     return {
       ...backbone.ringId,
       members: [...backbone.members],
       rings: this.rings,
       loss: this.loss,
-      hasOldRelease: others.some(({ acceptsOtherLists }) => !acceptsOtherLists),
       otherLists: [...new Set(differing.map(({ ring }) => ring))],
     };
   }

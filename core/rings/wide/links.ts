@@ -12,8 +12,8 @@ export interface Heard {
 
 /** The events of this node's backbone node, in the backbone's order. */
 export type BackboneEvent =
-  /** A recording of release 0.3 lacks `members`. `hasGap` is that of `Configuration`. */
-  | { readonly kind: 'transitional'; readonly members?: readonly number[]; readonly hasGap?: boolean }
+  /** `hasGap` is that of `Configuration`. */
+  | { readonly kind: 'transitional'; readonly members: readonly number[]; readonly hasGap?: boolean }
   | { readonly kind: 'regular'; readonly ringId: RingId; readonly members: readonly number[] }
   /** `bytes` is valid only during the call. */
   | { readonly kind: 'message'; readonly sender: number; readonly bytes: Uint8Array };

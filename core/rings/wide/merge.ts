@@ -1,7 +1,7 @@
 import type { GatewayState, NodeRecord } from './messages.proto.js';
 import { claimedBy, sameRecord } from './state.js';
 
-export type Records = ReadonlyMap<number, NodeRecord>;
+type Records = ReadonlyMap<number, NodeRecord>;
 
 /** A node's record after a merge, and the state that it comes from. */
 interface Source {
@@ -18,7 +18,7 @@ interface Source {
  */
 export function replacedInMerge(own: Records, states: readonly GatewayState[]): NodeRecord[] {
   const diverged = new Set(states.filter((state) => hasOtherBatches(state, own)));
-  return mergedRecords(states, endOfLog).flatMap(({ record, state }) => {
+  return mergedRecords(states).flatMap(({ record, state }) => {
     const wasApart = record.isPresent && diverged.has(state);
     return wasApart || !sameRecord(record, own.get(record.nodeId)) ? [record] : [];
   });
@@ -28,8 +28,8 @@ export function replacedInMerge(own: Records, states: readonly GatewayState[]): 
  * A side serves the present nodes that its gateways claim, and its size is their number. That overrules a gateway that was cut off, and
  * has ordered batches which its ring has not delivered. It also overrules one that was paused, and still has all nodes as present.
  */
-export function mergedRecords(states: readonly GatewayState[], sideOf: (state: GatewayState) => string): Source[] {
-  const keys = states.map(sideOf);
+function mergedRecords(states: readonly GatewayState[]): Source[] {
+  const keys = states.map(endOfLog);
   const claimsOf = (key: string) => states.flatMap(({ claim }, at) => (keys[at] === key && claim) || []);
   const claimed = new Map([...new Set(keys)].map((key) => [key, claimedBy(claimsOf(key))]));
   const ranked = states

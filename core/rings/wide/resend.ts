@@ -43,7 +43,7 @@ export class Resend {
   /**
    * Call it before the backlog is reset.
    *
-   * @param members those that know the barriers; release 0.3 sends its own batches at once
+   * @param members those that take part in wide groups
    * @param stayed the members that come from this node's previous ring
    */
   begin(ringSeq: number, members: readonly number[], stayed: readonly number[], isMerge: boolean): void {

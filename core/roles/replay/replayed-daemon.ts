@@ -1,4 +1,5 @@
 import { CsErrorCode, messageOf } from '../../base/errors.js';
+import { retiredCommands } from '../../migrations/files/recordings.js';
 import { keepingStates } from '../../host/restart-state.js';
 import type { LoggerOf } from '../../base/logger.js';
 import { withAddress } from '../../config/host-names.js';
@@ -108,7 +109,10 @@ export class ReplayedDaemon {
     });
     replay.begin({
       ...(await daemon.build(roleOf(config).parts, 'replay')),
-      commands: this.commands as unknown as Record<string, (data: unknown) => void | Promise<void>>,
+      commands: {
+        ...retiredCommands(() => replay.node.host.services),
+        ...(this.commands as unknown as Record<string, (data: unknown) => void | Promise<void>>),
+      },
       configured: options.configured,
     });
     daemon.attach(replay.node);
@@ -164,7 +168,6 @@ export class ReplayedDaemon {
     uncaught: (error) => this.replay.node.host.failUncaught(error),
     stopWorkloads: () => void this.replay.node.host.stopWorkloads(),
     plannedStop: () => void this.replay.node.host.prepareStop(),
-    prepareStop: () => this.replay.node.host.services.forEach((service) => service.prepareStop(() => undefined)),
     drain: ({ id, nodeId, skipsStartCheck }) => {
       const observer = { waiting: () => undefined, done: () => undefined };
       this.drains.set(id, maintenanceOf(this.replay.node.host)!.drain(nodeId, 'stop', observer, skipsStartCheck));

@@ -6,7 +6,7 @@ import { KeyFile } from '../../platform/key-file.js';
 import type { SatellitesConfig } from '../../config/model.js';
 import { readMaster } from '../../config/satellite-keys.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
-import type { NativeAddon } from '../../platform/native.js';
+import type { PriorityControl } from '../../platform/ordinary-priority.js';
 import { RESTART_SECONDS, RestartingThread } from '../../platform/restarting-thread.js';
 import { systemCipher } from '../../platform/system-cipher.js';
 import type { SatelliteLinksPort, ServerOrder, ServerReport, ServerRules } from '../server/messages.js';
@@ -27,7 +27,7 @@ export class ServerThread {
     private readonly nodeId: number,
     private readonly config: SatellitesConfig,
     private readonly ports: EventPorts,
-    private readonly native: Pick<NativeAddon, 'setChildrenOrdinary'>,
+    private readonly native: PriorityControl,
     private readonly log: Logger,
   ) {
     this.rules = rulesOf(config);

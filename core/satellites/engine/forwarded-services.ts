@@ -16,10 +16,10 @@ export interface ForwardedService {
   readonly isRelayed?: boolean;
 }
 
-/** The parent's announcement is a cmap key, because satellites of every release accept any key. */
+/** The parent's announcement is a cmap key. */
 export const SERVICES_KEY = 'runtime.satellite.services';
 
-/** Releases up to 0.6.0 announce nothing: both ends of their tunnel assume these services. */
+/** A satellite offers these before it has had a parent. It opens them with `TunnelOp.OPEN`, as that of 0.7.0 does. */
 export const IMPLIED_SERVICES = parseServices('clm ckpt evt msg:handover lck tmr coordination:sessions');
 
 export function isImplied(service: string): boolean {

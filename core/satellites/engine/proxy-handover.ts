@@ -129,7 +129,7 @@ export class ProxyHandover {
       return tell({ kind: 'taken', link: { nodeId: satellite, run, link }, number: taken, opening });
     }
     if (this.unheard.size === 0) {
-      const why = 'runs an older version, or has no section "satellites" in its corosync.conf';
+      const why = 'has no section "satellites" in its corosync.conf';
       log.log('warning', `node ${unsupported.join(', ')} ${why}: satellites cannot send to groups until that is fixed`);
     }
     this.unheard.add(satellite);

@@ -22,7 +22,6 @@ const MAX_UNHANDLED_BYTES = 256 << 10;
 
 const NO_PARENT = 'this satellite has no parent at the moment; try again in a second';
 const BY_NAME: ForwardedService = { name: SERVICE_BY_NAME, hasSessions: true, handsOver: false };
-const OLD_PARENT = "the satellite's parent cannot enforce access sections: upgrade the ring nodes";
 
 /** The satellite's end of the tunnel: offers the parent's services to local programs. */
 export class Tunnel {
@@ -66,7 +65,7 @@ export class Tunnel {
     this.setCurrent(false);
   }
 
-  /** The present parent forwards these services. One of release 0.6.0 or earlier has no announcement. */
+  /** The present parent forwards these services. */
   announced(announcement: string | undefined): void {
     this.expect(announcement);
     this.setCurrent(true);
@@ -78,7 +77,7 @@ export class Tunnel {
     this.handled(0);
   }
 
-  /** Offers the services of an announcement, which may be that of an earlier parent. */
+  /** Offers the services of an announcement, which may be that of an earlier parent. Without one, the implied services. */
   expect(announcement: string | undefined): void {
     const { offered, local } = this;
     this.forwarded = [...(announcement === undefined ? IMPLIED_SERVICES : parseServices(announcement)), BY_NAME];
@@ -124,7 +123,6 @@ export class Tunnel {
 
   open(service: string, client: Client, isDefined = false): void {
     const op = isDefined || isImplied(service) ? TunnelOp.OPEN : TunnelOp.OPEN_ANNOUNCED;
-    // A parent of an earlier release would ignore that entry, and the program would wait for ever.
     if (op === TunnelOp.OPEN_ANNOUNCED) this.checkCurrent();
     const handsOver = this.find(service)?.handsOver === true;
     if (this.handedOver !== undefined && handsOver)
@@ -177,7 +175,7 @@ export class Tunnel {
     const stream = this.streams.get(client);
     if (stream === undefined) return;
     this.forget(stream, client);
-    // END says that the program has exited. A parent of any release drops the sender of an empty request, as one that may still run.
+    // END says that the program has exited. A parent drops the sender of an empty request, as one that may still run.
     this.send({ stream, op: client.dropped === true ? TunnelOp.REQUEST : TunnelOp.END, bytes: new Uint8Array(0) });
   }
 
@@ -194,8 +192,7 @@ export class Tunnel {
       const why = new TextDecoder().decode(bytes.subarray(4));
       if (why === NODE_LEAVES) return this.moveOrEnd(stream, client, why);
       this.forget(stream, client);
-      // An earlier release quotes the grant as a part of the service's name.
-      client.end?.(new CsError(MessageView.over(bytes).i32(0), why.includes('\0') ? OLD_PARENT : why));
+      client.end?.(new CsError(MessageView.over(bytes).i32(0), why));
     }
   }
 

@@ -7,10 +7,7 @@ import type { Writer } from '../../base/writer.js';
  */
 
 export const TunnelOp = {
-  /**
-   * To the parent: u32 pid, uid and gid, then the service's name. A zero byte and the JSON of the client's grant may follow: a parent
-   * of release 0.4.0 or earlier knows no such service, and so refuses a client that it cannot limit.
-   */
+  /** To the parent: u32 pid, uid and gid, then the service's name. A zero byte and the JSON of the client's grant may follow. */
   OPEN: 1,
   /** To the parent: a request. */
   REQUEST: 2,
@@ -19,11 +16,11 @@ export const TunnelOp = {
   /** To the satellite: a response or an event. */
   RESPONSE: 4,
   EVENT: 5,
-  /** To the satellite: u32 number of the stream's request bytes that the parent has handled. Release 0.5.0 names no stream. */
+  /** To the satellite: u32 number of the stream's request bytes that the parent has handled. */
   HANDLED: 6,
   /** To the parent: the JSON of the client's grant, which a reload has extended. */
   GRANT: 7,
-  /** To the parent: the satellite is about to stop, and waits for the stream's END. A parent of 0.5.0 or earlier ignores it. */
+  /** To the parent: the satellite is about to stop, and waits for the stream's END. */
   LEAVING: 12,
   /**
    * As OPEN, for a service that the parent has announced. OPEN reaches only the implied and the defined services, because any other

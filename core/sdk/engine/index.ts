@@ -27,7 +27,6 @@ export type {
   ServiceRingExtensions,
 } from '../../host/service-engine.js';
 export type { Synchronous } from '../../base/synchronous.js';
-export { stays } from '../../host/departure.js';
 export type { Departure, DepartureAnswer } from '../../host/departure.js';
 export type { NodeReference, NodeReferences } from '../../host/node-references.js';
 export { PluginError } from '../../host/errors.js';
@@ -47,7 +46,6 @@ export type {
 } from '../../host/plugin-monitoring.js';
 export { defineConditions, withWarnings } from '../../base/conditions.js';
 export type { Condition, ConditionDefinition, ConditionSeverity, ConditionTable } from '../../base/conditions.js';
-export { isReleasedFailure } from '../../protocol/released-texts.js';
 export type { Workload, WorkloadOutage } from '../../host/workload.js';
 export type { ListedProcess } from '../../protocol/lists.js';
 
@@ -58,25 +56,19 @@ export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/r
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
 export { DurableEngine } from '../../replication/durable/durable-engine.js';
 export type { Availability, UnavailableReason } from '../../replication/durable/availability.js';
-export { MARGIN, NOTICE_MS, holderLeaseMs } from '../../replication/durable/epoch-lease.js';
 export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
 export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';
 export type { LazyRecord, SnapshotRecord } from '../../replication/snapshot-blocks.js';
-/** @internal */
-export type { RejoinRules } from '../../replication/quorum/rejoin.js';
 export { collectRecords } from '../../replication/records.js';
 export { nodeOfOwner, openKey, runOfOwner } from '../../replication/owner.js';
 export type { OwnerId } from '../../replication/owner.js';
 export { assertFromNode, assertPrivileged, isFromNode, isPrivileged } from '../../replication/access.js';
-export { AgreedLimits, defaultCapacity } from '../../replication/agreed-limits.js';
-export type { ServiceCapacity } from '../../replication/agreed-limits.js';
-export { OVERHEAD_BYTES } from '../../base/ais-limits.js';
 export { Expiries } from '../../replication/expiries.js';
 
 // Long work
 export { jsonInSteps } from '../../base/json-in-steps.js';
-export { finishSteps, oneStep } from '../../base/turns.js';
+export { finishSteps } from '../../base/turns.js';
 export type { Steps, TurnQueue, TurnTask, Turns } from '../../base/turns.js';
 export { turnsOf } from '../../host/turns/scheduler.js';
 
@@ -106,7 +98,6 @@ export type { QuorumGateOptions } from '../../supervision/quorum-gate.js';
 export { directiveWord, itemsBelow, parseConfig, sectionsAt, valueIn, wordIn } from '../../config/syntax/tree.js';
 export type { ParsedConfig } from '../../config/syntax/tree.js';
 export type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
-export { listsService } from '../../base/configuration.js';
 export type { DirectivePath } from '../../config/directives/index.js';
 
 // cluster.conf
@@ -123,8 +114,7 @@ export type { ClusterConf, ClusterElement } from '../../base/cluster-document.js
 // Capabilities that a plugin can require
 export type { ClusterPorts } from '../../base/cluster-ports.js';
 export type { ConfigurationView } from '../../base/configuration.js';
-export type { FabricPort, FenceState, Fencing, LocalWork } from '../../base/fencing.js';
-export { KNOWN_GROUPS } from '../../base/known-groups.js';
+export type { FenceState, Fencing, LocalWork } from '../../base/fencing.js';
 export type { Files } from '../../base/files.js';
 export type { Machine } from '../../base/machine.js';
 export type { Arming, Power, Watchdog } from '../../base/power.js';
@@ -142,10 +132,6 @@ export { peerUserOf } from '../../base/sockets.js';
 export type { ListenOptions, ListeningSocket, SocketEvent, Sockets } from '../../base/sockets.js';
 export type { WorkerResult, Workers, WorkerTask } from '../../base/workers.js';
 export type { NextConfiguration, NodeControl, ReloadOrder } from '../../services/cfg/control.js';
-/** @internal */
-export type { LiveVoting, Voting, VotingDevice } from '../../base/voting.js';
-/** @internal */
-export { configuredVoting } from '../../services/votequorum/voting.js';
 export type { QuorumReport, QuorumSeat } from '../../services/quorum/engine.js';
 export type { Capabilities, CapabilityUser } from '../../host/capabilities.js';
 export { allows } from '../../base/grant.js';

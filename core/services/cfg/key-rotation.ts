@@ -32,7 +32,7 @@ export interface KeyRotationDependencies {
  * Loading another key at any time is therefore safe, which is how a rotation is withdrawn or corrected. Nodes report only while a
  * rotation is under way, and again in each new ring.
  *
- * Legacy members (Corosync, and Chorale before reports) announce only that they have loaded some key, and Corosync switches without
+ * Legacy members, which run Corosync, announce only that they have loaded some key, and switch without
  * waiting. For them the packets on the wire stand in for reports.
  */
 export class KeyRotation {
@@ -210,8 +210,6 @@ export class KeyRotation {
       this.lastUsed.delete(key);
     }
     if (!this.isRotating) this.dependencies.completed?.(keys.sending);
-    // Earlier versions of Chorale would count the last phase for their next rotation.
-    if (!this.isRotating && this.hasLegacyMembers) this.report();
   }
 
   private warnIfStuck(): void {

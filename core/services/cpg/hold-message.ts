@@ -4,7 +4,7 @@ import { EVS_GROUP, NAME_BYTES, Size, nameAt, nameField } from '../../protocol/c
 import { ringMessage } from '../../protocol/packet.js';
 
 /*
- * On the ring a hold is an MCAST from a reserved pid to a group that has no members. Corosync and earlier releases drop that without
+ * On the ring a hold is an MCAST from a reserved pid to a group that has no members. Corosync drops that without
  * a warning, so it also works between the other nodes of a mixed ring.
  */
 
@@ -13,12 +13,12 @@ export interface Hold {
   readonly nodeId: number;
   /** A slow reader on that node, or NO_PROCESS for the link to a satellite. */
   readonly pid: number;
-  /** 1 slows the senders down, and 0 only names the reader. Nodes of 0.4.0 also send 2 to 4, which count as 1. */
+  /** 1 slows the senders down, and 0 only names the reader. */
   readonly level: number;
 }
 
 export const NO_PROCESS = 0xffff_ffff;
-/** A satellite sends a hold under this function. A parent of an earlier release refuses it, but would never confirm the MCAST. */
+/** A satellite sends a hold to its parent under this function. */
 export const SATELLITE_HOLD_FN = 8;
 
 const CARRIER_GROUP = new TextEncoder().encode('\0chorale.hold');

@@ -19,8 +19,8 @@ export interface Maintenance {
    */
   ask(departure: Departure, done: (answers: readonly ServiceAnswer[]) => void): void;
   /**
-   * Waits for the node's turn and until the others can go on without it, and then moves its workloads. It only waits for a node of an
-   * earlier release, and for the removal of an absent one. The result cancels a drain that is not done.
+   * Waits for the node's turn and until the others can go on without it, and then moves its workloads. It only waits for a node without
+   * this service, such as Corosync, and for the removal of an absent one. The result cancels a drain that is not done.
    */
   drain(nodeId: number, kind: 'stop' | 'removal', observer: DrainObserver, skipsStartCheck?: boolean): () => void;
   resume(nodeId: number, done: (refusal?: string) => void): void;

@@ -27,8 +27,8 @@ export interface Announcement {
  * | 24     | u64  | the ring's sequence number                              |
  * | 32     | u32  | frames of all members in a rotation                     |
  * | 36     | u32  | frames of one member at a visit                         |
- * | 40     | u32  | 0: release 0.2 reads a lease offer here                 |
- * | 44     | u32  | the sender's release; 0 before 0.4                      |
+ * | 40     | u32  | 0                                                       |
+ * | 44     | u32  | the sender's release                                    |
  */
 export function encodeAnnouncement({ ringId, tuning, release = 0 }: Announcement, littleEndian: boolean): Uint8Array {
   const bytes = new Uint8Array(ANNOUNCEMENT_BYTES - REQUEST_HEADER);

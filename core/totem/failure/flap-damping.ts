@@ -42,7 +42,7 @@ export class FlapDamping {
 
   leaseExpired(deadline: number, leaseMs: number): void {
     const { members, nodeId, clock, logger } = this.ring;
-    // An earlier release could not report that it needs this node.
+    // A member whose reports have never arrived may be unable to say that it needs this node.
     const allReport = members.every((node) => node === nodeId || this.reports.has(node));
     this.ring.isWaiting =
       allReport && deadline - this.expiredAt <= FLAP_MS && this.options.mustRejoinAtOnce?.() !== true;

@@ -172,7 +172,7 @@ export class ExcludedNodes {
     return this.receiveFailures.has(node) || this.failedLists.get(node)!.some((other) => members.includes(other));
   }
 
-  /** An earlier release multicasts old messages while it recovers alone, which is no request to merge. */
+  /** Corosync multicasts old messages while it recovers alone, which is no request to merge. */
   ignoresMessagesOf(node: number): boolean {
     return this.receiveFailures.has(node) && !this.ring.members.includes(node);
   }
@@ -262,7 +262,7 @@ export class ExcludedNodes {
     return !procList.includes(nodeId) || (failedList.includes(nodeId) && !this.known.get(from)!.accuses);
   }
 
-  /** Such a node has returned too early once, as Corosync and earlier releases do. A ring that serves without it lets it wait. */
+  /** Such a node has returned too early once, as Corosync does. A ring that serves without it lets it wait. */
   private keepsFailingToReceive(node: number): boolean {
     const { members, nodes } = this.ring;
     const failure = this.failures.get(node);

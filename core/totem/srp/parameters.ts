@@ -38,9 +38,9 @@ export interface RingParameters {
   readonly detectsExits?: boolean;
   /** In recovery, this node leaves an old message to another member that is known to have it. Missing: all retransmit it, as in Corosync. */
   readonly sharesRecovery?: boolean;
-  /** Whether this node offers to move the token only on demand. Missing, as in old recordings: it also retransmits tokens as those releases did. */
+  /** Whether this node offers to move the token only on demand. Missing: it also retransmits tokens as Corosync does. */
   readonly tokenOnDemand?: boolean;
-  /** @internal Whether it also offers to number frames without the token at light load. Missing in old recordings. */
+  /** @internal Whether it also offers to number frames without the token at light load. */
   readonly sequencer?: boolean;
 }
 

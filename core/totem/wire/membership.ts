@@ -64,8 +64,8 @@ export interface CommitEntry {
 }
 
 /**
- * Chorale's 12 bytes behind a commit token: {u32 LEASE_OFFER_MAGIC, u32 timeout, u32 flags}. Corosync and older versions of Chorale accept
- * them and send the token on without them, as does a node that offers no leases. So they come back only if every member offers leases.
+ * Chorale's 12 bytes behind a commit token: {u32 LEASE_OFFER_MAGIC, u32 timeout, u32 flags}. Corosync accepts
+ * them and sends the token on without them, as does a node that offers no leases. So they come back only if every member offers leases.
  */
 export interface LeaseOffer {
   /** The longest `host_timeout` of the members so far. */

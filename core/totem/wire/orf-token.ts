@@ -6,8 +6,6 @@ export const MAX_RETRANSMIT_ENTRIES = 30;
 const FIXED_BYTES = 57;
 const ENTRY_BYTES = RING_ID_BYTES + 4;
 const TRAILER_BYTES = 10;
-/** Release 0.4.0 neither writes nor forwards the last byte. */
-const MIN_TRAILER_BYTES = 9;
 const SEQUENCER_BYTES = 21;
 export const MAX_ORF_TOKEN_BYTES = FIXED_BYTES + MAX_RETRANSMIT_ENTRIES * ENTRY_BYTES + TRAILER_BYTES + SEQUENCER_BYTES;
 
@@ -96,11 +94,11 @@ export class OrfToken {
       this.requestSeq[i] = view.getUint32(at + RING_ID_BYTES, littleEndian);
     }
     if (!this.hasTrailer) return sane;
-    const isComplete = at + MIN_TRAILER_BYTES <= offset + length;
+    const isComplete = at + TRAILER_BYTES <= offset + length;
     this.lastSender = isComplete ? view.getUint32(at, littleEndian) : 0;
     this.rotationUs = isComplete ? view.getUint32(at + 4, littleEndian) : 0;
     this.isWanted = isComplete && view.getUint8(at + 8) !== 0;
-    this.defersSafety = at + TRAILER_BYTES <= offset + length && view.getUint8(at + 9) !== 0;
+    this.defersSafety = isComplete && view.getUint8(at + 9) !== 0;
     if (!this.hasSequencerTrailer) return sane;
     at += TRAILER_BYTES;
     if (at + SEQUENCER_BYTES > offset + length) return false;

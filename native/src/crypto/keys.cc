@@ -22,7 +22,7 @@ std::unique_ptr<PacketCipher> MakeCipher(Napi::Object options, Napi::Value secre
   const Napi::Uint8Array key = Argument<Napi::Uint8Array>(secret);
   std::string error;
   CipherOptions given = {options.Get("cipher").ToString(), options.Get("hash").ToString(), key.Data(),
-                         key.ByteLength(), keys.gaps, keys.saltSupport};
+                         key.ByteLength(), keys.gaps};
   if (options.Has("sessionBytes")) given.sessionBytes = Argument<uint32_t>(options.Get("sessionBytes"));
   auto packetCipher = MakeSessionCipher(given, &error);
   if (!packetCipher && error.empty()) packetCipher = MakeKnetCipher(given, &error);
@@ -32,25 +32,12 @@ std::unique_ptr<PacketCipher> MakeCipher(Napi::Object options, Napi::Value secre
 
 }  // namespace
 
-void Keys::EncryptBatch(Packet* packets, size_t count, bool legacy) {
-  (legacy ? sending_->legacy : sending_->standard)->EncryptBatch(packets, count);
-}
-
-int Keys::Slot::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form) {
-  int decrypted = standard->Decrypt(in, bytes, out, reply);
-  if (!legacy) return decrypted;
-  const bool isStandard = decrypted != kForeign;
-  if (!isStandard) decrypted = legacy->Decrypt(in, bytes, out, reply);
-  if (decrypted > 0 && form != nullptr) *form = isStandard ? KeyForm::kStandard : KeyForm::kLegacy;
-  return decrypted;
-}
-
-int Keys::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form) {
-  int decrypted = sending_ == nullptr ? kForeign : sending_->Decrypt(in, bytes, out, reply, form);
+int Keys::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) {
+  int decrypted = sending_ == nullptr ? kForeign : sending_->Decrypt(in, bytes, out, reply);
   for (size_t slot = 0; decrypted == kForeign && slot < kSlots; slot++) {
-    Slot& other = slots_[slot];
-    if (!other.standard || &other == sending_) continue;
-    decrypted = other.Decrypt(in, bytes, out, reply, form);
+    PacketCipher* other = slots_[slot].get();
+    if (other == nullptr || other == sending_) continue;
+    decrypted = other->Decrypt(in, bytes, out, reply);
     if (decrypted > 0) seen_ |= 1u << slot;
   }
   if (decrypted != kForeign || !acceptsClear_) return decrypted;
@@ -58,18 +45,18 @@ int Keys::Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, K
   return static_cast<int>(bytes);
 }
 
-void Keys::Set(size_t slot, std::unique_ptr<PacketCipher> standard, std::unique_ptr<PacketCipher> legacy) {
+void Keys::Set(size_t slot, std::unique_ptr<PacketCipher> cipher) {
   const uint32_t bit = 1u << slot;
-  if (&slots_[slot] == sending_) sending_ = nullptr;
-  loaded_ = standard ? loaded_ | bit : loaded_ & ~bit;
+  if (slots_[slot].get() == sending_) sending_ = nullptr;
+  loaded_ = cipher ? loaded_ | bit : loaded_ & ~bit;
   seen_ &= ~bit;
-  slots_[slot] = {std::move(standard), std::move(legacy)};
+  slots_[slot] = std::move(cipher);
 }
 
 uint32_t Keys::TakeRenewals() {
   uint32_t renewals = 0;
-  for (Slot& slot : slots_)
-    if (slot.standard) renewals += slot.standard->TakeRenewals();
+  for (const auto& cipher : slots_)
+    if (cipher) renewals += cipher->TakeRenewals();
   return renewals;
 }
 
@@ -92,13 +79,9 @@ class CryptorObject : public Wrapped<CryptorObject> {
     });
   }
 
-  void Set(Napi::Value slot, Napi::Object options) {
-    const Napi::Value legacyKey = options.Get("legacyKey");
-    auto standard = MakeCipher(options, options.Get("key"), *keys);
-    keys->Set(SlotArgument(slot), std::move(standard), legacyKey.IsUndefined() ? nullptr : MakeCipher(options, legacyKey, *keys));
-  }
+  void Set(Napi::Value slot, Napi::Object options) { keys->Set(SlotArgument(slot), MakeCipher(options, options.Get("key"), *keys)); }
 
-  void Forget(Napi::Value slot) { keys->Set(SlotArgument(slot), nullptr, nullptr); }
+  void Forget(Napi::Value slot) { keys->Set(SlotArgument(slot), nullptr); }
 
   void SendWith(Napi::Value slot) { keys->SendWith(slot.IsNull() ? Keys::kSlots : SlotArgument(slot)); }
 

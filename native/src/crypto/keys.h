@@ -20,36 +20,26 @@ class Keys {
 
   /** Whether no key is loaded, so that packets are neither encrypted nor decrypted. */
   bool none() const { return loaded_ == 0; }
-  size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->standard->Overhead(); }
-  bool HasLegacyForm() const { return sending_ != nullptr && sending_->legacy != nullptr; }
-  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) { return sending_->standard->Encrypt(parts, count, out); }
-  /** `legacy` requires HasLegacyForm(). */
-  void EncryptBatch(Packet* packets, size_t count, bool legacy);
+  size_t Overhead() const { return sending_ == nullptr ? 0 : sending_->Overhead(); }
+  size_t Encrypt(const iovec* parts, size_t count, uint8_t* out) { return sending_->Encrypt(parts, count, out); }
+  void EncryptBatch(Packet* packets, size_t count) { sending_->EncryptBatch(packets, count); }
   /** Returns the plaintext length, or a DecryptResult. */
-  int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form = nullptr);
+  int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply);
 
-  /** A null `standard` clears the slot. */
-  void Set(size_t slot, std::unique_ptr<PacketCipher> standard, std::unique_ptr<PacketCipher> legacy);
+  /** A null `cipher` clears the slot. */
+  void Set(size_t slot, std::unique_ptr<PacketCipher> cipher);
   /** A `slot` of kSlots selects cleartext. */
-  void SendWith(size_t slot) { sending_ = slot < kSlots && slots_[slot].standard ? &slots_[slot] : nullptr; }
+  void SendWith(size_t slot) { sending_ = slot < kSlots ? slots_[slot].get() : nullptr; }
   void AcceptClear(bool accept) { acceptsClear_ = accept; }
   /** A bit for each slot whose key has decrypted a packet since the last call while it was not the sending key. */
   uint32_t TakeSeen() { return std::exchange(seen_, 0); }
-  bool Probe(uint64_t* sentAt, Reply* probe) { return sending_ != nullptr && sending_->standard->Probe(sentAt, probe); }
   uint32_t TakeRenewals();
 
   const std::shared_ptr<ClockGaps> gaps = std::make_shared<ClockGaps>();
-  const std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
 
  private:
-  struct Slot {
-    std::unique_ptr<PacketCipher> standard;
-    std::unique_ptr<PacketCipher> legacy;
-    int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply, KeyForm* form);
-  };
-
-  std::array<Slot, kSlots> slots_;
-  Slot* sending_ = nullptr;
+  std::array<std::unique_ptr<PacketCipher>, kSlots> slots_;
+  PacketCipher* sending_ = nullptr;
   /** A bit for each slot that has a key. */
   uint32_t loaded_ = 0;
   uint32_t seen_ = 0;

@@ -27,9 +27,6 @@ struct Reply {
   size_t bytes = 0;
 };
 
-/** Which form of an inline key a packet is encrypted with. Other keys have a single one. */
-enum class KeyForm { kSingle, kStandard, kLegacy };
-
 constexpr char kNoOpenSsl[] =
     "Encryption needs OpenSSL 3: use the Node.js build from nodejs.org, or install libcrypto.so.3.";
 
@@ -63,17 +60,9 @@ class PacketCipher {
   }
   /** Decrypts a packet; `out` has room for `bytes`. Returns the plaintext length, or a DecryptResult. */
   virtual int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) = 0;
-  /**
-   * Shortly before a session ends: a packet for all peers, which makes them verify the next one. False if none is due.
-   * `sentAt` is the caller's time of its last probe.
-   */
-  virtual bool Probe(uint64_t* /* sentAt */, Reply*) { return false; }
   /** The number of sessions that a possible rollback has ended since the last call. */
   virtual uint32_t TakeRenewals() { return 0; }
 };
-
-/** Whether the peers read nonces with a random part. */
-enum class SaltSupport { kUnknown, kAll, kNotAll };
 
 /** A machine that resumes from a snapshot has its old counters. The wall clock is the one that hypervisors correct on resume. */
 struct ClockGaps {
@@ -96,8 +85,6 @@ struct CipherOptions {
   size_t keyBytes;
   /** Shared by all keys of a node or a channel, so that an idle key sees no gap. */
   std::shared_ptr<ClockGaps> gaps;
-  /** Shared by all keys of a node, because a peer may not send anything with a new key for a long time. */
-  std::shared_ptr<SaltSupport> saltSupport = std::make_shared<SaltSupport>(SaltSupport::kUnknown);
   uint64_t sessionBytes = kMaxSessionBytes;
 };
 

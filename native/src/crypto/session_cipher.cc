@@ -25,33 +25,25 @@ constexpr size_t kKey = 32;
 constexpr size_t kNonce = 12;
 /** Payload of a challenge or an answer: a session id and the challenge's random bytes. */
 constexpr size_t kProof = 16;
-/**
- * A rollback report: a session, its highest counter so far, and a zero byte. It has the kind of a challenge, and earlier versions
- * ignore it.
- */
+/** A rollback report: a session, its highest counter so far, and a zero byte. It has the kind of a challenge. */
 constexpr size_t kReport = kProof + 1;
 /** The bits between the kind and the counter are the salt: random, so that a restored snapshot does not repeat its nonces. */
 constexpr int kCounterBits = 36;
 constexpr uint64_t kMaxCounter = (uint64_t{1} << kCounterBits) - 1;
-/** 4eb924b has no salt, and counts in all bits behind the kind. */
-constexpr uint64_t kUnsaltedCounterMask = (uint64_t{1} << 56) - 1;
 /** The seed of the salts is renewed after this many nanoseconds. */
 constexpr uint64_t kSeedLifetime = 1'000'000;
-/** A challenge that begins with these bytes asks for a kSaltedAnswer. 4eb924b returns it in a kAnswer, like any other. */
-constexpr uint8_t kSaltOffer[] = {'s', 'a', 'l', 't'};
+/** A challenge begins with these bytes, without which 0.7.0 would send another kind than kAnswer. */
+constexpr uint8_t kChallengePrefix[] = {'s', 'a', 'l', 't'};
 /** Size of the replay window, which bounds the reordering within a session. */
 constexpr size_t kWindow = 16384;
 constexpr size_t kMaxSessions = 4096;
 /** Minimum time between two challenges to a session, in nanoseconds. */
 constexpr uint64_t kChallengeInterval = 50'000'000;
-/** The next session is announced for this long, with a probe at this interval, in nanoseconds. */
-constexpr uint64_t kAnnounceTime = 1'000'000'000;
-constexpr uint64_t kProbeInterval = 250'000'000;
 static_assert(kMaxSessionBytes / (kHeader + kTag) < kMaxCounter, "the byte limit also bounds the counter");
 constexpr char kPurpose[] = "chorale session 1";
 
-/** The other seven bits of kSaltedPacket are salt too. */
-enum Kind : uint8_t { kPacket = 0, kChallenge = 1, kAnswer = 2, kSaltedAnswer = 3, kSaltedPacket = 0x80 };
+/** The other seven bits of kPacket are salt too. Only 0.7.0 sends kUnsaltedPacket, until it has had an answer. */
+enum Kind : uint8_t { kUnsaltedPacket = 0, kChallenge = 1, kAnswer = 3, kPacket = 0x80 };
 
 /** OpenSSL's EVP_CTRL_AEAD_GET_TAG and EVP_CTRL_AEAD_SET_TAG. */
 constexpr int kGetTag = 0x10;
@@ -134,14 +126,12 @@ struct OwnSession {
   SessionId id;
   uint64_t counter = 0;
   uint64_t bytes = 0;
-  uint64_t announcedAt = 0;
 };
 
 class SessionCipher : public PacketCipher {
  public:
   SessionCipher(const OpenSsl& ssl, const char* cipher, const CipherOptions& options)
       : ssl_(ssl),
-        saltSupport_(options.saltSupport),
         gaps_(options.gaps),
         knownGaps_(gaps_->Count()),
         maxBytes_(options.sessionBytes),
@@ -158,18 +148,7 @@ class SessionCipher : public PacketCipher {
     size_t bytes = Overhead();
     for (size_t i = 0; i < count; i++) bytes += parts[i].iov_len;
     if (!MakeRoom(bytes)) return 0;
-    return EncryptAs(&*own_, *saltSupport_ == SaltSupport::kAll ? kSaltedPacket : kPacket, parts, count, out);
-  }
-
-  /** A probe is data with counter 0, which earlier releases challenge and never deliver. All probes of a session are identical. */
-  bool Probe(uint64_t* sentAt, Reply* probe) override {
-    if (!next_ || Now() - *sentAt < kProbeInterval) return false;
-    *sentAt = Now();
-    if (next_->announcedAt == 0) next_->announcedAt = *sentAt;
-    uint8_t zero = 0;
-    const iovec part = {&zero, 1};
-    probe->bytes = EncryptWith(&*next_, 0, &part, 1, probe->data);
-    return probe->bytes > 0;
+    return EncryptAs(kPacket, parts, count, out);
   }
 
   int Decrypt(const uint8_t* in, size_t bytes, uint8_t* out, Reply* reply) override {
@@ -178,7 +157,7 @@ class SessionCipher : public PacketCipher {
     SessionId id;
     std::copy_n(in, kSession, id.begin());
     // This node's own packet, reflected.
-    if (OwnNamed(in) != nullptr) return IsProbe(in) ? kNothing : kForeign;
+    if (IsOwn(in)) return kForeign;
     const auto found = sessions_.find(NumberOf(id.data()));
     std::unique_ptr<Session> fresh;
     Session* session = found == sessions_.end() ? nullptr : found->second.get();
@@ -197,12 +176,7 @@ class SessionCipher : public PacketCipher {
   uint32_t TakeRenewals() override { return std::exchange(renewals_, 0); }
 
  private:
-  static bool IsProbe(const uint8_t* header) { return NumberOf(header + kSession) == 0; }
-
-  OwnSession* OwnNamed(const uint8_t* id) {
-    if (std::memcmp(id, own_->id.data(), kSession) == 0) return &*own_;
-    return next_ && std::memcmp(id, next_->id.data(), kSession) == 0 ? &*next_ : nullptr;
-  }
+  bool IsOwn(const uint8_t* id) const { return std::memcmp(id, own_->id.data(), kSession) == 0; }
 
   std::optional<OwnSession> Start(uint64_t id) {
     OwnSession session = {ssl_.NewContext(), {}};
@@ -214,7 +188,6 @@ class SessionCipher : public PacketCipher {
   void StartRandom() {
     SessionId id;
     own_ = FillRandom(&id) ? Start(NumberOf(id.data())) : std::nullopt;
-    next_.reset();
   }
 
   /** The counter may have been rolled back, and the following sessions may have been used too. */
@@ -223,14 +196,10 @@ class SessionCipher : public PacketCipher {
     renewals_++;
   }
 
-  /** Changes the session if it must not encrypt that many bytes, or if the next one has been announced. False if there is none. */
+  /** Changes the session if it must not encrypt that many bytes. False if there is none. */
   bool MakeRoom(size_t bytes) {
     if (const uint32_t gaps = gaps_->Count(); std::exchange(knownGaps_, gaps) != gaps) Renew();
-    if (own_ && own_->bytes + bytes > maxBytes_ / 2) {
-      if (!next_) next_ = Start(NumberOf(own_->id.data()) + 1);
-      const bool isAnnounced = next_ && next_->announcedAt != 0 && Now() - next_->announcedAt > kAnnounceTime;
-      if (isAnnounced || own_->bytes + bytes > maxBytes_) own_ = std::exchange(next_, std::nullopt);
-    }
+    if (own_ && own_->bytes + bytes > maxBytes_) own_ = Start(NumberOf(own_->id.data()) + 1);
     if (!own_) StartRandom();
     return own_.has_value();
   }
@@ -242,40 +211,34 @@ class SessionCipher : public PacketCipher {
   }
 
   int Dispatch(Session* session, const SessionId& id, const uint8_t* in, const uint8_t* packet, int bytes, Reply* reply) {
-    OwnSession* named = bytes >= static_cast<int>(kProof) ? OwnNamed(packet) : nullptr;
-    const bool isForUs = named != nullptr && bytes == kProof;
-    const uint8_t kind = std::min<uint8_t>(in[kSession], kSaltedPacket);
-    const uint64_t counter = NumberOf(in + kSession) & (kind >= kSaltedAnswer ? kMaxCounter : kUnsaltedCounterMask);
+    const bool namesOwn = bytes >= static_cast<int>(kProof) && IsOwn(packet);
+    const bool isForUs = namesOwn && bytes == kProof;
+    const uint8_t kind = std::min<uint8_t>(in[kSession], kPacket);
+    const uint64_t counter = NumberOf(in + kSession) & kMaxCounter;
     switch (kind) {
       case kPacket:
-      case kSaltedPacket:
+      case kUnsaltedPacket:
         if (!session->isProven) InheritProof(session, id);
         if (!session->isProven) {
           SendChallenge(session, id, reply);
           return kNothing;
         }
-        if (IsProbe(in)) return kNothing;
+        // 0.7.0 announces its next session with such packets.
+        if (counter == 0) return kNothing;
         if (session->window.Take(counter)) return bytes;
         ReportRepeat(session, id, reply);
         return kRepeated;
       case kChallenge:
-        if (isForUs) {
-          const bool offersSalt = std::equal(std::begin(kSaltOffer), std::end(kSaltOffer), packet + kSession);
-          EncryptProof(named, offersSalt ? kSaltedAnswer : kAnswer, id, packet + kSession, reply);
-        }
+        if (isForUs) EncryptProof(kAnswer, id, packet + kSession, reply);
         // A peer has seen a counter that this node has not reached. A replayed report can never contain one.
-        if (named != nullptr && bytes == kReport && NumberOf(packet + kSession) > named->counter) Renew();
+        if (namesOwn && bytes == kReport && NumberOf(packet + kSession) > own_->counter) Renew();
         return kNothing;
       case kAnswer:
-      case kSaltedAnswer:
         if (isForUs && !session->isProven && session->challengedAt != 0 &&
             std::equal(session->challenge.begin(), session->challenge.end(), packet + kSession)) {
           session->isProven = true;
           // Only what was sent after the answer is known not to be a replay.
           session->window.StartAfter(counter);
-          // An old peer may be silent towards this node for any length of time, so it is never forgotten.
-          if (kind == kAnswer) *saltSupport_ = SaltSupport::kNotAll;
-          else if (*saltSupport_ == SaltSupport::kUnknown) *saltSupport_ = SaltSupport::kAll;
         }
         return kNothing;
       default:
@@ -287,9 +250,9 @@ class SessionCipher : public PacketCipher {
   void SendChallenge(Session* session, const SessionId& id, Reply* reply) {
     if (session->challengedAt != 0 && session->usedAt - session->challengedAt < kChallengeInterval) return;
     if (session->challengedAt == 0 && !FillRandom(&session->challenge)) return;
-    std::copy(std::begin(kSaltOffer), std::end(kSaltOffer), session->challenge.begin());
+    std::copy(std::begin(kChallengePrefix), std::end(kChallengePrefix), session->challenge.begin());
     session->challengedAt = session->usedAt;
-    EncryptProof(&*own_, kChallenge, id, session->challenge.data(), reply);
+    EncryptProof(kChallenge, id, session->challenge.data(), reply);
   }
 
   /** The packet is a replay, or its sender was rolled back. The sender can tell which from the highest counter. */
@@ -300,26 +263,22 @@ class SessionCipher : public PacketCipher {
     std::copy_n(id.begin(), kSession, report);
     WriteNumber(session->window.highest(), report + kSession);
     const iovec part = {report, kReport};
-    reply->bytes = EncryptAs(&*own_, kChallenge, &part, 1, reply->data);
+    reply->bytes = EncryptAs(kChallenge, &part, 1, reply->data);
   }
 
-  void EncryptProof(OwnSession* own, Kind kind, const SessionId& to, const uint8_t* challenge, Reply* reply) {
+  void EncryptProof(Kind kind, const SessionId& to, const uint8_t* challenge, Reply* reply) {
     if (reply == nullptr) return;
     uint8_t proof[kProof];
     std::copy_n(to.begin(), kSession, proof);
     std::copy_n(challenge, kProof - kSession, proof + kSession);
     const iovec part = {proof, kProof};
-    reply->bytes = EncryptAs(own, kind, &part, 1, reply->data);
+    reply->bytes = EncryptAs(kind, &part, 1, reply->data);
   }
 
-  size_t EncryptAs(OwnSession* own, Kind kind, const iovec* parts, size_t count, uint8_t* out) {
-    // 4eb924b ignores the counters of questions and answers, so those always have a salt.
-    const uint64_t saltBits = kind == kSaltedPacket ? UINT64_MAX >> 1 : kUnsaltedCounterMask;
-    const uint64_t salt = kind == kPacket ? 0 : NextSalt() & saltBits & ~kMaxCounter;
-    return EncryptWith(own, uint64_t{kind} << 56 | salt | ++own->counter, parts, count, out);
-  }
-
-  size_t EncryptWith(OwnSession* own, uint64_t kindAndCounter, const iovec* parts, size_t count, uint8_t* out) {
+  size_t EncryptAs(Kind kind, const iovec* parts, size_t count, uint8_t* out) {
+    OwnSession* own = &*own_;
+    const uint64_t saltBits = UINT64_MAX >> (kind == kPacket ? 1 : 8) & ~kMaxCounter;
+    const uint64_t kindAndCounter = uint64_t{kind} << 56 | (NextSalt() & saltBits) | ++own->counter;
     void* context = own->encryption.get();
     std::copy(own->id.begin(), own->id.end(), out);
     WriteNumber(kindAndCounter, out + kSession);
@@ -399,7 +358,6 @@ class SessionCipher : public PacketCipher {
   }
 
   const OpenSsl& ssl_;
-  const std::shared_ptr<SaltSupport> saltSupport_;
   const std::shared_ptr<ClockGaps> gaps_;
   uint32_t knownGaps_;
   const uint64_t maxBytes_;
@@ -409,8 +367,6 @@ class SessionCipher : public PacketCipher {
   Hmac derivation_;
   /** Empty after a failure: nothing is encrypted until a session starts. */
   std::optional<OwnSession> own_;
-  /** From half of the byte limit on. */
-  std::optional<OwnSession> next_;
   uint32_t renewals_ = 0;
   std::unordered_map<uint64_t, std::unique_ptr<Session>> sessions_;
 };

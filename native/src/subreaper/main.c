@@ -180,7 +180,7 @@ static void supervise(const struct command* command, pid_t program, int signals,
     struct signalfd_siginfo info;
     if (children->revents != 0 && read(signals, &info, sizeof info) < 0) continue;
     if (errors->revents != 0) report_launch(errors, program);
-    // A released helper takes an unknown line for the program's end, unless it already knows that end.
+    // Only a process that has outlasted the program can be lost.
     const bool reports_losses = is_reported && !killing && !command->foreground;
     const bool is_empty = !reap(&program, &status, errors, reports_losses), has_ended = program == 0 && !is_reported;
     if (has_ended && command->aborts) {

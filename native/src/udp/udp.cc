@@ -77,15 +77,6 @@ void UdpEndpoints::SetDestinations(Napi::Array list) {
     GiveScope(entry.Get("scopeOf"), &destinations[i].address);
   }
   destinations_ = std::move(destinations);
-  MarkLegacyDestinations();
-}
-
-void UdpEndpoints::MarkLegacyDestinations() {
-  legacyDestinations_ = 0;
-  for (Destination& destination : destinations_) {
-    destination.isLegacy = legacyHosts_.Has(destination.address);
-    if (destination.isLegacy) legacyDestinations_++;
-  }
 }
 
 void UdpEndpoints::SetSources(Napi::Array list, bool only) {

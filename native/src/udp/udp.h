@@ -6,7 +6,6 @@
 
 #include "address.h"
 #include "../endpoints.h"
-#include "../crypto/legacy_hosts.h"
 #include "knet_fragments.h"
 #include "suspect_senders.h"
 #include "udp_socket.h"
@@ -28,8 +27,6 @@ class UdpEndpoints : public Wrapped<UdpEndpoints>, Endpoints {
   struct Destination {
     Address address;
     bool inAll;
-    /** It needs the legacy form of an inline key. */
-    bool isLegacy = false;
   };
 
   // Methods called from JavaScript (udp.cc).
@@ -58,7 +55,6 @@ class UdpEndpoints : public Wrapped<UdpEndpoints>, Endpoints {
   int Split(int message, uint32_t segment, const Received& like, Received* out, int taken);
   int32_t Place(int message, uint32_t offset, uint32_t length);
   int32_t Decrypt(int message, uint32_t offset, uint32_t* length, int32_t own, const Received& like);
-  void MarkLegacyDestinations();
   void ReadRefusals(const UdpSocket& socket);
   void SendReply(const Reply& reply, const Address& sender, int socket);
   bool Discard(UdpSocket& socket, uint32_t batches, Counter counter);
@@ -69,7 +65,6 @@ class UdpEndpoints : public Wrapped<UdpEndpoints>, Endpoints {
 
   // Sending (udp_send.cc).
   void SendQueued(uint32_t count);
-  void SendPass(uint32_t count);
   uint32_t Prepare(uint32_t from, uint32_t count);
   bool PointAt(uint32_t entry);
   void EncryptEntries(uint32_t from, uint32_t to, size_t packets);
@@ -104,10 +99,6 @@ class UdpEndpoints : public Wrapped<UdpEndpoints>, Endpoints {
   std::vector<Destination> destinations_;
   std::vector<Address> sources_;
   SuspectSenders suspects_;
-  LegacyHosts legacyHosts_;
-  size_t legacyDestinations_ = 0;
-  /** Which destinations the current pass over the transmit queue serves. kSingle: all. */
-  KeyForm pass_ = KeyForm::kSingle;
   /** Exists from the start until the close. */
   std::unique_ptr<LoopHandles> handles_;
   /** Datagrams from this address are dropped as this node's own copies. Unset if its length is 0. */

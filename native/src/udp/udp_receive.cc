@@ -311,16 +311,9 @@ int32_t UdpEndpoints::Decrypt(int message, uint32_t offset, uint32_t* length, in
   if (to == nullptr) return -1;
   const auto* ciphertext = static_cast<const uint8_t*>(reading_->parts[message][0].iov_base) + offset;
   Reply reply;
-  KeyForm form = KeyForm::kSingle;
   const Address& sender = reading_->senders[message];
-  const int decrypted = keys_->Decrypt(ciphertext, *length, to, &reply, &form);
+  const int decrypted = keys_->Decrypt(ciphertext, *length, to, &reply);
   if (reply.bytes > 0) SendReply(reply, sender, like.socket);
-  if (keys_->Probe(&probedAt_, &reply)) {
-    for (const Destination& peer : destinations_)
-      if (SourceOf(peer.address) != -1) SendReply(reply, peer.address, like.socket);
-  }
-  if (form != KeyForm::kSingle && like.source != -1 && legacyHosts_.Note(sender, form == KeyForm::kLegacy))
-    MarkLegacyDestinations();
   if (decrypted > 0) {
     *length = static_cast<uint32_t>(decrypted);
     return frame;

@@ -28,15 +28,6 @@ void UdpEndpoints::SendQueued(uint32_t count) {
     Count(kSendInvalid, count - kMaxTransmit);
     count = kMaxTransmit;
   }
-  if (legacyDestinations_ == 0 || !keys_->HasLegacyForm()) return SendPass(count);
-  for (const KeyForm form : {KeyForm::kStandard, KeyForm::kLegacy}) {
-    pass_ = form;
-    if (form == KeyForm::kLegacy || legacyDestinations_ < destinations_.size()) SendPass(count);
-  }
-  pass_ = KeyForm::kSingle;
-}
-
-void UdpEndpoints::SendPass(uint32_t count) {
   for (uint32_t from = 0; from < count;) {
     const uint32_t to = Prepare(from, count);
     SendRange(from, to);
@@ -96,7 +87,7 @@ bool UdpEndpoints::PointAt(uint32_t index) {
 /** Replaces the parts of the valid entries with their encrypted packets. */
 void UdpEndpoints::EncryptEntries(uint32_t from, uint32_t to, size_t packets) {
   Sending& sending = *sending_;
-  keys_->EncryptBatch(sending.packets, packets, pass_ == KeyForm::kLegacy);
+  keys_->EncryptBatch(sending.packets, packets);
   const Packet* packet = sending.packets;
   for (uint32_t i = from; i < to; i++) {
     sending.first[i + 1] = sending.first[i];
@@ -157,7 +148,6 @@ uint32_t UdpEndpoints::ServeNext(uint32_t from, uint32_t to, Destination** next)
 /** Whether a valid entry goes to `destination`. */
 bool UdpEndpoints::Reaches(uint32_t index, const Destination& destination) const {
   if (sending_->bytes[index] == 0) return false;
-  if (pass_ != KeyForm::kSingle && destination.isLegacy != (pass_ == KeyForm::kLegacy)) return false;
   const int32_t to = transmit_[index * kTransmitFields + kDestination];
   return to == kAllPeers ? destination.inAll : &destinations_[to] == &destination;
 }

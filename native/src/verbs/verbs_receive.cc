@@ -182,10 +182,6 @@ void VerbsEndpoints::Decrypt(VerbsPeer* peer, int32_t frame, uint32_t length, bo
   const int bytes = keys_->Decrypt(arena_->Find(frame), length, to, &reply);
   GiveBack(frame, isPosted);
   if (reply.bytes > 0) SendReply(reply, peer);
-  if (keys_->Probe(&probedAt_, &reply)) {
-    for (const auto& other : peers_)
-      if (other) SendReply(reply, other.get());
-  }
   if (bytes > 0) {
     Count(kReceivedDatagrams);
     Count(kReceivedBytes, bytes);

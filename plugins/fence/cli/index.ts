@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { printedConditions } from 'chorale/sdk/internal';
 import {
   CommandError,
   CommandExit,
@@ -8,7 +9,6 @@ import {
   done,
   followService,
   printable,
-  printedConditions,
   show,
   tableLines,
   withExamples,

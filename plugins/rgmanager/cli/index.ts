@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { outageCondition, printedConditions } from 'chorale/sdk/internal';
 import {
   CommandError,
   CommandExit,
   countOption,
-  outageCondition,
   plainJson,
-  printedConditions,
-  releasedCondition,
   show,
   withExamples,
   withJson,
@@ -59,7 +57,7 @@ function addStatus(family: Command, context: CommandContext): void {
       const all = await query(context, (client) => client.status());
       const services = name === undefined ? all.services : [serviceOf(all, name)];
       const outages = services.flatMap((one) => (one.outage ? outageCondition(one.name, one.outage) : []));
-      const { conditions = all.warnings.map(releasedCondition), ...rest } = all;
+      const { conditions = [], ...rest } = all;
       const status = { ...rest, services, ...printedConditions([...outages, ...conditions]) };
       show(io, json, status, () => statusText(status, io.style));
       const isWell =

@@ -11,11 +11,10 @@ import { readScheduling } from '../../../bench/ring/proc.js';
 import { endOf } from '../../../core/platform/child-end.js';
 import { TestCluster, TestDaemon, type Running } from '../../cli/processes.js';
 import { needsReleases, releasedDaemon } from '../../released/builds.js';
-import { commitOf } from '../../released/releases.js';
+import { PREVIOUS_RELEASE } from '../../released/releases.js';
 import { eventually } from '../../support/wait.js';
 
-/** The last release whose threads all had the ring's priority, so that none could starve. */
-const BASELINE = commitOf('0.6.0');
+const BASELINE = PREVIOUS_RELEASE.commit;
 const NODES = [1, 2, 3];
 const BUSY_LOOPS = 8;
 const MAX_ROUNDS = Number(process.env['BUSY_HOST_ROUNDS'] ?? 5);
@@ -66,7 +65,7 @@ describe('a daemon with a heap of 1 GB beside eight busy loops @alone', function
   needsReleases(BASELINE);
 
   for (const version of [20, 22, 24, 26]) {
-    it(`keeps its lease, and pauses no longer than 0.6.0, on Node.js ${version}`, async () => {
+    it(`keeps its lease, and pauses no longer than the previous release, on Node.js ${version}`, async () => {
       const node = nodeOf(version);
       const [ours, theirs]: [number[], number[]] = [[], []];
       // A longest pause varies by half between runs. Two equal builds fail five rounds once in 252 times.
@@ -76,7 +75,9 @@ describe('a daemon with a heap of 1 GB beside eight busy loops @alone', function
         ours.push(pauseMs);
         theirs.push((await run(node, releasedDaemon(BASELINE))).pauseMs);
       }
-      console.log(`Node.js ${version}, longest pauses in ms: ${ours.join(', ')}; 0.6.0: ${theirs.join(', ')}`);
+      console.log(
+        `Node.js ${version}, longest pauses in ms: ${ours.join(', ')}; previous release: ${theirs.join(', ')}`,
+      );
       expect(Math.min(...ours)).to.be.at.most(Math.max(...theirs));
     });
   }

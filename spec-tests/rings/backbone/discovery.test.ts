@@ -121,26 +121,16 @@ describe('discovery of other rings', () => {
     }
   });
 
-  it('accepts a ring with other wide groups, unless any ring has release 9951e65b', () => {
+  it('accepts a ring with other wide groups', () => {
     const [gateway] = established();
     elect(network.ring('a', [7, 8], { wide: ['news'] }), false);
     network.run(20);
     expect(heard(gateway!)).to.include('a');
-    elect(network.ring('b', [21, 22], { acceptsOtherLists: false }), false);
-    network.run(20);
-    expect(causes(gateway!)).to.deep.equal(['a: wide groups']);
   });
 
   const intruders: readonly (readonly [string, string, number[], RingOptions, string])[] = [
     ['another key', 'a', [7, 8], { keys: [keyOf(9)] }, 'key'],
     ['another cluster name', 'a', [7, 8], { clusterName: 'other' }, 'cluster name'],
-    [
-      'other wide groups and release 9951e65b',
-      'a',
-      [7, 8],
-      { wide: ['news'], acceptsOtherLists: false },
-      'wide groups',
-    ],
     ['the id of a node that is no gateway', 'a', [6, 7], {}, 'node id'],
     ['the id of a gateway', 'a', [4, 7], {}, 'node id'],
     ['satellite ids that a ring node has', 'a', [7, 8], { satelliteIds: [[5, 6]] }, 'node id'],

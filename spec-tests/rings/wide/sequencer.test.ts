@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Admission, Claim, GatewayState, Update, type LastBatch } from '../../../core/rings/wide/messages.proto.js';
+import { Admission, Claim, Update, type LastBatch } from '../../../core/rings/wide/messages.proto.js';
 import { Sequencer } from '../../../core/rings/wide/sequencer.js';
 import { Kind } from '../../../core/rings/wide/wire.js';
 import { Random } from '../../../core/sim/random.js';
@@ -10,8 +10,6 @@ const ringOf = (nodeId: number): string => (nodeId < 10 ? 'a' : 'b');
 describe('the merge of the states of gateways', () => {
   let gateways: Map<number, Sequencer>;
   let seq: number;
-  /** The gateway whose state is that of release 0.6. */
-  let released: number;
 
   /** Installs a backbone ring. `claims` has the members that each of its gateways claims. */
   function install(claims: Readonly<Record<number, readonly number[]>>, delivered: LastBatch[] = []): void {
@@ -20,8 +18,7 @@ describe('the merge of the states of gateways', () => {
     const states = members.map((member) => {
       const nodes = claims[member]!.map((nodeId) => ({ nodeId, run: 1 }));
       const claim = { ...Claim.decode(new Uint8Array(0)), ring: ringOf(member), nodes };
-      const state = gateways.get(member)!.begin(backbone, claim, delivered, false);
-      return member === released ? GatewayState.encode({ ...GatewayState.decode(state), comparesLogs: false }) : state;
+      return gateways.get(member)!.begin(backbone, claim, delivered, false);
     });
     for (const member of members)
       states.forEach((state, at) => gateways.get(member)!.receive(Kind.STATE, state, members[at]!, false));
@@ -32,7 +29,7 @@ describe('the merge of the states of gateways', () => {
   }
 
   beforeEach(() => {
-    seq = released = 0;
+    seq = 0;
     const listener = { merged: () => undefined, admitted: () => undefined };
     gateways = new Map(
       [1, 2, 11].map((nodeId) => [nodeId, new Sequencer(nodeId, ringOf(nodeId), new Random(nodeId), listener)]),
@@ -99,19 +96,6 @@ describe('the merge of the states of gateways', () => {
     record(11, 11).taken = 1;
     expect([...merge(), record(1, 11).taken]).to.deep.equal(['11', '11', '1 2 3', 1]);
   });
-
-  it('arrives at the records of a released gateway, for which the lowest gateway wins', () => {
-    released = 2;
-    record(11, 11).taken = 1;
-    expect([...merge(), record(11, 11).taken]).to.deep.equal(['', '', 'ended', 0]);
-  });
-
-  for (const isPresent of [true, false])
-    it(`ends a log beside a released gateway if it lacks batches of a node that ${isPresent ? 'stays' : 'has left'}`, () => {
-      released = 2;
-      for (const gateway of [1, 2]) Object.assign(record(gateway, 3), { taken: 1, isPresent });
-      expect(merge(isPresent ? [1, 2, 3] : [1, 2]).map((log) => log === 'ended')).to.deep.equal([false, false, true]);
-    });
 
   it('ends the log of a ring that would forward a batch again', () => {
     record(11, 3).taken = 1;

@@ -40,7 +40,7 @@ export class FaultyNetwork extends VirtualNetwork {
   readonly bottlenecks: Bottleneck[] = [];
   /** A longer frame travels in fragments, and is lost with any of them. */
   packetBytes = Infinity;
-  /** Corosync and earlier releases send each fragment once. */
+  /** Corosync sends each fragment once. */
   maxFragmentCopies = Infinity;
   /** Of the bursts being filled, by destination. */
   private readonly extraDelay: Float64Array;

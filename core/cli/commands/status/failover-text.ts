@@ -5,7 +5,7 @@ import type { Style } from '../../../command/style.js';
 /** With leases, forming the new ring takes about this fraction of the timeout. */
 const FORMING_SHARE = 0.25;
 
-/** Which failure detection is in force, and the failover times that follow from it. Empty for a satellite, and for an older daemon. */
+/** Which failure detection is in force, and the failover times that follow from it. Empty for a satellite. */
 export function failoverField({ failover, parent }: Overview, style: Style): [string, string][] {
   if (failover === undefined || failover.timeoutsMs === 0 || parent !== undefined) return [];
   const { detectsExits, members, refusal } = failover;

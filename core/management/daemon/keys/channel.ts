@@ -57,7 +57,7 @@ export async function openChannel(
   let problem = `does not answer on TCP port ${port} of ${address}: start it, open the port, or remove the node`;
   try {
     await once(socket, 'data', { signal });
-    problem = 'ignores the request: upgrade it to 0.4.0 or later, and compare the nodelists';
+    problem = 'ignores the request: compare the nodelists';
     socket.write(KEY_REQUEST);
     const identities = String(await once(socket, 'data', { signal }));
     problem = 'has another key: copy the key file of the ring there, and restart it';

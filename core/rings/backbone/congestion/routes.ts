@@ -10,7 +10,7 @@ export interface Routes {
   readonly relays: readonly number[];
   /** Gateways that are not members. */
   readonly outsiders: readonly number[];
-  /** All members acknowledge and relay frames, which release 0.3 does not. */
+  /** Discovery knows all members, so that frames can be relayed to them. */
   readonly isPaced: boolean;
 }
 
@@ -26,7 +26,7 @@ export function routesOf(nodeId: number, ringMembers: readonly number[], gateway
     partners,
     relays: [...relays.filter((relay) => relay > ownRelay), ...relays.filter((relay) => relay < ownRelay)],
     outsiders: idsOf(gateways.filter((one) => !known.includes(one))),
-    isPaced: known.length === members.length && known.every(({ isPaced }) => isPaced),
+    isPaced: known.length === members.length,
   };
 }
 

@@ -57,10 +57,10 @@ export const causalMutations: readonly Mutation[] = [
   ),
   rule(
     'leads-beside-old-nodes',
-    'the ring orders beside release 0.6.0',
+    'the ring orders beside a member without causal order',
     'replication/durable/candidacy.ts',
-    "'causalOrder'",
-    "'directPath'",
+    "context.ring.supports?.('causalOrder') && ",
+    '',
   ),
   episode('leaves-watches-behind', "a watch's changes precede a publication", WATCHES, 'isAdmitted = false;', ''),
   episode(
