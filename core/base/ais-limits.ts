@@ -2,7 +2,7 @@
 export interface LimitSetting {
   readonly default: number;
   readonly max: number;
-  /** The fixed value of 0.4.0 and older. Missing if the limit affects no replicated state, so that each node uses its own. */
+  /** The value for a member that announces none. Missing if the limit affects no replicated state, so that each node uses its own. */
   readonly released?: number;
   /** The value is a size, not a count. */
   readonly isBytes?: true;

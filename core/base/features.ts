@@ -1,7 +1,7 @@
 export interface FeatureRow {
   /** The lowest feature level that has it. A level is never used again. */
   readonly level: number;
-  /** What the status shows while it waits for a member. Without this, it is not shown. */
+  /** Its line in the status while it waits for a member. Without this, it is not shown. */
   readonly shown?: {
     /** The release from which on a member has it. */
     readonly release: string;

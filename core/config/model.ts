@@ -62,7 +62,7 @@ export interface TotemConfig extends TotemTuning {
   readonly ipVersion: IpVersion;
   /** The family of the ring's addresses, on its first link. */
   readonly addressFamily: 4 | 6;
-  /** The node count for the token timeout; missing in recordings of older versions, which counted each node once. */
+  /** The node count for the token timeout; missing in old recordings, which counted each node once. */
   readonly countedNodes?: number;
   /** The first link; only knet has others. */
   readonly interface: InterfaceConfig;

@@ -25,7 +25,7 @@ function seen(section: object) {
   const service = {
     name: 'shop',
     running: true,
-    naming: {},
+    nameConflicts: [],
     engine: {},
     plugin,
     watched: (_: string, call: () => unknown) => call(),

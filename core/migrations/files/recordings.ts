@@ -1,4 +1,4 @@
-/** What the flight recordings of releases before 0.7.0 have or lack. They still print, but replay only until the first difference. */
+/** The differences of flight recordings before 0.7.0. They still print, but replay only until the first difference. */
 
 /** The records of 0.2, which probed hosts. No other record may get their numbers. */
 export const RETIRED_TAGS = {
