@@ -27,7 +27,7 @@ export const identityMutations: readonly Mutation[] = [
     'warning-stays',
     'an unload ends the warning on all nodes',
     'plugin-host.ts',
-    ' && service.naming.conflicts.length === 0',
+    ' && service.nameConflicts.length === 0',
     '',
     WARNED,
   ),

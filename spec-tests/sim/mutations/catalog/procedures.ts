@@ -53,7 +53,7 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
     breaks: 'a drain waits until the others count',
     fault: 'the next disk is replaced during a catch-up',
     file: 'core/host/departure-check.ts',
-    find: 'durability?.checkDeparture?.(departure) ??',
+    find: 'durability?.checkDeparture(departure) ??',
     replace: '(durability && {}) ??',
     properties: [Property.DELAY],
   },
