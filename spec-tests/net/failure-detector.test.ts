@@ -60,7 +60,7 @@ describe('net: liveness connections to other daemons', () => {
     await eventually('a first connection', () => sockets.length === 1);
     sockets[0]!.end();
     await eventually('a second connection', () => sockets.length === 2);
-    sockets[1]!.write('chorale\n');
+    sockets[1]!.write('chorale 2\n');
     await eventually('the connection', () => lines.has(2));
     sockets[1]!.resetAndDestroy();
     await eventually('the reset', () => !lines.has(2));
@@ -68,11 +68,11 @@ describe('net: liveness connections to other daemons', () => {
   });
 
   /** A stand-in for a daemon, which greets like one; `sockets` are the connections it has accepted. */
-  const daemon = async (address: string, port: number, greeting = 'chorale 2\n') => {
+  const daemon = async (address: string, port: number) => {
     const sockets: Socket[] = [];
     const server = createServer((socket) => {
       sockets.push(socket.resume().on('error', () => undefined));
-      socket.write(greeting);
+      socket.write('chorale 2\n');
     });
     await once(server.listen(port, address), 'listening');
     open.push(server);
