@@ -57,6 +57,7 @@ export const EPISODES = [
   'hopelessReader',
   'longMessages',
   'stalledNeighbor',
+  'standingHold',
 ] as const;
 
 /**
@@ -240,6 +241,17 @@ class ReadersRun extends Satellites {
     (await this.member(this.senderNode, this.group, 8000)).mustSend = 220;
     await this.rings.run(500);
     this.check(reader.backlog.state === ReaderState.KEEPS_UP, OTHERS, 'a short backlog holds its group');
+  }
+
+  /** A hold that nobody ends slows the senders down, and never stops them. */
+  private async standingHold(): Promise<void> {
+    const reader = await this.member(this.readerNode);
+    const sender = await this.flooder();
+    const { holds, proxyAccess } = this.engine(this.senderNode);
+    const group = proxyAccess.table.named(new TextEncoder().encode(this.group))!;
+    holds.delivered(group, { nodeId: this.readerNode, pid: reader.options.pid, level: 1 });
+    await this.rings.run(1500);
+    this.check(sender.refused > 0, STAYS, 'the sender was not slowed down');
   }
 
   private async hang(): Promise<void> {
