@@ -60,7 +60,6 @@ export class CkptCheckpoint {
     readonly number: number,
     private readonly openFlags: number,
     private readonly creationFlags: number,
-    private readonly canTrack = false,
   ) {}
 
   /** The handle value, unique within the library. */
@@ -209,11 +208,10 @@ export class CkptCheckpoint {
 
   /**
    * Follows the checkpoint: its present sections, then every change. ERR_ACCESS without READ; ERR_EXIST while this handle is
-   * tracked; ERR_NOT_SUPPORTED from a daemon of release 0.4.0 or earlier.
+   * tracked.
    */
   async track(): Promise<CkptChanges> {
     this.check(OpenFlags.READ);
-    if (!this.canTrack) throw new SaError('ERR_NOT_SUPPORTED', 'this daemon cannot track checkpoints; upgrade it');
     if (this.changes !== undefined)
       throw new SaError('ERR_EXIST', 'this handle is tracked; open another, or stop first');
     const changes = (this.changes = new CkptChanges(this.ckpt, this));

@@ -223,8 +223,8 @@ export class Ckpt extends AisHandle<CkptCallbacks> {
     return attributes === null ? request : { ...request, attributes: toWire(attributes) };
   }
 
-  private hasOpened({ handle: number, flags }: OpenRequest, { creationFlags, isTracked }: OpenReply): CkptCheckpoint {
-    const checkpoint = new CkptCheckpoint(this, number, flags, creationFlags, isTracked !== undefined);
+  private hasOpened({ handle: number, flags }: OpenRequest, { creationFlags }: OpenReply): CkptCheckpoint {
+    const checkpoint = new CkptCheckpoint(this, number, flags, creationFlags);
     const ended = (): void => {
       this.opened.delete(number);
       checkpoint.ended();

@@ -1,9 +1,6 @@
 // @simulation
 import { expect } from 'chai';
-import { SA_TIME_END } from 'chorale/sdk';
-import { OpenFlags } from '../../../plugins/ckpt/operations.js';
-import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
-import { A1, CkptCluster, bytes } from './cluster.js';
+import { A1, CkptCluster } from './cluster.js';
 
 /** Its sections may have 4096 bytes. */
 const SMALL = { ...A1, checkpointSize: 100 };
@@ -21,17 +18,6 @@ describe('a checkpoint whose sections alone have a limit', () => {
     const [one, two] = all.states(1, 2);
     expect(one).to.have.property('C').that.includes({ sections: 2, bytes: 2000 });
     expect(two).to.deep.equal(one);
-  });
-
-  it('is held to its checkpointSize while a node of an older release is in the ring', () => {
-    const space = new CheckpointSpace();
-    const open = { owner: 'o', handle: 1, flags: OpenFlags.WRITE | OpenFlags.CREATE };
-    const checkpoint = space.open(open, bytes('C'), { ...SMALL, anyTotal: true });
-    checkpoint.createSection('a', new Uint8Array(1000), SA_TIME_END, 1n);
-    space.forgetAnyTotal();
-    expect(() => checkpoint.createSection('b', new Uint8Array(1), SA_TIME_END, 1n)).to.throw(/checkpointSize, 100/);
-    checkpoint.overwrite('a', new Uint8Array(900), 1n);
-    expect(checkpoint.bytes).to.equal(900);
   });
 
   it('is none unless its creator says so', async () => {

@@ -2,19 +2,17 @@
 import { expect } from 'chai';
 import { B_01_01, SA_TIME_END } from 'chorale/sdk';
 import ckptPlugin, { type CkptCheckpoint, type CreationAttributes } from '../../../plugins/ckpt/index.js';
-import { SINCE } from '../../../plugins/ckpt/rules.js';
 import { runCheckpoints } from './ckpt-run.js';
 import { LONG, RUN_SEED, range } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
-import { olderPlugin } from '../older.js';
 import { A1, A2, A3, RWC, bytes } from './cluster.js';
 
 const NODES = [1, 2, 3];
 
 /** A checkpoint with the section `s`, which is open on three nodes. If it is collocated, node 1 has the active replica. */
-async function opened(attributes: CreationAttributes, third = ckptPlugin) {
-  const ais = await AisCluster.of(NODES, (node) => [node === 3 ? third : ckptPlugin]);
+async function opened(attributes: CreationAttributes) {
+  const ais = await AisCluster.of(NODES, [ckptPlugin]);
   const handles: CkptCheckpoint[] = [];
   for (const node of NODES) {
     const ckpt = await ais.settled(libraries.ckpt(ais.cluster.program(node)).initialize({}, B_01_01));
@@ -57,11 +55,6 @@ describe('CKPT: local reads', () => {
   it('needs none at the active replica, and one elsewhere', async () => {
     const { cost } = await opened(A3);
     expect([await cost(1), await cost(2), await (await opened(A2)).cost(1)]).to.deep.equal([0, 1, 1]);
-  });
-
-  it('orders the reads of the active replica beside a node whose writes do not wait for it', async () => {
-    const older = olderPlugin(ckptPlugin, SINCE.stampsInOrder, 21);
-    expect([await (await opened(A3, older)).cost(1), await (await opened(A1, older)).cost(1)]).to.deep.equal([1, 0]);
   });
 
   for (const seed of range(RUN_SEED, LONG ? 100 : 2)) {

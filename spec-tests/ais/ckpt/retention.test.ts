@@ -1,8 +1,5 @@
 import { expect } from 'chai';
-import { finishSteps } from '../../../core/base/turns.js';
-import { OpenFlags } from '../../../plugins/ckpt/operations.js';
-import { CheckpointSpace } from '../../../plugins/ckpt/space.js';
-import { A1, CkptCluster, bytes } from './cluster.js';
+import { CkptCluster } from './cluster.js';
 
 describe('retention times of checkpoints that begin together', () => {
   it('end together on all nodes, also on one that joined after the opens', async () => {
@@ -21,21 +18,5 @@ describe('retention times of checkpoints that begin together', () => {
     // Before the other nodes announce what the first one should have.
     await all.ais.quiet(1500);
     expect(all.states(1, 2, 3)).to.deep.equal([{}, {}, {}]);
-  });
-
-  it('get their stamps in the order of the opens while a node of an older release is in the ring, as it does', () => {
-    const space = new CheckpointSpace();
-    const stamps = new Map<string, number>();
-    space.timers = { start: (id, _delayMs, stamp) => stamps.set(id, stamp), stop: () => undefined };
-    const open = (handle: number, name: string): string =>
-      space.open({ owner: 'o', handle, flags: OpenFlags.READ | OpenFlags.CREATE }, bytes(name), A1).id;
-    const [a, b] = [open(1, 'A'), open(2, 'B')];
-    open(3, 'A');
-    space.close('o', 1);
-    finishSteps(space.ownersGone(() => true, false));
-    expect([...stamps]).to.deep.equal([
-      [b, 1],
-      [a, 2],
-    ]);
   });
 });
