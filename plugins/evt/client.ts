@@ -157,7 +157,7 @@ export class Evt extends AisHandle<EvtCallbacks> {
     if (!Object.values(LimitId).includes(limitId)) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
     const { channels } = await this.call(Operations.taken, NOTHING_TAKEN);
     const limits = {
-      [LimitId.MAX_NUM_CHANNELS]: channels || Limits.CHANNELS,
+      [LimitId.MAX_NUM_CHANNELS]: channels,
       [LimitId.MAX_EVT_SIZE]: Limits.DATA,
       [LimitId.MAX_PATTERN_SIZE]: Limits.PATTERN,
       [LimitId.MAX_NUM_PATTERNS]: Limits.PATTERNS,

@@ -28,7 +28,7 @@ export const Operations = {
   subscribe: ordered(4, SubscribeRequest, Nothing),
   unsubscribe: ordered(5, UnsubscribeRequest, Nothing),
   clear: ordered(6, ClearRequest, Nothing, safe),
-  /** Without content, it only asks for the limits: an older daemon would never answer a new operation. */
+  /** Without content, it only asks for the limits. */
   taken: local(7, Taken, LimitsReply),
   /** Publishes an event with a retention time. */
   retain: ordered(8, PublishRequest, PublishReply, safe),
@@ -65,7 +65,7 @@ export const LimitId = {
 } as const;
 export type LimitId = (typeof LimitId)[keyof typeof LimitId];
 
-/** The limits of an event. From CHANNELS on, they are the fixed limits of 0.4.0; the section `evt` of corosync.conf sets today's. */
+/** The limits of an event. The values from CHANNELS on are not enforced: the section `evt` of corosync.conf sets those limits. */
 export const Limits = {
   /** Data bytes per event. */
   DATA: 65_536,
