@@ -140,14 +140,7 @@ export class Lck extends AisHandle<LckCallbacks> {
   /** saLckLimitGet (B.03.01): the most locks and pending requests of one resource. ERR_INVALID_PARAM for an unknown id. */
   async limitGet(limitId: LimitId): Promise<bigint> {
     if (limitId !== LimitId.MAX_NUM_LOCKS) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
-    try {
-      return BigInt((await this.call(Operations.purge, { resource: 0 })).resourceLocks);
-    } catch (error) {
-      this.check();
-      // The daemon is 0.4.0 or older.
-      if ((error as SaError).spec === 'SA_AIS_ERR_BAD_HANDLE') return 4096n;
-      throw error;
-    }
+    return BigInt((await this.call(Operations.purge, { resource: 0 })).resourceLocks);
   }
 
   /**

@@ -97,10 +97,5 @@ export class LeaseTimes {
 }
 
 function fieldsOf(announcement: Uint8Array): Record<string, unknown> {
-  try {
-    return { ...(JSON.parse(new TextDecoder().decode(announcement)) as object) };
-  } catch {
-    // Release 0.4.0 announces nothing.
-    return {};
-  }
+  return JSON.parse(new TextDecoder().decode(announcement)) as Record<string, unknown>;
 }

@@ -70,14 +70,15 @@ export class LockSpace {
   }
 
   /** Returns the status, or undefined if the request is queued. Throws ERR_BAD_HANDLE, or ERR_INVALID_PARAM if it is malformed. */
-  lock(to: ReplyTo, asked: LockRequest, freesOrphanNumbers = true): LockStatus | undefined {
+  lock(to: ReplyTo, asked: LockRequest): LockStatus | undefined {
     const { resource: handle, lock, mode, flags, signal, patient } = asked;
     const { owner, call } = to;
     const resource = this.resourceOf(owner, handle);
     const { process } = resource.opens.get(openKey(owner, handle))!;
     const request: Lock = { resource: handle, lock, mode, flags, signal, patient, owner, call, orphan: false, process };
     const earlier = this.locks.get(lockKey(request))?.lock;
-    const isInUse = earlier !== undefined && !(earlier.orphan && freesOrphanNumbers);
+    // The library has forgotten an orphan's number by the time its counter wraps.
+    const isInUse = earlier !== undefined && !earlier.orphan;
     if ((mode !== LockMode.PR && mode !== LockMode.EX) || flags > 3 || isInUse) {
       throw invalid('invalid lock mode, flags or lock number');
     }
@@ -154,7 +155,7 @@ export class LockSpace {
     return false;
   }
 
-  /** Whether the owner may run on a satellite. A state that has passed through an earlier release does not say. */
+  /** Whether the owner may run on a satellite. A handle in a state from 0.7.0 may lack its opener. */
   mayBeOnSatellite(owner: OwnerId): boolean {
     const [open] = this.opensOf(owner);
     return open?.opener?.satellite !== 0;
@@ -187,11 +188,8 @@ export class LockSpace {
     for (const lock of resource.queue) this.enter({ resource, lock });
   }
 
-  /**
-   * After a merge, grants the grantable requests and fails deadlocked ones, newest first. Patient requests are failed only if a node
-   * does not support them.
-   */
-  *settleAll(supportsPatient = true): Steps {
+  /** After a merge, grants the grantable requests and fails deadlocked ones, newest first, unless they are patient. */
+  *settleAll(): Steps {
     for (const resource of this.resources.values()) {
       this.settle(resource);
       yield;
@@ -200,7 +198,7 @@ export class LockSpace {
     let hasEnded = false;
     for (const resource of suspects.size === 0 ? [] : [...this.resources.values()]) {
       for (const request of [...resource.queue].reverse()) {
-        if (!resource.queue.has(request) || (request.patient && supportsPatient)) continue;
+        if (!resource.queue.has(request) || request.patient) continue;
         if (!suspects.has(request.process)) continue;
         yield;
         if (!closesCycle({ resource, lock: request }, (process) => this.waitsOf(process))) {

@@ -20,9 +20,9 @@ export const Operations = {
   /** Answered when the request has its final status. */
   lock: ordered(2, LockRequest, LockReply),
   unlock: ordered(3, UnlockRequest, Nothing),
-  /** For resource 0, it only asks for the limits, and an older daemon refuses it. It would never answer a new operation. */
+  /** For resource 0, it only asks for the limits. */
   purge: ordered(4, ResourceRequest, LimitsReply),
-  /** Follows each `lease` notice, which no older daemon sends. It has no reply. */
+  /** Follows each `lease` notice. It has no reply. */
   acknowledge: local(5, LeaseAck, Nothing),
 } as const;
 

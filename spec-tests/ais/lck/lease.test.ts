@@ -1,12 +1,8 @@
 // @simulation
 import { expect } from 'chai';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import lckPlugin, { LckLibrary } from '../../../plugins/lck/index.js';
-import { SINCE } from '../../../plugins/lck/rules.js';
+import { SA_TIME_END } from 'chorale/sdk';
 import { seeds } from '../../support/effort.js';
-import { AisCluster } from '../cluster.js';
-import { olderPlugin } from '../older.js';
-import { CREATE, EX, LckCluster } from './cluster.js';
+import { EX, LckCluster } from './cluster.js';
 import { leaseTests } from './lease-tests.js';
 
 describe('LCK: the holder lease', () => {
@@ -58,15 +54,5 @@ describe('LCK: the holder lease', () => {
     await cluster.formed(1, 2, 3);
     await all.ais.quiet(30_000);
     expect(waiting.outcome).to.equal('GRANTED');
-  });
-
-  it("releases a lost node's locks at once beside an earlier release, as that does", async () => {
-    const older = olderPlugin(lckPlugin, SINCE.patientRequests, 5);
-    const ais = await AisCluster.of([1, 2, 3], (node) => [node === 3 ? older : lckPlugin]);
-    const lck = await ais.settled(new LckLibrary(ais.cluster.program(1)).initialize({}, B_01_01));
-    await ais.settled((await ais.settled(lck.resourceOpen('R', CREATE, SA_TIME_END))).lock(EX, 0, 0n, SA_TIME_END));
-    ais.cluster.crash(1);
-    await ais.cluster.formed(2, 3);
-    expect(ais.cluster.node(2).dump()['services']).to.deep.include({ lck: {} });
   });
 });

@@ -58,16 +58,6 @@ describe('patient requests for locks, as openais’s programs make them', () => 
     expect(all.heard.at(-1)).to.equal(`p/2 ${LockStatus.GRANTED}`);
   });
 
-  it('end like all others where a node of the first release is in the ring', () => {
-    const all = new Processes('p', 'q');
-    all.lock('p', 'A', 1, EX);
-    all.lock('q', 'B', 1, EX);
-    all.lock('p', 'B', 2, EX);
-    all.lock('q', 'A', 2, EX);
-    finishSteps(all.space.settleAll(false));
-    expect(all.heard).to.include(`q/2 ${LockStatus.DEADLOCK}`);
-  });
-
   it('are no reason for others to wait in a circle', () => {
     const all = new Processes('p', 'q');
     all.lock('p', 'A', 1, EX);
