@@ -143,11 +143,11 @@ export class Msg extends AisHandle<MsgCallbacks> {
     if (!Object.values(LimitId).includes(limitId)) throw invalid(`there is no limit ${String(limitId)}; use LimitId`);
     const { bytes, queues, groups, groupQueues } = await this.call(Operations.trackStop, { name: new Uint8Array(0) });
     const limits = {
-      [LimitId.MAX_PRIORITY_AREA_SIZE]: bytes || 2 ** 30,
-      [LimitId.MAX_QUEUE_SIZE]: bytes || 2 ** 30,
-      [LimitId.MAX_NUM_QUEUES]: queues || 4096,
-      [LimitId.MAX_NUM_QUEUE_GROUPS]: groups || 1024,
-      [LimitId.MAX_NUM_QUEUES_PER_GROUP]: groupQueues || 1024,
+      [LimitId.MAX_PRIORITY_AREA_SIZE]: bytes,
+      [LimitId.MAX_QUEUE_SIZE]: bytes,
+      [LimitId.MAX_NUM_QUEUES]: queues,
+      [LimitId.MAX_NUM_QUEUE_GROUPS]: groups,
+      [LimitId.MAX_NUM_QUEUES_PER_GROUP]: groupQueues,
       [LimitId.MAX_MESSAGE_SIZE]: MAX_MESSAGE_BYTES,
       [LimitId.MAX_REPLY_SIZE]: MAX_MESSAGE_BYTES,
     };

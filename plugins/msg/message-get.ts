@@ -33,13 +33,13 @@ export interface ReadPort {
   wait(wait: number, poll: boolean, delivery?: Delivery): Promise<boolean>;
   /** `delivers`: the service may already be dequeuing a message for this call, which then still arrives. */
   unwait(wait: number, delivers?: boolean): void;
-  /** Used when the service leaves dequeuing to the client: in older releases, and under ring back-pressure. */
+  /** Used when the service leaves dequeuing to the client, as it does under ring back-pressure. */
   take(capacity: number | undefined): Promise<TakeReply>;
   /** Reports that a message has not reached the program yet. */
   hold(message: Taken): void;
   /** Confirms, without a reply, that the program has received a message. Returns false if that cannot be sent now. */
   got(message: Taken): boolean;
-  /** Confirms a held message, or any message to an older service. Resolves when all nodes have the confirmation. */
+  /** Confirms a held message, or one that `take` has returned. Resolves when all nodes have the confirmation. */
   confirm(message: Taken): Promise<void>;
 }
 
@@ -48,7 +48,7 @@ interface Kept {
   readonly message: Taken;
   /** The queue retains the message until it is confirmed. */
   readonly confirms: boolean;
-  /** The message came in the reply to `wait`, so the service supports `got`. */
+  /** The message came in the reply to `wait`, so `got` can confirm it. */
   readonly delivered: boolean;
   /** The service knows that the program has not received the message. */
   held: boolean;

@@ -45,10 +45,7 @@ export class MsgQueue {
     if (!this.gets.interrupt('cancelled')) throw new SaError('ERR_NOT_EXIST', 'no messageGet call is pending');
   }
 
-  /**
-   * saMsgQueueRetentionTimeSet (B.03.01): sets how long the queue is retained after it is closed. ERR_INVALID_PARAM; ERR_NOT_SUPPORTED
-   * while a node of an older release is in the ring.
-   */
+  /** saMsgQueueRetentionTimeSet (B.03.01): sets how long the queue is retained after it is closed. ERR_INVALID_PARAM. */
   async retentionTimeSet(retentionTime: SaTime): Promise<void> {
     checkRetention(retentionTime);
     this.check();

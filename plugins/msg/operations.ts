@@ -59,7 +59,7 @@ export const Operations = {
   unwait: local(15, WaitRequest, Nothing),
   status: local(16, NameRequest, Status),
   track: local(17, TrackRequest, GroupView),
-  /** With an empty name, it only asks for the limits: an older daemon would never answer a new operation. */
+  /** With an empty name, it only asks for the limits. */
   trackStop: local(18, NameRequest, LimitsReply),
   retentionSet: ordered(19, RetentionRequest, Nothing, safe),
   /** Sent by a node on behalf of a client's `wait`. */

@@ -32,8 +32,8 @@ class Cmap {
   }
 }
 
-/** Nodes 1, 2... with these settings. A node with `null` announces none, like 0.4.0. */
-async function clusterWith(plugin: Plugin, settings: readonly (Settings | null)[], start?: number[]) {
+/** Nodes 1, 2... with these settings. */
+async function clusterWith(plugin: Plugin, settings: readonly Settings[], start?: number[]) {
   const cmaps = settings.map((one) => new Cmap({ ...one }));
   const engines = new Map<number, MsgEngine>();
   const log: string[] = [];
@@ -41,7 +41,6 @@ async function clusterWith(plugin: Plugin, settings: readonly (Settings | null)[
     const logger = Object.create(context.log, { log: { value: (_: string, line: string) => log.push(line) } }) as never;
     const engine = plugin.create!({ ...context, log: logger });
     engines.set(context.nodeId, engine as MsgEngine);
-    if (settings[context.nodeId - 1] === null) Object.assign(engine, { announcement: () => new Uint8Array(0) });
     return engine;
   };
   const ais = await AisCluster.of(
@@ -106,21 +105,6 @@ describe('the limits of the SA Forum services', () => {
     expect(all.states(1)).to.deep.equal(all.states(2));
     expect(await senders[0]!.drain(queue)).to.have.length(16);
     expect(await senders[0]!.send('Q', 'more')).to.equal('OK');
-  });
-
-  it('are the fixed ones while a member runs 0.4.0', async () => {
-    const few = { 'msg.max_queues': 1 };
-    const { all, ais, warnings } = await clusterWith(msg, [few, few, null]);
-    const process = await all.process(1);
-    expect([await process.opens('A'), await process.opens('B')]).to.deep.equal(['OK', 'OK']);
-    expect(await ais.settled(process.msg.limitGet(MsgLimit.MAX_NUM_QUEUES))).to.equal(4096n);
-    expect(warnings(1)).to.deep.equal([
-      'msg.max_queues is 1 on nodes 1, 2; 4096 applies until node 3 has a release after 0.4.0',
-    ]);
-    ais.cluster.crash(3);
-    await ais.cluster.formed(1, 2);
-    expect(await process.opens('C')).to.equal('NO_RESOURCES');
-    expect(await ais.settled(process.msg.limitGet(MsgLimit.MAX_NUM_QUEUES))).to.equal(1n);
   });
 
   it('ignore an unusable value that a client stores in cmap', async () => {

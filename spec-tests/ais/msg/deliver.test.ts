@@ -2,25 +2,18 @@ import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin, { type MessageGetResult } from '../../../plugins/msg/index.js';
-import { Operations } from '../../../plugins/msg/operations.js';
-import { SINCE } from '../../../plugins/msg/rules.js';
 import { AisCluster, outcomeName } from '../cluster.js';
 import { MsgCluster, ms, text, textOf } from './cluster.js';
-import { olderPlugin } from '../older.js';
 import { runMsgReaders } from './msg-reader-run.js';
 import { RUN_SEED, seeds } from '../../support/effort.js';
 
-/** Before nodes had messages taken for their clients: generation and operations. */
-const OLDER = [2, 20] as const;
 const SEEDS = [1, 2, 3, RUN_SEED];
 
 describe('MSG: a message that comes with the answer to who waits', () => {
   for (const seed of SEEDS) {
-    it(`is got once while a node of an older release comes and goes (seed ${seed})`, async () => {
-      const random = new Random(seed, 'older');
-      const older = olderPlugin(msgPlugin, ...OLDER);
-      const plugins = (nodeId: number) => [nodeId === 3 ? older : msgPlugin];
-      const all = MsgCluster.with(await AisCluster.of([1, 2, 3], plugins, { start: [1, 2], seed }));
+    it(`is got once while a third node comes and goes (seed ${seed})`, async () => {
+      const random = new Random(seed, 'deliver');
+      const all = MsgCluster.with(await AisCluster.of([1, 2, 3], [msgPlugin], { start: [1, 2], seed }));
       const { ais } = all;
       const [sender, reader] = [await all.process(1), await all.process(2)];
       const queue = await reader.open('Q', { size: [65536, 65536, 65536, 65536] });
@@ -71,19 +64,6 @@ describe('MSG: a message that comes with the answer to who waits', () => {
       expect((await runMsgReaders(seed)).violations).to.deep.equal([]);
     });
   }
-
-  it('leaves all nodes with one state when its reader is killed beside an older node', async () => {
-    const older = olderPlugin(msgPlugin, SINCE.marksReturned, Object.keys(Operations).length);
-    const all = MsgCluster.with(await AisCluster.of([1, 2], (node) => [node === 1 ? older : msgPlugin]));
-    const reader = await all.process(2);
-    const queue = await reader.open();
-    await reader.send('Q', 'one');
-    queue.messageGet(SA_TIME_END).catch(outcomeName);
-    await all.ais.cluster.run(0.1);
-    reader.program.kill();
-    await all.ais.quiet();
-    expect(all.states(1)).to.deep.equal(all.states(2));
-  });
 
   it('goes back when the library handle is finalized before it comes', async () => {
     for (let moment = 0; moment < 30; moment++) {

@@ -4,7 +4,7 @@ import type { ServiceConnection } from '../../../core/protocol/service-connectio
 import { TunnelEnds } from '../../../core/satellites/engine/tunnel-ends.js';
 import { Tunnel } from '../../../core/satellites/engine/tunnel.js';
 import { weightOf } from '../../../core/satellites/link/tunnel-entries.js';
-import { B_01_01, SA_TIME_END, type Plugin, type SaError } from '../../../core/sdk/index.js';
+import { B_01_01, SA_TIME_END, type SaError } from '../../../core/sdk/index.js';
 import type { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import msgPlugin, { CreationFlags, MsgLibrary, OpenFlags, type MsgQueue } from '../../../plugins/msg/index.js';
@@ -12,7 +12,7 @@ import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { range } from '../../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../../sim/cluster-run.js';
 
-export const PLANNED = ['stop', 'restart of the service', 'stop of the satellite', 'stop of the parent'] as const;
+const PLANNED = ['stop', 'restart of the service', 'stop of the satellite', 'stop of the parent'] as const;
 export const ENDINGS = [...PLANNED, 'crash', 'crash of the satellite'] as const;
 
 const SENT = range(0, 60);
@@ -20,8 +20,8 @@ const LINK = { nodeId: 1001, run: 1, link: 1 };
 const LINK_MS = 2;
 
 /** A reader's daemon ends while messages are on their way. The seed selects the ending in turn. Node 1 runs `other`. */
-export function runMsgStops(seed: number, other: Plugin = msgPlugin): Promise<ServiceRunResult> {
-  return new MsgStopRun(seed, other).play('msg: the next reader opens the queue');
+export function runMsgStops(seed: number): Promise<ServiceRunResult> {
+  return new MsgStopRun(seed).play('msg: the next reader opens the queue');
 }
 
 interface Reader {
@@ -36,11 +36,11 @@ class MsgStopRun extends ClusterRun {
   private readonly random: Random;
   private readonly ending: (typeof ENDINGS)[number];
 
-  constructor(seed: number, other: Plugin) {
+  constructor(seed: number) {
     super();
     this.random = new Random(seed, 'stops');
     this.ending = ENDINGS[seed % ENDINGS.length]!;
-    const plugins = (node: number) => [node === 1 ? other : msgPlugin];
+    const plugins = () => [msgPlugin];
     this.cluster = new MinimalCluster({ nodes: this.nodeIds, seed, parameters: QUICK_RING, plugins });
   }
 

@@ -1,13 +1,10 @@
 // @simulation
 import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
-import msgPlugin, { MsgLibrary } from '../../../plugins/msg/index.js';
-import { Operations } from '../../../plugins/msg/operations.js';
-import { SINCE } from '../../../plugins/msg/rules.js';
-import { ENDINGS, PLANNED, runMsgStops } from './msg-stop-run.js';
+import { MsgLibrary } from '../../../plugins/msg/index.js';
+import { ENDINGS, runMsgStops } from './msg-stop-run.js';
 import { range, seeds } from '../../support/effort.js';
 import { outcomeName } from '../cluster.js';
-import { olderPlugin } from '../older.js';
 import { MsgCluster, PERSISTENT } from './cluster.js';
 import { stopTests } from './stop-tests.js';
 
@@ -15,13 +12,6 @@ describe("MSG: the end of a reader's daemon", () => {
   for (const seed of seeds(96)) {
     it(`keeps the promises for a ${ENDINGS[seed % ENDINGS.length]!} (seed ${seed})`, async () => {
       expect((await runMsgStops(seed)).violations).to.deep.equal([]);
-    });
-  }
-
-  for (const [seed, ending] of PLANNED.entries()) {
-    it(`neither loses nor repeats at a ${ending} beside an older node`, async () => {
-      const older = olderPlugin(msgPlugin, SINCE.returnsUnconfirmed, Object.keys(Operations).length);
-      expect((await runMsgStops(seed, older)).violations).to.deep.equal([]);
     });
   }
 
