@@ -110,7 +110,6 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
     const seat = context.capability<QuorumSeat>('quorum');
     this.membership = new Membership(nodeId, machine.name, this.configuration, nowUs() / 1_000_000n, log, {
       send,
-      introduceAgain: () => this.introduceAgain(),
       decide: (report) => seat.decide(report),
       stateChanged: () => this.notify(eventPacket(Reason.STATE_CHANGE, Number(this.membership.isQuorate))),
       isOutdated: (version) => this.catchUp(version),
@@ -408,7 +407,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   }
 
   /** An introduction after this node's LEAVE would make it a member again, so a leaving node sends none. */
-  private introduceAgain(delivered?: () => void): void {
+  private introduceAgain(delivered: () => void): void {
     if (this.shutdown.hasAnnounced) return;
     this.link.sendSafe(encodeTransition(this.membership.transition, Notice.INTRODUCTION));
     if (delivered !== undefined) this.link.whenDone(delivered);

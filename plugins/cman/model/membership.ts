@@ -9,8 +9,6 @@ import { count, type Count, type CountingRules } from './quorum.js';
 export interface MembershipListener {
   /** Sends to all nodes, or to one. */
   send(body: Uint8Array, target?: number): void;
-  /** Repeats this node's introduction, unless it is leaving. */
-  introduceAgain(): void;
   /** Reports to the quorum service. */
   decide(report: QuorumReport): void;
   /** Notifies clients of a state change. */
@@ -264,13 +262,10 @@ export class Membership {
 
   /** All nodes of the ring have introduced themselves. */
   synchronized(): void {
-    const hasMetOutdated = this.isFirst && this.undecided.size > 0;
     for (const [node, transition] of this.undecided)
       if (!this.admitUnlessAhead(node, transition) && this.isFirst) return;
     this.undecided.clear();
     if (this.nodes.members.length > 1) this.isFirst = false;
-    // Up to 0.6.0, an outdated node compares a newcomer only with itself, and so has refused this node's first introduction.
-    if (hasMetOutdated) this.listener.introduceAgain();
     this.synchronizing = false;
     this.publish();
   }
