@@ -74,7 +74,7 @@ export class Reports {
   }
 }
 
-/** Whether `down` proves that a listed node has no work. In a mixed ring, the node may have entered again since. */
+/** Whether `down` proves that a listed node has no work. With `isFromMixedRing`, the node may have entered again since. */
 export function outdates(down: ListEntry, listed: ListEntry): boolean {
   if (listed.run === 0 || listed.run === down.run) return true;
   return down.run === 0 ? !down.isFromMixedRing && !listed.isFromMixedRing : !down.isFromMixedRing;

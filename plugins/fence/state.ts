@@ -38,7 +38,7 @@ export interface Case {
   readonly before: FenceState;
   /** A quorate node has declared the victim. Until then, nobody can have acted on its failure. */
   isConfirmed: boolean;
-  /** Before `memberLists`: it was lost when no side had quorum, as in the failure of a switch, and no agent has been started since. */
+  /** It was lost when no side had quorum, as in the failure of a switch, and no agent has been started since. */
   isFromOutage?: true;
   delay: 'fail' | 'join' | 'none';
   /** Counts the restarts of the delay. */
@@ -69,7 +69,10 @@ export interface NodeRecord {
   hasStopped?: true;
   /** @internal For `fenced`: a caller has asked for that, so the node does not enter again by itself. */
   wasRequested?: true;
-  /** @internal It was last seen on a ring without `memberLists`, where nodes enter without the knowledge of all members. */
+  /**
+   * @internal The node may have entered without the knowledge of all members. Only 0.7.0 sets this, and a rolling upgrade keeps it
+   * for as long as the node is absent.
+   */
   isFromMixedRing?: true;
 }
 
@@ -80,8 +83,6 @@ export type DomainNode = Announcement & { readonly run: number };
 export class DomainState {
   /** The cluster has had quorum, and the victims of startup fencing are declared. */
   isStarted = false;
-  /** Generation 2 has applied startup fencing again. */
-  wasOutdated?: true;
   records = new Map<number, NodeRecord>();
   /** Oldest first. */
   history: FenceEvent[] = [];

@@ -77,9 +77,9 @@ export interface FenceStatus {
   readonly otherFencers: { readonly fenced: readonly number[]; readonly pacemaker: readonly number[] };
   /** Errors in the configuration. */
   readonly problems: readonly string[];
-  /** @internal The ways in which the quorum rule defeats fencing. Missing from the daemon of an earlier release. */
+  /** @internal The ways in which the quorum rule defeats fencing. */
   readonly quorumWarnings?: readonly Condition[];
-  /** @internal Missing from the daemon of an earlier release. */
+  /** @internal */
   readonly times?: FailoverTimes;
 }
 

@@ -3,8 +3,8 @@ import { attempt } from 'chorale/sdk/library';
 import type { Domain } from './domain.js';
 
 /**
- * The nodes that are known to use their watchdog. Earlier releases use it only under a plain majority, and otherwise work without it.
- * So under any other rule, startup fencing relies only on a watchdog that this node has seen announced.
+ * The nodes that are known to use their watchdog. A node that has missed the reload which added it works without one. Unless quorum is a
+ * plain majority, startup fencing therefore relies only on a watchdog that this node has seen announced.
  */
 export class WatchdogPeers {
   private readonly key: string;

@@ -44,7 +44,7 @@ export interface FenceClusterOptions {
   readonly amf?: boolean;
   readonly plugins?: (nodeId: number) => Plugin[];
   readonly capabilities?: (nodeId: number) => Capabilities;
-  /** The engine of an earlier release, for the nodes that run one. */
+  /** The engine of a release, for the nodes that run one. */
   readonly engine?: (nodeId: number) => typeof FenceEngine | undefined;
   /** The actions in the agents' metadata; `on!` is `on` with `on_target`. With none, the agents have no metadata. */
   readonly actions?: readonly string[];

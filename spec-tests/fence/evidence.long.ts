@@ -6,6 +6,7 @@ import { hasStatus } from '../../plugins/fence/agents/metadata.js';
 import { installedAgents, readMetadata } from '../../plugins/fence/cli/metadata.js';
 import type { FenceEngine } from '../../plugins/fence/engine.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { HISTORIES, runEvidence } from './evidence-run.js';
 
 describe("fence: Debian's agents", () => {
@@ -28,14 +29,12 @@ describe("fence: Debian's agents", () => {
   });
 });
 
-describe('fence: evidence about a node of 0.5.0', () => {
-  needsReleases('d0e71a93');
+describe(`fence: evidence about a node of ${PREVIOUS_RELEASE.version}`, () => {
+  needsReleases(PREVIOUS_RELEASE.commit);
 
   for (const [at, title] of Object.keys(HISTORIES).entries()) {
-    // Such a node does not report its unfencing.
-    if (title.includes('fabric')) continue;
     it(title, async () => {
-      const file = new URL('../../plugins/fence/engine.js', pathToFileURL(releasedDaemon('d0e71a93')));
+      const file = new URL('../../plugins/fence/engine.js', pathToFileURL(releasedDaemon(PREVIOUS_RELEASE.commit)));
       const released = (await import(file.href)) as { FenceEngine: typeof FenceEngine };
       const { violations } = await runEvidence(at + 1, {
         engine: (id) => (id === 3 ? released.FenceEngine : undefined),

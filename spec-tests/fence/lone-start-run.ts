@@ -1,9 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
-import { rulesOf } from 'chorale/sdk/engine';
 import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
-import { FenceEngine } from '../../plugins/fence/engine.js';
-import { SINCE } from '../../plugins/fence/rules.js';
 import { votequorumPlugins, type QuorumKeys } from '../durable/journal-cluster.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 import { FenceCluster } from './cluster.js';
@@ -11,7 +7,6 @@ import { FenceCluster } from './cluster.js';
 const SPARED = 'fence: restarted nodes spare a running peer that they meet within post_join_delay';
 const UNDISTURBED = 'fence: the work of that peer goes on';
 const ONE_ACTIVE = 'fence: no work moves before its node is fenced';
-const STARTUP = 'fence: absent nodes are fenced before work starts';
 const END = 'fence: the restarted nodes take work in the end';
 
 interface Layout {
@@ -20,7 +15,7 @@ interface Layout {
   readonly quorum?: QuorumKeys;
   /** They are a quorum without the others. */
   readonly restarted: readonly number[];
-  /** It stops before them, and stays away. */
+  /** It stops before them, and stays away. The lists of the peers spare it. */
   readonly absent?: number;
 }
 
@@ -37,14 +32,6 @@ const LAYOUTS: readonly Layout[] = [
   { votes: [1, 1, 1, 1, 1, 1], restarted: [1, 2, 3, 4], absent: 5 },
 ];
 
-/** It follows the rules of a ring with a node of 0.5.0. */
-class MixedRingEngine extends FenceEngine {
-  override start(): void {
-    Object.assign(this, { rules: rulesOf(SINCE, () => SINCE.inheritsStartup) });
-    super.start();
-  }
-}
-
 /** Restarted nodes form a quorate ring and declare startup fencing. Only then do they hear the others, one by one. */
 class LoneStartRun extends ClusterRun {
   protected readonly nodeIds: readonly number[];
@@ -52,16 +39,12 @@ class LoneStartRun extends ClusterRun {
   private readonly world: FenceCluster;
   private readonly random: Random;
   private readonly layout: Layout;
-  /** The absent node, unless the lists of the peers spare it. */
-  private readonly victim: number | undefined;
 
   constructor(seed: number) {
     super();
     this.random = new Random(seed, 'lone start');
     this.layout = LAYOUTS[(seed - 1) % LAYOUTS.length]!;
     const { votes, quorum = {} } = this.layout;
-    const isMixed = seed % 2 === 0;
-    this.victim = isMixed ? this.layout.absent : undefined;
     const votesById = new Map(votes.map((count, at) => [at + 1, count]));
     this.world = new FenceCluster({
       nodes: votes.length,
@@ -69,7 +52,6 @@ class LoneStartRun extends ClusterRun {
       amf: true,
       parameters: QUICK_RING,
       daemon: { startup_wait: '6' },
-      engine: () => (isMixed ? MixedRingEngine : undefined),
       plugins: (nodeId) => votequorumPlugins(nodeId, quorum, votesById),
     });
     this.cluster = this.world.cluster;
@@ -97,9 +79,6 @@ class LoneStartRun extends ClusterRun {
     }
     await cluster.run(20_000);
     await this.allServe();
-    const victims = world.switches.map(({ target }) => target);
-    if (this.victim !== undefined && !isDeepStrictEqual(victims, [this.victim]))
-      this.violate(STARTUP, `fenced: ${victims.join()}`);
   }
 
   private async stopNodes(): Promise<void> {
@@ -118,16 +97,13 @@ class LoneStartRun extends ClusterRun {
   private watch(peers: readonly number[]): void {
     const { world } = this;
     const [worker] = world.active;
-    let absent = this.victim;
     world.switched = ({ executor, target }) => {
-      if (target === absent) absent = undefined;
-      else this.violate(SPARED, `node ${executor} fences node ${target}, while ${peers.join()} kept running`);
+      this.violate(SPARED, `node ${executor} fences node ${target}, while ${peers.join()} kept running`);
     };
     world.workStarted = (node) => {
       const text = `work starts on node ${node} at ${Math.round(this.cluster.now)} ms`;
       if (world.active.length > 1) this.violate(ONE_ACTIVE, text);
       if (worker !== undefined) this.violate(UNDISTURBED, `${text}, although node ${worker} had it`);
-      if (absent !== undefined) this.violate(STARTUP, text);
     };
   }
 

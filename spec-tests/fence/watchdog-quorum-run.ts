@@ -134,7 +134,7 @@ export const HISTORIES: readonly History[] = [
     },
   ],
   [
-    'a restarted node misses one that works without its watchdog, as earlier releases do',
+    'a restarted node misses one that works without its watchdog, because it has missed a reload',
     2,
     FFSPLIT,
     async (world) => {

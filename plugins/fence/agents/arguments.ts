@@ -4,7 +4,7 @@ import type { ConfiguredNode, DeviceUse, Parameters } from '../configuration/typ
 /** Actions after which a node is off, or cut off from its storage. Without one, an agent reboots or disables. */
 export const FENCING_ACTIONS = ['', 'off', 'reboot', 'disable'];
 
-/** It is written like an agent's parameter, so that earlier releases accept the file. The agent does not get it. */
+/** It is written like an agent's parameter, but the agent does not get it. */
 export const VOUCHED = 'vouched';
 
 /** The value that the agent uses: that of the last parameter with one of these names. The agents strip quotes. */

@@ -175,7 +175,7 @@ export class FencingText {
     this.write(this.file.addSection(node, 'method', [['name', name]]), [use]);
   }
 
-  /** Nodes of earlier releases unfence only by written lines. */
+  /** Written lines also unfence a node whose agent fails to give its metadata. */
   private addUnfencing({ device, parameters }: DeviceUse, node: ConfigSection): void {
     if (linesOf(node, 'unfence.device', device.name).length > 0) return;
     const isAction = ([key]: Parameters[number]): boolean => key === 'action' || key === 'option';

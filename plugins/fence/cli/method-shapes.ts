@@ -48,7 +48,7 @@ export function withoutDevice(uses: readonly DeviceUse[], name: string, metadata
   return rest.filter((use) => use !== on).map((use) => (use === last ? withoutAction(use) : use));
 }
 
-/** The lines with which this fabric device leaves its port closed. Earlier releases would send the agent's default, `reboot`. */
+/** The lines with which this fabric device leaves its port closed. They say `off` where the agent's default is `reboot`. */
 export function withClosedPort(uses: readonly DeviceUse[], name: string, metadataOf: MetadataOf): DeviceUse[] {
   return uses.flatMap((use) => {
     if (use.device.name !== name) return use;

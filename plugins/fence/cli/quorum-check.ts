@@ -9,7 +9,7 @@ type Keys = Pick<ConfigurationView, 'get' | 'keys'>;
 /** The warnings that name the cause of two quorums. */
 const OF_OVERLAP = ['fence-quorum-unsafe', 'fence-fabric-race'];
 
-/** Checks that the quorum rule of a file suits its fencing. Nothing is an error, because earlier releases start with such files. */
+/** Checks that the quorum rule of a file suits its fencing. Nothing is an error, because a daemon starts with such a file. */
 export function checkQuorum(
   keys: Keys,
   { nodes, watchdogSeconds }: Pick<FenceConfiguration, 'nodes' | 'watchdogSeconds'>,

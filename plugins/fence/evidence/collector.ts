@@ -15,18 +15,18 @@ import { evidenceProblems } from './verdict.js';
 
 /** A node asks only if those before it have reported nothing for this time, because many devices accept only one login. */
 const STAGGER_MS = 3000;
-/** The same for a node that has sent no report on this ring, and may run an earlier release. */
+/** The same for a node that has sent no report on this ring, and may not run this service. */
 const FIRST_REPORT_MS = 250;
 /** Reports on other ports defer a question by at most this time. */
 const MAX_DEFERRAL_MS = 10_000;
 const MIN_RETRY_MS = 2000;
 const MAX_RETRY_MS = 60_000;
-/** A node of an earlier release does not tell when it has unfenced itself, so it gets the time of these retries. */
+/** A node without this service does not tell when it has unfenced itself, so it gets the time of these retries. */
 const UNFENCING_RETRIES = 2;
 
 /**
- * Reports are sent as the result of no attempt, which earlier releases ignore. They would not count an unknown operation, and their
- * sequence numbers would fall behind. The safe delivery on the same ring proves that the node still ran after its device's answer.
+ * Reports are sent as the result of no attempt, which is where 0.7.0 reads them. The safe delivery on the same ring proves that the
+ * node still ran after its device's answer.
  */
 const REPORT = { ...NodeOperations.result, safe: true };
 const NO_ATTEMPT = { node: 0, attempt: 0, ok: false, text: '', cancelled: false };

@@ -25,7 +25,6 @@ export interface Verdict {
 export interface MethodStatus {
   readonly name: string;
   readonly devices: readonly string[];
-  /** Missing in the status of an earlier release. */
   readonly evidence?: MethodEvidence;
 }
 

@@ -38,8 +38,6 @@ export class Checker implements Observer {
   private readonly attempts = new Map<Daemon, number>();
   /** By `pairOf`: since when the first host's daemon has run within reach of the second host. */
   private readonly reachableSince = new Map<string, number>();
-  /** The daemons that have hung, or have been apart from another. */
-  private readonly separated = new Set<Daemon>();
   private readonly quorateSince = new Map<Host, number>();
   private readonly stops = new Map<Host, CleanStop>();
   /** The ring on which a daemon was quorate when its port was closed, until it loses that quorum. */
@@ -90,7 +88,7 @@ export class Checker implements Observer {
     const text = `n${by.id} begins to fence n${victim.id}`;
     for (const { daemon } of this.world.hosts) daemon?.acknowledged.delete(victim.id);
     if (!hadQuorum) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
-    if (setting.rule !== 'majority' || setting.method === 'fabric' || by.isBesideRelease) return;
+    if (setting.rule !== 'majority' || setting.method === 'fabric') return;
     const isGoing = ({ daemon, switchedOff }: Host): boolean =>
       daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity);
     const voters = by.ring.filter((host) => host === victim || !isGoing(host));
@@ -107,7 +105,6 @@ export class Checker implements Observer {
       for (const other of hosts) {
         const isReachable = host.isRunning && !other.isHung && host.reaches(other);
         this.track(this.reachableSince, pairOf(host, other), isReachable);
-        if (daemon && other.hasPower && !isReachable) this.separated.add(daemon);
       }
       if (daemon && daemon !== this.stops.get(host)?.daemon) this.stops.delete(host);
       if (setting.method === 'fabric' && !fenceDevice.works(host, host)) this.dropWitness(host);
@@ -134,7 +131,7 @@ export class Checker implements Observer {
     if (victim.hasPower && this.world.setting.method !== 'fabric') this.power.cutting(victim, by);
     if (this.knowsStop(by.ring, victim)) this.violate(Property.NO_STOPPED_VICTIM, text);
     if (daemon === undefined) return;
-    if (this.isHealthy(victim, this.world.setting.released?.isPowerChecked)) this.power.fencingHealthy(victim, by);
+    if (this.isHealthy(victim)) this.power.fencingHealthy(victim, by);
     const isReachable = this.hasLasted(this.reachableSince, pairOf(victim, by), REJOIN_MS);
     if (isReachable && this.isHealthy(victim)) this.violate(Property.NO_HEALTHY_VICTIM, text);
     // A power cycle that began with quorum runs to its end.
@@ -147,8 +144,7 @@ export class Checker implements Observer {
   }
 
   switchingOn(victim: Host, { id, daemon }: Host): void {
-    if (daemon?.acknowledged.has(victim.id) && !daemon.isReleased)
-      this.violate(Property.STAYS_OFF, `n${id} switches n${victim.id} on`);
+    if (daemon?.acknowledged.has(victim.id)) this.violate(Property.STAYS_OFF, `n${id} switches n${victim.id} on`);
   }
 
   resetting(victim: Host): void {
@@ -181,10 +177,8 @@ export class Checker implements Observer {
     if (!host.isPortOpen && host.isRunning && !host.isQuorate) this.closedOn.delete(host.daemon!);
   }
 
-  private isHealthy({ resource, isBesideRelease, daemon }: Host, blamesRelease = false): boolean {
-    // A release fences a node that returns from a partition without a restart.
-    const isOwedToRelease = this.separated.has(daemon!) && isBesideRelease && !blamesRelease;
-    return !resource.failsToStop && !isOwedToRelease && !daemon!.isRequested;
+  private isHealthy({ resource, daemon }: Host): boolean {
+    return !resource.failsToStop && !daemon!.isRequested;
   }
 
   private checkCopies(cause: string): void {

@@ -14,10 +14,7 @@ export class Daemon {
   /** The hosts whose acknowledgement it has accepted, until the next attempt against them. */
   readonly acknowledged = new Set<number>();
 
-  constructor(
-    readonly node: ChoraleNode,
-    readonly isReleased: boolean,
-  ) {}
+  constructor(readonly node: ChoraleNode) {}
 
   /** False once it has unloaded its services to leave. */
   get isQuorate(): boolean {

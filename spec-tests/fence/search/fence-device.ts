@@ -31,8 +31,7 @@ export class FenceDevice {
   /** A port that is off, and has never been reported as on, may be that of another machine. Only the operator can tell. */
   canFence(from: Host, target: Host): boolean {
     const isOn = switchesOf(this.world.setting).every((device) => this.isOn(device, target));
-    // A release may switch a port without asking for its status first.
-    return this.works(from, target) && (isOn || this.proven.has(target) || from.daemon!.isReleased);
+    return this.works(from, target) && (isOn || this.proven.has(target));
   }
 
   /** A host that is cut off reaches no device, and its management controller is cut off with it. */

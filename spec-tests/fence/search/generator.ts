@@ -5,9 +5,6 @@ import type { Host } from './host.js';
 import { repairOf } from './steps.js';
 import type { World } from './world.js';
 
-/** The releases that share a ring with this checkout in some histories. */
-export const MIXED_RELEASES = ['f1d3a497', 'e5bd3d22', 'd0e71a93'];
-
 /** Small clusters are more frequent: they cost less, and fewer faults bring them to their limits. */
 const SIZES: Record<Setting['rule'], readonly number[]> = {
   majority: [2, 3, 3, 3, 3, 3, 4, 5],
@@ -36,8 +33,8 @@ const RULE_WEIGHTS = { majority: 6, weighted: 1, two_node: 2, tie: 2, last_man: 
 const WAITS = [5, 50, 300, 1500, 2500, 4000, 12_000, 'settle'] as const;
 const FAILURES = ['kill', 'power', 'hang', 'cut', 'split'] as const;
 
-/** `releases`: the commits from which a mixed cluster takes its old nodes. */
-export function settingOf(seed: number, releases: readonly string[]): Setting {
+/** With `release`, a commit, some settings have nodes that run its plugins until their upgrade. */
+export function settingOf(seed: number, release?: string): Setting {
   const random = new Random(seed, 'setting');
   const rule = random.weighted(RULE_WEIGHTS);
   const size = random.pick(SIZES[rule]);
@@ -53,11 +50,9 @@ export function settingOf(seed: number, releases: readonly string[]): Setting {
     seed,
     hasLeases: random.chance(0.2),
   });
-  // The releases use the watchdog only with a plain majority.
-  const isNew = setting.method === 'watchdog' && rule !== 'majority';
-  if (isNew || releases.length === 0 || !random.chance(0.15)) return setting;
+  if (release === undefined || !random.chance(0.15)) return setting;
   const nodes = random.shuffled(nodesOf(setting)).slice(random.below(size)).sort();
-  return { ...setting, released: { commit: random.pick(releases), nodes } };
+  return { ...setting, released: { commit: release, nodes } };
 }
 
 function withVariations(setting: Setting): Setting {
@@ -89,14 +84,12 @@ export class StepGenerator {
     }
   }
 
-  /** A rolling upgrade, with one fault at a time: the releases keep their promises no further. */
+  /** A rolling upgrade, with one fault at a time. */
   *upgrade(): Iterable<Step> {
     const { random, world } = this;
     for (const host of random.shuffled(world.hosts.filter(({ hasRelease }) => hasRelease))) {
       if (random.chance(0.6)) {
         yield step(random.pick([...FAILURES, 'stop']), random.pick([this.owner, random.pick(world.hosts)]), 'settle');
-        // A released node would unfence itself beside its old copy.
-        for (const other of world.hosts) if (!other.isPortOpen) yield step('power', other, 300);
         yield* this.repairs();
       }
       if (random.chance(0.3)) yield step('drain', host, 'settle');
@@ -112,7 +105,7 @@ export class StepGenerator {
 
   private *repairs(): Iterable<Step> {
     const { hosts } = this.world;
-    for (const action of ['heal', 'thaw', 'stop', 'start', 'resume'] as const) {
+    for (const action of ['heal', 'thaw', 'start', 'resume'] as const) {
       const due = hosts.filter((host) => repairOf(host) === action);
       for (const host of due) yield step(action, host, host === due.at(-1) ? 'settle' : 5);
     }

@@ -36,8 +36,6 @@ export type ProductAction = (typeof PRODUCT_ACTIONS)[number];
 interface ReleasedNodes {
   readonly commit: string;
   readonly nodes: readonly number[];
-  /** They must keep the promises about the hosts' power too, although releases up to 0.6.0 do not. */
-  readonly isPowerChecked?: boolean;
 }
 
 export interface Setting {
@@ -75,11 +73,6 @@ export function isProductAction(action: Action): action is ProductAction {
 
 export function nodesOf({ size }: Pick<Setting, 'size'>): number[] {
   return Array.from({ length: size }, (_, at) => at + 1);
-}
-
-/** The same cluster with the plugins of a release on all nodes. */
-export function onRelease(setting: Setting, commit: string, isPowerChecked = false): Setting {
-  return { ...setting, released: { commit, nodes: nodesOf(setting), isPowerChecked } };
 }
 
 export function formatSetting({

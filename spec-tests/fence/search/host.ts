@@ -87,15 +87,6 @@ export abstract class Host {
     return this.daemon?.node.members.map((id) => this.world.host(id)) ?? [];
   }
 
-  get isBesideRelease(): boolean {
-    return this.ring.some(({ daemon }) => daemon?.isReleased);
-  }
-
-  /** Beside a release, a node that was fenced while it kept running does not enter again by itself. */
-  get needsRestart(): boolean {
-    return this.takesCommands && this.isBesideRelease && this.daemon!.stateOf(this.id) === 'fenced';
-  }
-
   reaches(other: Host): boolean {
     return (
       other === this ||
@@ -189,7 +180,7 @@ export abstract class Host {
   protected abstract startDaemon(): void;
 
   protected daemonStarted(): void {
-    this.daemon = new Daemon(this.world.cluster.node(this.id), this.hasRelease);
+    this.daemon = new Daemon(this.world.cluster.node(this.id));
     this.world.changed();
     this.startArbiterClient();
   }

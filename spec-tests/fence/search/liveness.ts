@@ -93,7 +93,7 @@ function canTakeWork({ hosts, setting, fenceDevice }: World, checker: Checker, h
   // Without a plain majority, startup fencing relies only on the watchdogs that a node has stored.
   if (setting.method === 'watchdog')
     return setting.rule === 'majority' || ring.length === hosts.length || ring.some((other) => !other.hasNewDisk);
-  if (setting.method === 'fabric' && (!fenceDevice.works(host, host) || host.needsRestart)) return false;
+  if (setting.method === 'fabric' && !fenceDevice.works(host, host)) return false;
   const needsFencing = (other: Host): boolean =>
     ring.includes(other) ? other.resource.failsToStop : !checker.knowsStop(ring, other);
   return hosts.filter(needsFencing).every((other) => fenceDevice.canFence(host, other));

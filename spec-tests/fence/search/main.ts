@@ -1,17 +1,17 @@
 import { setFlagsFromString } from 'node:v8';
 import { Command, InvalidArgumentError } from 'commander';
+import { PREVIOUS_RELEASE } from '../../released/releases.js';
 import { COMPILER_OPTIONS } from '../../support/program-file.js';
 import { exploreWhole, wholeSettingOf } from '../../whole/generator.js';
-import { MIXED_RELEASES, settingOf } from './generator.js';
-import { SYNTAX, formatHistory, formatSetting, onRelease, parseHistory, type History } from './history.js';
-import { explore, exploreRelease, replay, type Outcome } from './play.js';
+import { settingOf } from './generator.js';
+import { SYNTAX, formatHistory, formatSetting, parseHistory, type History } from './history.js';
+import { explore, replay, type Outcome } from './play.js';
 import { shrink } from './shrinker.js';
 
 interface Options {
   readonly from: number;
   readonly count: number;
   readonly only?: RegExp;
-  readonly release?: string;
   readonly mixed: boolean;
   readonly whole?: boolean;
   readonly shrink?: boolean;
@@ -28,8 +28,7 @@ await new Command('search')
   .option('--from <seed>', 'the first seed', wholeNumber, 1)
   .option('--count <seeds>', 'the number of seeds', wholeNumber, 100)
   .option('--only <pattern>', 'skip the seeds whose setting does not match', (text) => new RegExp(text))
-  .option('--release <commit>', 'run the plugins of this release on all nodes')
-  .option('--no-mixed', 'leave out mixed releases, which have to be built first')
+  .option('--no-mixed', 'leave out the previous release, which has to be built first')
   .option('--whole', 'run whole daemons with clients and commands, instead of fencing alone')
   .option('--shrink', 'shorten each history that has a violation')
   .option('--log', 'print the logs of the given histories, or with --whole of all')
@@ -52,20 +51,16 @@ async function run(histories: readonly History[], options: Options): Promise<voi
   if (violations > 0) process.exitCode = 1;
 }
 
-async function* given(histories: readonly History[], { release, log }: Options): AsyncIterable<Outcome> {
-  for (const { setting, steps } of histories)
-    yield await replay(
-      { setting: release === undefined ? setting : onRelease(setting, release, true), steps },
-      printer(log),
-    );
+async function* given(histories: readonly History[], { log }: Options): AsyncIterable<Outcome> {
+  for (const history of histories) yield await replay(history, printer(log));
 }
 
-async function* random({ from, count, only, release, mixed, whole, log }: Options): AsyncIterable<Outcome> {
+async function* random({ from, count, only, mixed, whole, log }: Options): AsyncIterable<Outcome> {
   for (let seed = from; seed < from + count; seed++) {
-    const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? MIXED_RELEASES : []);
+    const setting = whole ? wholeSettingOf(seed) : settingOf(seed, mixed ? PREVIOUS_RELEASE.commit : undefined);
     if (only?.test(formatSetting(setting)) === false) continue;
     if (whole) yield await exploreWhole(setting, printer(log));
-    else yield await (release === undefined ? explore(setting) : exploreRelease(setting, release, true));
+    else yield await explore(setting);
   }
 }
 

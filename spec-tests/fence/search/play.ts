@@ -1,6 +1,6 @@
 import { Checker } from './checker.js';
-import { StepGenerator } from './generator.js';
-import { onRelease, parseHistory, type History, type Setting, type Step } from './history.js';
+import { StepGenerator, settingOf } from './generator.js';
+import { formatHistory, formatSetting, parseHistory, type History, type Setting, type Step } from './history.js';
 import type { Host } from './host.js';
 import { recover, settle } from './liveness.js';
 import { narrowWorld } from './narrow-world.js';
@@ -35,9 +35,13 @@ export function explore(setting: Setting): Promise<Outcome> {
   });
 }
 
-/** The same on nodes that all stay on a release, to show that the search finds its known faults. */
-export function exploreRelease(setting: Setting, commit: string, isPowerChecked = false): Promise<Outcome> {
-  return play(onRelease(setting, commit, isPowerChecked), (world) => new StepGenerator(world).faults());
+/** For the mutations: the search, limited to the settings that match. `count` selects one of their seeds, from 1 on. */
+export async function runSearch(count: number, settings: RegExp): Promise<{ violations: Violation[] }> {
+  let seed = 0;
+  for (let left = count; left > 0;) if (settings.test(formatSetting(settingOf(++seed)))) left--;
+  const { history, violation } = await explore(settingOf(seed));
+  if (violation === undefined) return { violations: [] };
+  return { violations: [{ ...violation, text: `${violation.text}: '${formatHistory(history)}'` }] };
 }
 
 export async function play(setting: Setting, stepsOf: (world: World) => Iterable<Step>, log?: Log): Promise<Outcome> {
@@ -74,7 +78,7 @@ export async function play(setting: Setting, stepsOf: (world: World) => Iterable
 
 /** Under the other rules, a single node can keep or regain quorum, and then fences the others. */
 function toleratesOutage({ setting, hosts }: World): boolean {
-  const isSound = (host: Host): boolean => host.takesCommands && !host.isBesideRelease && !repairOf(host);
+  const isSound = (host: Host): boolean => host.takesCommands && !repairOf(host);
   return setting.manager === 'amf' && setting.rule === 'majority' && hosts.every(isSound);
 }
 

@@ -1,5 +1,4 @@
 import { ringParametersOf } from './configuration.js';
-import type { Daemon } from './daemon.js';
 import type { Action } from './history.js';
 import type { Host } from './host.js';
 import { Property, type Violation } from './properties.js';
@@ -63,14 +62,13 @@ export class PowerChecker {
   /** A device is about to cut off a host that has not failed in any other way than by its silence. */
   fencingHealthy(victim: Host, by: Host): void {
     const { setting, now } = this.world;
-    if (!setting.hasLeases || this.isExcused(by.daemon!) || victim.daemon!.isStopping) return;
+    if (!setting.hasLeases || victim.daemon!.isStopping) return;
     const silentUntil = by.ring.map(({ id }) => this.longUntil(this.silences.get(`${victim.id} ${id}`)!));
     if (now > Math.max(...silentUntil) + ATTEMPT_MS) this.violate(Property.RIDES_OUT, `n${by.id} fences n${victim.id}`);
   }
 
   /** A device is about to cut the power of a host that has some. */
   cutting(victim: Host, by: Host): void {
-    if (this.isExcused(by.daemon!)) return;
     // Without a further step, the earlier faults can still cost each host its power once.
     if (--this.allowedCuts < 0 || ++this.cutsSinceStep > this.world.hosts.length)
       this.violate(Property.TWO_CUTS, `n${by.id} cuts the power of n${victim.id}`);
@@ -93,15 +91,11 @@ export class PowerChecker {
     }
   }
 
-  private isExcused({ isReleased }: Daemon): boolean {
-    return isReleased && this.world.setting.released?.isPowerChecked !== true;
-  }
-
   private canBeSwitchedOn(host: Host): boolean {
     const { setting, fenceDevice } = this.world;
     if (host.switchedOff === undefined || setting.method === 'off') return false;
     const { by, daemon } = host.switchedOff;
-    return by.daemon === daemon && !this.isExcused(daemon) && by.isRunning && fenceDevice.works(by, host);
+    return by.daemon === daemon && by.isRunning && fenceDevice.works(by, host);
   }
 
   /** The executor has crashed in the cycle, and a member of its ring reaches the device. */
@@ -109,8 +103,8 @@ export class PowerChecker {
     const { setting, fenceDevice, hosts } = this.world;
     if (host.switchedOff === undefined || setting.method === 'off') return false;
     const { by, daemon, witnesses, hasFailed } = host.switchedOff;
-    if (by.daemon === daemon || this.isExcused(daemon) || hasFailed) return false;
-    const knows = (one: Host): boolean => witnesses.includes(one.daemon!) && !this.isExcused(one.daemon!);
+    if (by.daemon === daemon || hasFailed) return false;
+    const knows = (one: Host): boolean => witnesses.includes(one.daemon!);
     return hosts.some((one) => one.takesCommands && knows(one) && fenceDevice.works(one, host));
   }
 

@@ -1,16 +1,11 @@
 import { MANAGERS } from './history.js';
-import { Property, type Violation } from './properties.js';
 
 export interface Regression {
   readonly name: string;
   readonly history: string;
-  /** The property that it violates with the plugins of `FAULTY_RELEASE`, if any. */
-  readonly violated?: Violation['property'];
   /** The node that has the work after the last step, before any repair. */
   readonly owner?: number;
 }
-
-export const FAULTY_RELEASE = 'e5bd3d22';
 
 /** Histories about the power of the hosts, and about the managers' requests. The mutations use them too. */
 export const POWER_HISTORIES = {
@@ -65,37 +60,30 @@ export const REGRESSIONS: readonly Regression[] = [
   {
     name: 'a restarted daemon stops its old copy before it opens its port',
     history: 'majority 3 fabric rgmanager 5000 1: kill 1 10000, start 1 10000',
-    violated: Property.ONE_COPY,
   },
   {
     name: 'a node that has missed the return of another starts no second copy',
     history: 'lms 3 off rgmanager 20 1: stop 2 10000, cut 3 10000, start 2 10000, stop 1 10000, hang 2 10000',
-    violated: Property.ONE_COPY,
   },
   {
     name: 'a node whose service fails to stop at a shutdown is fenced',
     history: 'majority 3 off rgmanager 20 1: jam 1 5, stop 1 5',
-    violated: Property.WORK_RETURNS,
   },
   {
     name: 'the watchdog resets a node that hangs during a planned stop',
     history: 'majority 3 watchdog amf 5000 1: stop 1 1500, hang 1 5',
-    violated: Property.WORK_RETURNS,
   },
   {
     name: 'a quorate survivor fences, although it was a victim before',
     history: 'ffsplit 2 off amf 20 1: break 1 5, cut 1 10000, heal 1 5, break 1 10000, hang 2 10000',
-    violated: Property.WORK_RETURNS,
   },
   {
     name: 'a node notices its closed port when nobody remembers the fencing',
     history: 'ffsplit 2 fabric amf 20 1: cut 1 10000, power 2 10000',
-    violated: Property.OPEN_PORT,
   },
   {
     name: 'a new disk does not get a node in maintenance fenced',
     history: 'majority 3 off rgmanager 20 1: stop 1 3000, stop 2 3000, wipe 2 5, start 2 5',
-    violated: Property.NO_STOPPED_VICTIM,
   },
   {
     name: 'a failed stop ends with the reboot of a node that nobody could fence',
@@ -104,12 +92,10 @@ export const REGRESSIONS: readonly Regression[] = [
   {
     name: 'the work leaves a fenced node that stays on the ring',
     history: 'majority 3 fabric rgmanager 20 1: jam 1 5, drain 1 5',
-    violated: Property.WORK_RETURNS,
   },
   {
     name: 'a failed stop leads to fencing also after all daemons have restarted',
     history: 'lms 2 off rgmanager 20 1: stop 2 3000, jam 1 5, stop 1 3000, start 1 5, start 2 5',
-    violated: Property.WORK_RETURNS,
   },
   {
     name: 'a node that was reset after a failed stop is not fenced again',
@@ -198,14 +184,5 @@ export const REGRESSIONS: readonly Regression[] = [
   {
     name: 'one of two nodes does not wait for an attempt of the peer that it has left off',
     history: 'cman_pair 2 reboot amf 5000 4833: kill 1 10609, cut 2 320',
-  },
-];
-
-/** These need a built release. */
-export const MIXED_REGRESSIONS: readonly Regression[] = [
-  {
-    name: 'a released node that has entered unseen is fenced before its work moves',
-    history:
-      'majority 3 off rgmanager 20 1 e5bd3d22=1: power 1 7000, cut 3 8000, start 1 12000, hang 1 5000, heal 3 15000',
   },
 ];

@@ -3,8 +3,9 @@
 // @parts 6
 import { expect } from 'chai';
 import { needsReleases } from '../../released/builds.js';
+import { PREVIOUS_RELEASE } from '../../released/releases.js';
 import { RUN_SEED, range } from '../../support/effort.js';
-import { MIXED_RELEASES, settingOf } from './generator.js';
+import { settingOf } from './generator.js';
 import { formatHistory } from './history.js';
 import { explore } from './play.js';
 
@@ -13,14 +14,14 @@ const BATCH = 100;
 
 describe('fence: the promises hold in random histories', function () {
   this.timeout(1_800_000);
-  needsReleases(...MIXED_RELEASES);
+  needsReleases(PREVIOUS_RELEASE.commit);
 
   const fixed = range(0, HISTORIES / BATCH).map((batch) => 1 + batch * BATCH);
   for (const first of [...fixed, HISTORIES + RUN_SEED]) {
     it(`with ${BATCH} seeds from ${first}`, async () => {
       const found: string[] = [];
       for (const seed of range(first, BATCH)) {
-        const { history, violation } = await explore(settingOf(seed, MIXED_RELEASES));
+        const { history, violation } = await explore(settingOf(seed, PREVIOUS_RELEASE.commit));
         if (violation !== undefined) found.push(`${violation.property}: '${formatHistory(history)}'`);
       }
       expect(found).to.deep.equal([]);

@@ -28,7 +28,7 @@ describe('fence: the promises', () => {
 
   for (const seed of SEEDS) {
     it(`hold in the random history of seed ${seed}`, async () => {
-      const { history, violation } = await explore(settingOf(seed, []));
+      const { history, violation } = await explore(settingOf(seed));
       const text = formatHistory(history);
       expect(violation, text).to.equal(undefined);
       expect(formatHistory(parseHistory(text))).to.equal(text);

@@ -98,7 +98,6 @@ export function repairOf(host: Host): Action | undefined {
   if (host.resource.failsToStop) return 'power';
   if (host.daemon === undefined) return 'start';
   if (!host.takesCommands) return undefined;
-  if (host.needsRestart) return 'stop';
   return host.isDrained ? 'resume' : undefined;
 }
 

@@ -33,6 +33,7 @@ export interface Mutation {
     | 'votes'
     | 'fence'
     | 'fence-history'
+    | 'fence-search'
     | 'rgmanager'
     | 'race'
     | 'evidence'
@@ -127,6 +128,8 @@ export interface Mutation {
   readonly fault?: string;
   /** With `fence-history`: a history of spec-tests/fence/search. */
   readonly history?: string;
+  /** With `fence-search`: a regular expression for the settings in which the bug can have an effect. */
+  readonly settings?: string;
   readonly change?: (plan: Plan) => Plan;
 }
 

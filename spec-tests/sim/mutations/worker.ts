@@ -41,6 +41,8 @@ const SCENARIOS: Record<
   fence: async (seed) => (await import('../../fence/fence-run.js')).runFence(seed),
   'lone-start': async (seed) => (await import('../../fence/lone-start-run.js')).runLoneStart(seed),
   'fence-history': async (_seed, { history }) => (await import('../../fence/search/play.js')).runHistory(history!),
+  'fence-search': async (seed, { settings }) =>
+    (await import('../../fence/search/play.js')).runSearch(seed, new RegExp(settings!)),
   whole: async (seed) => (await import('../../whole/generator.js')).runWhole(seed),
   race: async (seed) => (await import('../../fence/fence-race-run.js')).runFenceRace(seed),
   watchdog: async (seed) => (await import('../../fence/watchdog-run.js')).runWatchdog(seed),

@@ -16,8 +16,8 @@ const RULES: readonly Mutation[] = [
     id: 'no-startup-fencing',
     breaks: 'a ring without a member lists all configured nodes',
     file: 'domain.ts',
-    find: 'for (const nodeId of startup) {',
-    replace: 'for (const nodeId of startup.slice(0, 0)) {',
+    find: 'for (const nodeId of startup) ',
+    replace: 'for (const nodeId of startup.slice(0, 0)) ',
     properties: [Property.ONE_COPY],
     history: 'majority 3 off rgmanager 20 1: hang 1 5, power 2 5, power 3 5, start 2 5, start 3 5',
   },
@@ -85,10 +85,19 @@ const RULES: readonly Mutation[] = [
     history: 'lms 3 off rgmanager 20 1: blind 2 10000, power 1 5',
   },
   {
+    id: 'only-members-fence',
+    breaks: 'a quorate survivor fences, although it was a victim before',
+    file: 'domain.ts',
+    find: '[quorate.filter(isMember), quorate]',
+    replace: '[quorate.filter(isMember)]',
+    properties: [Property.WORK_RETURNS],
+    history: 'ffsplit 2 off amf 20 1: break 1 5, cut 1 10000, heal 1 5, break 1 10000, hang 2 10000',
+  },
+  {
     id: 'returned-victim-fenced',
     breaks: 'a victim that is back on the ring is spared',
     file: 'domain.ts',
-    find: "if (hasLists && one.reason !== 'requested' && one.waiters.length === 0) return true;",
+    find: "if (one.reason !== 'requested' && one.waiters.length === 0) return true;",
     replace: '',
     properties: [Property.NO_HEALTHY_VICTIM],
     history: 'majority 3 off rgmanager 20 1: cut 3 10000, heal 3 0, break 3 10000',
@@ -212,10 +221,30 @@ const RULES: readonly Mutation[] = [
   },
 ];
 
-/** Each breaks one part of the rule in plugins/fence/README.md, and has a short history that shows it. */
-export const fenceRuleMutations = RULES.map((one): Mutation => ({
-  ...one,
-  id: `fence-rule-${one.id}`,
-  file: `plugins/fence/${one.file}`,
-  runs: 'fence-history',
-}));
+/** By id: the settings in which the random search must find the fault by itself. Releases have had faults of these kinds. */
+const SEARCHED: Readonly<Record<string, string>> = {
+  'unfences-with-work': 'fabric rgmanager',
+  'enters-early': '^lms 3 (off|reboot) rgmanager',
+  'leaves-with-work': '^majority 3 .* 5000 ',
+  'only-members-fence': '^ffsplit 2 (?!watchdog)',
+  'port-unchecked': 'fabric',
+  'list-forgotten': '^majority 3 (?!watchdog)',
+  'no-grace': 'leases init',
+  'cycle-cut-short': ' (reboot|dual) ',
+  'fences-again': '^cman_pair 2 reboot',
+};
+
+const inPlugin = RULES.map((one): Mutation => ({ ...one, file: `plugins/fence/${one.file}` }));
+
+/** Each breaks one part of the rule in plugins/fence/README.md, and has a short history that shows it, or a search. */
+export const fenceRuleMutations: readonly Mutation[] = [
+  ...inPlugin.map((one): Mutation => ({ ...one, id: `fence-rule-${one.id}`, runs: 'fence-history' })),
+  ...inPlugin
+    .filter(({ id }) => id in SEARCHED)
+    .map((one): Mutation => ({
+      ...one,
+      id: `fence-search-${one.id}`,
+      runs: 'fence-search',
+      settings: SEARCHED[one.id]!,
+    })),
+];

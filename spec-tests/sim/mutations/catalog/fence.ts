@@ -165,8 +165,8 @@ export const fenceMutations: readonly Mutation[] = [
     'survivor-stays-victim',
     'a node whose command outlasts the merge goes on',
     'domain.ts',
-    "const hasLists = this.rules.has('memberLists');",
-    'const hasLists = false;',
+    'if (this.members.length === 1 && node.run === record.run) return true;',
+    'if (node.run === record.run) return false;',
   ),
   raceMutation(
     'stale-vote',
@@ -215,21 +215,6 @@ export const fenceMutations: readonly Mutation[] = [
     'engine.ts',
     'return this.state.isProvisional;',
     'return false;',
-  ),
-  loneStartMutation(
-    'second-peer',
-    'a peer without quorum is spared if it arrives after another',
-    'earlier-releases.ts',
-    '!winner.quorate &&',
-    'winner.quorate &&',
-  ),
-  loneStartMutation(
-    'forgets-absent',
-    'startup fencing outlasts a lost merge',
-    'earlier-releases.ts',
-    'if (!loser.isProvisional) return [];',
-    'if (loser.isProvisional) return [];',
-    ['fence: absent nodes'],
   ),
   {
     ...loneStartMutation(
