@@ -33,6 +33,7 @@ const ringAndHost = {
 const buildingBlocks = {
   replication: ['base', 'sync', 'host', 'protocol'],
   supervision: ['base'],
+  'migrations/files': ['base'],
   services: ['base', 'sync', 'host', 'protocol', 'replication'],
 };
 
@@ -98,7 +99,7 @@ const programs = {
   doctor: [...level1, 'net', 'knet', 'config', 'daemon', 'roles'],
   notify: [...level1, 'log'],
   sim: [...upToLevel2, 'replication', 'services', ...featureEngines, 'coordination/client', 'coordination/protocol'],
-  sdk: [...level1, 'sync', 'host', 'node', 'replication', 'supervision', 'services', 'config', 'command', 'cli'],
+  sdk: [...level1, 'sync', 'host', 'node', ...Object.keys(buildingBlocks), 'config', 'command', 'cli'],
   'sdk/index.ts': [...level1, 'host', 'node', 'sdk', 'coordination/defined', 'coordination/protocol'],
   cli,
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],

@@ -23,6 +23,7 @@ export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { withCallerStack } from '../client/ais/library.js';
 export { stays } from '../host/departure.js';
+export { SharedFlagsImport } from '../migrations/files/rgmanager-flags.js';
 export { isReleasedFailure } from '../protocol/released-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';

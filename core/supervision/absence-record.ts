@@ -48,7 +48,7 @@ export class AbsenceRecord {
     this.markKey = `node${context.nodeId}.exit`;
   }
 
-  /** Whether the node was absent before this start. Undefined without a record, as after releases up to 0.6.0. */
+  /** Whether the node was absent before this start. Undefined without a record. */
   load(): boolean | undefined {
     const { store } = this.context;
     try {

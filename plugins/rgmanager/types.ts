@@ -124,7 +124,7 @@ export interface ManagerStatus {
   readonly services: readonly ServiceStatus[];
   /** Problems that need an operator, such as a refused configuration. */
   readonly warnings: readonly string[];
-  /** The warnings with their codes. Missing from daemons up to 0.5.0. */
+  /** The warnings with their codes. */
   readonly conditions?: readonly Condition[];
 }
 

@@ -174,7 +174,7 @@ export class ManagerCluster {
     return this.engine(nodeId).status.services.find((one) => one.name === fullNameOf(name));
   }
 
-  /** The node's start records. Release 9951e65b leaves none. */
+  /** The node's start records. */
   recordsOf(nodeId: number): Map<string, string> {
     return recordsOf(this.cluster.disk(nodeId)).of('rgmanager');
   }

@@ -156,7 +156,7 @@ describe('rgmanager: start records', () => {
       await world.reaches('web', 'started', 2);
     });
 
-    it('keeps a service of release 9951e65b that it cannot probe or stop, also if it starts alone', async () => {
+    it('keeps a service without a record that it cannot probe or stop, also if it starts alone', async () => {
       const world = await started([service('web')]);
       world.recordsOf(1).clear();
       breakAgents(world, 1);

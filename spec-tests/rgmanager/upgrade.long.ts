@@ -4,20 +4,15 @@ import { expect } from 'chai';
 import type { ManagerStatus } from '../../plugins/rgmanager/types.js';
 import { TestCluster, type TestDaemon } from '../cli/processes.js';
 import { writeClusterConf } from '../fence/daemons.js';
-import { upgradeSources, type Release } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
 import { releasedDaemon } from '../released/builds.js';
 
 const PASSWORD = 'not-for-recordings';
 const WAIT_MS = 120_000;
 
-for (const release of upgradeSources('0.3'))
-  describe(`the resource manager in a rolling upgrade from release ${release.version}`, function () {
-    testUpgrade(this, release);
-  });
-
-function testUpgrade(suite: Mocha.Suite, { commit }: Release): void {
-  suite.timeout(1_800_000);
+describe(`the resource manager in a rolling upgrade from release ${PREVIOUS_RELEASE.version}`, function () {
+  this.timeout(1_800_000);
   let cluster: TestCluster;
   const daemons = new Map<number, TestDaemon>();
   const fileOf = (name: string): string => join(cluster.directory, name);
@@ -99,7 +94,7 @@ esac
 
   it('adopts a frozen service and that of a killed daemon, and then stops by its records', async () => {
     configure(1, 'old');
-    await start([1, 2, 3], releasedDaemon(commit));
+    await start([1, 2, 3], releasedDaemon(PREVIOUS_RELEASE.commit));
     await request(1, 'enable', 'web', 'n1');
     await request(1, 'freeze', 'web');
     await stop(1);
@@ -124,9 +119,6 @@ esac
     expect(readFileSync(fileOf('starts'), 'utf8')).to.equal('1\n2\n3\n');
 
     await Promise.all([...daemons.values()].map((daemon) => daemon.kill()));
-    // The released daemons have recorded the password among the options.
-    for (const name of readdirSync(cluster.directory))
-      if (name.startsWith('flight')) rmSync(fileOf(name), { recursive: true });
     configure(2, 'new');
     await start([1, 2, 3]);
     await runsOn(3, 'new');
@@ -140,4 +132,4 @@ esac
     );
     expect(files.map(fileOf).filter(hasPassword)).to.deep.equal([]);
   });
-}
+});

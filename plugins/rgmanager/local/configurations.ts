@@ -15,30 +15,16 @@ export interface KnownConfiguration {
   readonly offer: Offer;
 }
 
-/**
- * Release 0.3 hashes the passwords inside values, such as mount options. A configuration with any therefore has an `older` form
- * with other hashes, which this node multicasts only as long as the cluster needs it.
- */
-interface Forms {
-  readonly current: KnownConfiguration;
-  readonly older: KnownConfiguration;
-}
-
 /** The configurations that this node has read: the latest, which it offers, and the earlier ones that the cluster may use. */
 export class Configurations {
-  private last: Forms | undefined;
-  /** By current hash, the oldest first. */
-  private readonly known = new Map<string, Forms>();
+  latest: KnownConfiguration | undefined;
+  /** By hash, the oldest first. */
+  private readonly known = new Map<string, KnownConfiguration>();
 
   constructor(
     private readonly log: Logger,
     private readonly hashInEffect: () => string,
-    private readonly needsOlderForm: () => boolean,
   ) {}
-
-  get latest(): KnownConfiguration | undefined {
-    return this.needsOlderForm() ? this.last?.older : this.last?.current;
-  }
 
   get inEffect(): KnownConfiguration | undefined {
     return this.withHash();
@@ -50,18 +36,13 @@ export class Configurations {
   }
 
   withHash(hash = this.hashInEffect()): KnownConfiguration | undefined {
-    return (
-      this.known.get(hash)?.current ?? [...this.known.values()].find(({ older }) => older.policy.hash === hash)?.older
-    );
+    return this.known.get(hash);
   }
 
   /** `ineligible`: the services that this node cannot run with any configuration. */
   summary(ineligible: readonly string[]): Presence['configurations'] {
-    const announced = [...this.known.values()].flatMap(({ current, older }) =>
-      this.needsOlderForm() || older === this.inEffect ? [current, older] : [current],
-    );
     return Object.fromEntries(
-      announced.map((one) => [one.policy.hash, [...one.configuration.invalidServices, ...ineligible]]),
+      [...this.known.values()].map((one) => [one.policy.hash, [...one.configuration.invalidServices, ...ineligible]]),
     );
   }
 
@@ -71,27 +52,19 @@ export class Configurations {
     for (const problem of configuration.errors) log.log('error', `<rm>: ${problemText(problem)}`);
     const [error] = configuration.errors.map(problemText);
     const services = new Map(configuration.services.map((service) => [service.name, service]));
-    const formOf = (isOlder: boolean): KnownConfiguration => {
-      const policy = policyOf(root, configuration, isOlder);
-      const { hash, version } = policy;
-      const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
-      return { configuration, services, policy, offer };
-    };
-    const older = formOf(true);
-    const sections = childrenOf([root], 'rm');
-    // Masking every tree would delay the ring with hundreds of services.
-    this.last = { current: hashOf(sections, false) === hashOf(sections, true) ? older : formOf(false), older };
-    const { hash } = this.last.current.policy;
+    const policy = policyOf(root, configuration);
+    const { hash, version } = policy;
+    const offer = { hash, version, key: `${hash} ${hashOf(configuration.invalidServices)}`, error };
+    this.latest = { configuration, services, policy, offer };
     if (error !== undefined && known.has(hash)) return;
     known.delete(hash);
-    known.set(hash, this.last);
-    for (const [old, { current }] of [...known].slice(0, -MAX_KEPT))
-      if (current.configuration !== this.inEffect?.configuration) known.delete(old);
+    known.set(hash, this.latest);
+    for (const [old, one] of [...known].slice(0, -MAX_KEPT)) if (one !== this.inEffect) known.delete(old);
   }
 
   /** The best definition that this node has of a service, for finding and stopping it. */
   definitionOf(name: string): Service | undefined {
-    const all = [this.inEffect, ...[...this.known.values()].reverse().map(({ current }) => current)];
+    const all = [this.inEffect, ...[...this.known.values()].reverse()];
     return all.find((one) => one?.services.has(name))?.services.get(name);
   }
 
@@ -99,7 +72,7 @@ export class Configurations {
   digestOf({ name, digest }: ServicePolicy): string | undefined {
     if (this.inEffect?.services.has(name) === true) return digest;
     const service = this.definitionOf(name);
-    return service && hashOf(service.root, this.needsOlderForm());
+    return service && hashOf(service.root);
   }
 }
 
@@ -109,36 +82,42 @@ export function resourceIdsOf({ id, children }: Resource): string[] {
 
 /** A configuration that is too large for the cluster becomes an invalid one. */
 export function withinLimits(root: ClusterElement, configuration: RmConfiguration): RmConfiguration {
-  const kib = Math.ceil(new TextEncoder().encode(JSON.stringify(policyOf(root, configuration, true))).length / 1024);
+  const kib = Math.ceil(new TextEncoder().encode(JSON.stringify(policyOf(root, configuration))).length / 1024);
   if (kib <= MAX_POLICY_KIB) return configuration;
   const text = `the names and placement rules take ${kib} KiB, and the limit is ${MAX_POLICY_KIB}: use fewer services`;
   return { ...configuration, services: [], domains: [], invalidServices: [], errors: [{ line: 0, text }] };
 }
 
-function policyOf(root: ClusterElement, { domains, services }: RmConfiguration, isOlder: boolean): Policy {
+function policyOf(root: ClusterElement, { domains, services }: RmConfiguration): Policy {
   const version = Number(root[1]['config_version']) || 0;
   const nodes = childrenOf(childrenOf([root], 'clusternodes'), 'clusternode').map(([, { name = '', nodeid }]) => ({
     nodeId: Number(nodeid),
     name,
   }));
-  const hash = hashOf([version, nodes, childrenOf([root], 'rm')], isOlder);
-  return { hash, version, nodes, domains, services: services.map((service) => servicePolicyOf(service, isOlder)) };
+  const sections = childrenOf([root], 'rm');
+  // Masking every tree would delay the ring with hundreds of services.
+  const masksValues = hashOf(sections) !== hashOf(sections, false);
+  const hash = hashOf([version, nodes, sections], masksValues);
+  return { hash, version, nodes, domains, services: services.map((service) => servicePolicyOf(service, masksValues)) };
 }
 
-function servicePolicyOf(service: Service, isOlder: boolean): ServicePolicy {
+function servicePolicyOf(service: Service, masksValues: boolean): ServicePolicy {
   const { root, domain, ...rest } = service;
   for (const key of ['retries', 'fencesOnStopFailure']) Reflect.deleteProperty(rest, key);
   return {
     ...rest,
     ...(domain && { domain: domain.name }),
-    digest: hashOf(root, isOlder),
+    digest: hashOf(root, masksValues),
     resources: resourceIdsOf(root).slice(1),
   };
 }
 
-/** Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded. */
-function hashOf(value: unknown, isOlder = false): string {
-  const shown = (one: unknown): unknown => (typeof one === 'string' && !isOlder ? maskedValue('', one) : one);
+/**
+ * Two independent 32-bit hashes. Passwords are left out, because the hash is multicast and recorded.
+ * @param masksValues also those inside values, such as mount options
+ */
+function hashOf(value: unknown, masksValues = true): string {
+  const shown = (one: unknown): unknown => (typeof one === 'string' && masksValues ? maskedValue('', one) : one);
   const text = JSON.stringify(value, (key, one: unknown) => (isSecretParameter(key) ? '' : shown(one)));
   let [a, b] = [0x811c9dc5, text.length];
   for (let at = 0; at < text.length; at++) {

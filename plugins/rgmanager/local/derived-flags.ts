@@ -11,7 +11,7 @@ export function fencedAt(cluster: Cluster, nodeId: number): number {
   return entryOf(cluster, `fenced ${nodeId}`)[1];
 }
 
-/** The service is frozen, and its owner at that time was not stored: release 0.3 did not do that. */
+/** The service is frozen, and its owner at that time has not been stored. That takes a later message, which a crash can prevent. */
 export function hasUnknownOwner(cluster: Cluster, name: string): boolean {
   const [isFrozen, stamp] = entryOf(cluster, `frozen ${name}`);
   return isFrozen !== 0 && entryOf(cluster, `owner ${name}`)[1] < stamp;
@@ -38,7 +38,7 @@ export interface DerivedFlagsDependencies {
 /**
  * The flags that follow from fencing and from the start records: `fenced NODE`, `owner SERVICE` for a frozen service, the end of
  * `failed`, and `armed SERVICE` if the node of that failure keeps its watchdog.
- * They travel in introductions, which release 0.3 merges and stores in the same way, so a mixed ring keeps one state.
+ * They travel in introductions, and are merged and stored like the other flags.
  */
 export class DerivedFlags {
   /** By node that is fenced: its stamp before. */

@@ -1,8 +1,7 @@
+import { SharedFlagsImport } from 'chorale/sdk/internal';
 import type { Clock, Logger, Store, Timer } from 'chorale/sdk/engine';
 import { mergeFlags, type Flags } from '../model/state.js';
 
-/** Releases up to 0.6.0 have only this file, so it is still written for a downgrade. Nodes with one state directory share it. */
-const SHARED_KEY = 'flags';
 /** The store does not report the end of a write. */
 const POLL_MS = 5;
 const WRITE_TIMEOUT_MS = 5000;
@@ -15,6 +14,7 @@ export class FlagStore {
   private deadline = 0;
   private readonly poll: Timer;
   private readonly key: string;
+  private readonly migration: SharedFlagsImport;
 
   constructor(
     nodeId: number,
@@ -23,13 +23,15 @@ export class FlagStore {
     private readonly saved: (version: number, hasFailed: boolean) => void,
   ) {
     this.key = `node${nodeId}.flags`;
+    this.migration = new SharedFlagsImport(nodeId, store);
     this.poll = clock.timer(() => this.check());
   }
 
   load(log: Logger): void {
     this.flags = this.read(this.key, log);
     this.text = JSON.stringify(this.flags);
-    mergeFlags(this.flags, this.read(SHARED_KEY, log));
+    const imported = this.migration.begin();
+    if (imported !== undefined) mergeFlags(this.flags, this.read(imported, log));
   }
 
   private read(key: string, log: Logger): Flags {
@@ -57,11 +59,7 @@ export class FlagStore {
     this.version = version;
     this.flags = { ...flags };
     const text = JSON.stringify(flags);
-    if (text !== this.text) {
-      const bytes = new TextEncoder().encode(text);
-      this.store.save(this.key, bytes);
-      this.store.save(SHARED_KEY, bytes);
-    }
+    if (text !== this.text) this.store.save(this.key, new TextEncoder().encode(text));
     this.text = text;
     this.deadline = this.clock.now() + WRITE_TIMEOUT_MS;
     this.check();
@@ -75,6 +73,7 @@ export class FlagStore {
 
   private check(): void {
     const isKept = (this.store.kept?.(this.key) ?? 'yes') === 'yes';
+    if (isKept) this.migration.finish();
     if (isKept || this.clock.now() >= this.deadline) this.saved(this.version, !isKept);
     else this.poll.start(POLL_MS);
   }

@@ -19,7 +19,7 @@ type Stored = Partial<Holding> & { readonly isComplete?: boolean; readonly ended
 
 /** The services that this node has started or found since it booted, and has not stopped. Each has a start record. */
 export class Holdings {
-  /** The start records cover the whole boot. Otherwise release 0.3, which wrote none, may have started services. */
+  /** The start records cover the whole boot. Otherwise a manager that writes none, like the original, may have started services. */
   isComplete = false;
   /** An earlier engine of this boot kept start records. */
   isContinued = false;
@@ -109,7 +109,7 @@ export class Holdings {
     return this.held.get(name)?.isOverridden === true;
   }
 
-  /** Nothing is left of any start on this node, by whichever release. */
+  /** Nothing is left of any start on this node. */
   isClear(name: string): boolean {
     return !this.held.has(name) && !this.records.has(name) && (this.isComplete || this.ended.has(name));
   }

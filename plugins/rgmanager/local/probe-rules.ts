@@ -17,7 +17,7 @@ export class ProbeRules {
   /** Services for which the start records are complete, because this engine has had them, or has seen another owner. */
   private readonly recorded = new Set<string>();
   private readonly examined = new Set<string>();
-  /** Services that release 0.3 froze on an unknown node, and whose probe here was unclear. */
+  /** Services that were frozen on an unknown node, and whose probe here was unclear. */
   private readonly suspected = new Set<string>();
   /** Services whose start record stems from an unproven probe, and so says nothing about a start. */
   private readonly unproven = new Set<string>();

@@ -2,7 +2,7 @@ import type { FailoverDomain, Service } from '../configuration/types.js';
 
 /**
  * The replicated part of a service's definition. Its tree stays on each node, because it may hold passwords. So do the settings that
- * earlier releases lack, whose policy for the same file is thus the same.
+ * the model does not read, which keeps the policy for a file equal to that of 0.7.0.
  */
 export interface ServicePolicy extends Omit<Service, 'root' | 'domain' | 'retries' | 'fencesOnStopFailure'> {
   readonly domain?: string;

@@ -82,7 +82,7 @@ export interface ServiceRecord extends FaultRecord {
   restartTimes: number[];
   timeMs: number;
   reason: string;
-  /** Only for the status. Releases up to 0.5.0 pass it on without updating it, so it names the reason that it is valid for. */
+  /** Only for the status. It names the reason that it is valid for, which 0.7.0 compares. */
   cause?: { readonly reason: string; readonly isFailure: boolean };
   /** By node. */
   readonly tasks: Record<number, Task>;
@@ -133,7 +133,7 @@ export interface Presence {
   readonly offer: Offer;
   /** By the hash of each configuration that it has: the services that it cannot run. */
   readonly configurations: Readonly<Record<string, readonly string[]>>;
-  /** By reason: the services that it cannot run although they are valid. Release 0.3 ignores it, so no decision may depend on it. */
+  /** By reason: the services that it cannot run although they are valid. Only for display. */
   readonly ineligible?: Readonly<Record<string, readonly string[]>>;
   /** The resources that may run on it although the configuration no longer has them. Likewise only for display. */
   readonly unmanaged?: readonly (readonly [what: string, reason: string])[];
