@@ -67,21 +67,19 @@ export const Operations = {
   progress: local(22, AdminRequest, Progress),
   preview: local(23, ConfigurationText, Plan),
   follow: local(24, Nothing, Nothing),
-  // Sent only by nodes, under the rules `checkedLoads` and `fencing`.
+  // Sent only by nodes.
   checked: ordered(25, Checked, Nothing),
   fenced: ordered(26, Fenced, Nothing),
-  // Under the rule `handovers`.
   departing: ordered(27, Departing, Nothing),
-  // Under the rule `storedDefinition`. Only nodes send the last two.
   editable: local(28, Nothing, Editable),
   settled: local(29, ApplicationName, Progress),
   move: ordered(30, Move, Nothing),
   inspect: ordered(31, Inspect, Findings),
+  // Sent only by nodes.
   inspected: ordered(32, Inspected, Nothing),
   restore: ordered(33, Restore, Nothing),
-  // Only if `Editable.canTry`.
   trials: local(34, Nothing, TrialStates),
-  // Sent only by nodes, under the rule `probesEverywhere`.
+  // Sent only by nodes.
   probed: ordered(35, ProbeResults, Nothing),
   history: local(50, Nothing, Events),
   // Under the rule `commonPolicy`.

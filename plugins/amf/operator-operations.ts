@@ -44,11 +44,10 @@ interface Dependencies {
   /** Throws an SaError while AMF has no configuration. */
   model(): AmfModel;
   tree(): Steps<object>;
-  canTry(): boolean;
   candidates(): Candidates;
   isMember(node: number): boolean;
-  /** The current ring, or undefined while a member does not know the rules for a definition. */
-  ring(): string | undefined;
+  /** The ring id as of the last synchronization. */
+  ring(): string;
   settle(): void;
   /** Answers when the last change is stored, or with the reason why it is not. */
   replyWhenStored(to: ReplyTo): void;
@@ -64,9 +63,8 @@ export function serveOperators(dependencies: Dependencies): void {
   serve(Operations.administer, ({ operation, name }, context) => {
     const hasLeftovers = operation === AdminOperation.REPAIRED && repairLeftovers(name, dependencies);
     if (!hasLeftovers || model().administration.isDisabled(name)) model().administer(operation as AdminOperation, name);
-    const ring = dependencies.ring();
     if (STORED.includes(operation)) {
-      if (ring !== undefined) dependencies.state().definition.administered(ring, model().cluster, name);
+      dependencies.state().definition.administered(dependencies.ring(), model().cluster, name);
       dependencies.replyWhenStored(context);
     } else reply(context, Operations.administer, {});
     settle();
@@ -77,14 +75,12 @@ export function serveOperators(dependencies: Dependencies): void {
     return LATER;
   });
   serve(Operations.move, (request, context) => {
-    assertUpgraded(dependencies);
     move(model(), request);
     reply(context, Operations.move, {});
     settle();
     return LATER;
   });
   serve(Operations.inspect, (request, context) => {
-    assertUpgraded(dependencies);
     inspection.delivered(request, context);
     return LATER;
   });
@@ -134,17 +130,14 @@ function editable(dependencies: Dependencies): Editable {
   const { definition, configuration } = dependencies.state();
   const hasQuorum = context.quorum.quorate;
   if (!dependencies.isMember(context.nodeId)) throw new SaError('ERR_TRY_AGAIN', 'AMF is starting');
-  assertUpgraded(dependencies);
   if (hasQuorum ? !storage.isCurrent : definition.source === undefined) {
     const cause = hasQuorum ? 'AMF is loading its stored configuration' : 'this node has no quorum';
     throw new SaError('ERR_TRY_AGAIN', `${cause}: see "chorale status"`);
   }
+  // A state from 0.7.0 may lack the text.
   if (configuration !== undefined && definition.source === undefined) {
     const remedy = 'run "chorale amf load FILE" once with the file in use';
-    throw new SaError(
-      'ERR_BAD_OPERATION',
-      `an earlier release has loaded the configuration without its text: ${remedy}`,
-    );
+    throw new SaError('ERR_BAD_OPERATION', `the configuration was loaded without its text: ${remedy}`);
   }
   const { file = '', text = '' } = definition.source ?? {};
   const { nodes, unfenced } = dependencies.candidates();
@@ -155,7 +148,7 @@ function editable(dependencies: Dependencies): Editable {
     candidates: [...nodes],
     unfenced: [...unfenced],
     hasQuorum,
-    canTry: dependencies.canTry(),
+    canTry: true,
     ...(storage.outdatedCause !== undefined && { outdated: storage.outdatedCause }),
   };
 }
@@ -190,9 +183,4 @@ function repairLeftovers(entity: string, { model, duty, context, state, isMember
   duty.resources.repaired(isIn(context.nodeId, context.machine.name));
   const present = [...state().leftovers.nodes].filter(([id]) => isMember(id));
   return present.some(([id, { host, failed }]) => failed.some(isIn(id, host)));
-}
-
-function assertUpgraded({ ring }: Dependencies): void {
-  if (ring() === undefined)
-    throw new SaError('ERR_BAD_OPERATION', 'a member runs release 0.4.0 or earlier: upgrade all nodes first');
 }

@@ -28,7 +28,7 @@ export function* recordsOf(state: AmfState, encode = plainJson): Iterable<Uint8A
   yield encode(['rest', rest]);
 }
 
-/** Reads those records, or the single one of a ring with an earlier release. */
+/** Reads those records, or the single one that 0.7.0 sends until all hellos have arrived. */
 export class RecordReader {
   private readonly applications = {
     configuration: [] as ApplicationConfiguration[],

@@ -1,11 +1,10 @@
 // @simulation
 import { expect } from 'chai';
-import amfPlugin, { AdminOperation, type AmfTree } from '../../plugins/amf/index.js';
+import { AdminOperation, type AmfTree } from '../../plugins/amf/index.js';
 import { recordsOf } from '../sim/harness/faulty-records.js';
 import { ManagedByAmf, ManagedByRgmanager, policyFile } from './policy-managers.js';
 import { POLICY_EPISODES, runPolicy } from './policy-run.js';
 import { seeds } from '../support/effort.js';
-import { olderPlugin } from '../ais/older.js';
 
 describe('the supervision policy of both managers', function () {
   this.timeout(300_000);
@@ -41,9 +40,8 @@ describe('AMF under the supervision policy', function () {
   let world: ManagedByAmf;
   afterEach(() => world.cluster.close());
 
-  async function start(settings?: Parameters<typeof policyFile>[0], earlierNode?: number): Promise<void> {
+  async function start(settings?: Parameters<typeof policyFile>[0]): Promise<void> {
     world = new ManagedByAmf(1, policyFile(settings));
-    world.lab.pluginOf = (id) => (id === earlierNode ? olderPlugin(amfPlugin, 4, 255) : amfPlugin);
     world.start(1, 2, 3);
     await world.run(6000);
     world.actions.length = 0;
@@ -192,17 +190,5 @@ describe('AMF under the supervision policy', function () {
     world.cluster.partition([1, 2, 3]);
     await world.run(15_000);
     expect(summary().reason).to.equal('1 has quorum again');
-  });
-
-  it('keeps the earlier rules beside an earlier release, and changes with its upgrade', async () => {
-    await start({}, 3);
-    await crash(3);
-    expect(world.nodesWith('web')).to.deep.equal([1]);
-    expect(JSON.stringify(world.engine(1)['state'])).not.to.contain('faults');
-    expect(await refusalOf(world.freeze(true))).to.contain('upgrade all nodes');
-    await world.lab.shutDown(3);
-    await world.run(10_000);
-    await crash(3);
-    expect(world.nodesWith('web')).to.deep.equal([2]);
   });
 });

@@ -101,7 +101,6 @@ async function added(
   };
 }
 
-/** The resource name is a variable and no setting, so that nodes of earlier releases pass the same one. */
 function componentOf({ agent, parameters, instance, timings }: NewResource, level: number): object {
   return {
     agent,
@@ -134,7 +133,6 @@ function isAsGiven(
 }
 
 function assertRoom(apartFrom: readonly string[], nodes: readonly string[], current: Current): void {
-  if (!current.canTry) throw failed('--apart-from needs this release on all members: upgrade them first');
   for (const other of apartFrom) groupsIn(current, other);
   const taken = apartFrom.flatMap((other) => current.nodesOf(other));
   if (nodes.every((node) => taken.includes(node)))

@@ -14,15 +14,13 @@ import { failed, noApplication, refuse, resourcesOf, type Resource } from './sta
 
 /** The name of a configuration that a command has edited, in messages. */
 const FILE = 'the stored configuration';
-const NO_TRIAL =
-  'a member runs an earlier release, so the change is not rolled back if it fails, and a failed stop gets its node fenced';
 
 export interface EditOptions extends JsonOption, ReviewOptions {
   readonly wait: boolean;
 }
 
 /** The configuration in use. */
-export interface Current extends Editable, Omit<Members, 'canTry'> {
+export interface Current extends Editable, Members {
   readonly document: Document;
   readonly configuration: ClusterConfiguration;
   readonly trials: readonly TrialState[];
@@ -96,8 +94,7 @@ async function submit(
       if (options.awaitsTrial && earlier !== undefined && earlier.id !== awaited) return earlier.id;
       const edit = await change(current);
       const notes = checkMembers(await members.inspect([]));
-      if (edit.trial !== undefined && !current.canTry) notes.push(NO_TRIAL);
-      const trial = current.canTry ? edit.trial : undefined;
+      const { trial } = edit;
       const source = {
         file: FILE,
         text: edit.document.text,
@@ -113,13 +110,13 @@ async function submit(
   }
 }
 
-async function currentOf(amf: OpenAmf, members: Pick<Members, 'inspect' | 'runChecks'>): Promise<Current> {
+async function currentOf(amf: OpenAmf, members: Members): Promise<Current> {
   const editable = await amf.perform(Operations.editable, {});
   if (!editable.hasQuorum) throw failed('this node has no quorum: see "chorale status"');
   if (editable.outdated !== undefined) throw failed(editable.outdated);
   const document = Document.of(editable.text, editable.file);
   const configuration = readForNodes(document.text, FILE, editable.candidates);
-  const { trials = [] } = editable.canTry ? await amf.perform(Operations.trials, {}) : {};
+  const { trials } = await amf.perform(Operations.trials, {});
   const tree = await amf.tree();
   const activeNodesOf = (name: string): string[] => {
     const application = applicationIn(tree, name);

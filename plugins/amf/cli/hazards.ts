@@ -31,7 +31,7 @@ export async function takeoverHazard(
 /** Warns if the configuration has passwords that a member's flight recorder would store. */
 export async function recordingHazard(configuration: ClusterConfiguration, amf: OpenAmf): Promise<string | undefined> {
   if (applicationsWithPasswords(configuration).length === 0) return undefined;
-  // A load must also work beside an earlier release, which cannot be asked.
+  // A load must also work if the members cannot be asked.
   const recording = await amf.perform(Operations.inspect, { agents: [], checks: [] }).then(
     ({ nodes }) => nodes.flatMap(({ node, isRecording }) => (isRecording ? node : [])).join(', '),
     () => 'any node that has one',

@@ -39,7 +39,7 @@ interface LoadOptions extends JsonOption {
 
 /** The time that a starting AMF gets to read its stored configuration. */
 const STORE_MS = 5000;
-const UNKNOWN_CONFIGURATION = ['SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_BAD_OPERATION', 'SA_AIS_ERR_NOT_SUPPORTED'];
+const UNKNOWN_CONFIGURATION = ['SA_AIS_ERR_TRY_AGAIN', 'SA_AIS_ERR_BAD_OPERATION'];
 
 const amfFamily: CommandFamily = (program, context) => {
   const amf = program
@@ -181,8 +181,8 @@ async function sourceOf(
 }
 
 /**
- * Throws if a new resource is active outside its nodes. Returns the cause if the configuration in use is unknown, as it is beside an
- * earlier release, without quorum, or with a failed store. A load must work there too.
+ * Throws if a new resource is active outside its nodes. Returns the cause if the configuration in use is unknown, as it is
+ * without quorum, or with a failed store. A load must work there too.
  */
 async function probeElsewhere(
   amf: OpenAmf,
@@ -198,7 +198,6 @@ async function probeElsewhere(
     throw error;
   }
   if (!current.hasQuorum) return 'this node has no quorum';
-  if (isDryRun && !current.canTry) return 'a dry run probes nothing while a member runs an earlier release';
   await retried(() => assertInactiveElsewhere(amf, current, text, file, isDryRun));
   return undefined;
 }

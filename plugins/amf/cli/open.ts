@@ -1,22 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AisLibrary, B_01_01, SaError, daemonBindings, type ConnectOptions, type Operation } from 'chorale/sdk/library';
 import { Amf, type AmfCallbacks } from '../client.js';
-import { Operations, SERVICE } from '../operations.js';
+import { SERVICE } from '../operations.js';
 
 const RETRY_MS = 100;
 const PATIENCE_MS = 30_000;
 
 /** A connection to AMF, with the operations that only its commands use. */
 export class OpenAmf extends Amf {
-  private canEdit = false;
-
-  /** Rejects with ERR_NOT_SUPPORTED if the daemon does not know the operation, because it would never answer. */
-  async perform<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
-    if (operation.id >= Operations.editable.id) {
-      this.canEdit ||= (await this.call(Operations.tree, {})).canEdit;
-      if (!this.canEdit)
-        throw new SaError('ERR_NOT_SUPPORTED', 'this node runs release 0.4.0 or earlier: upgrade all nodes first');
-    }
+  perform<Q, R>(operation: Operation<Q, R>, request: Q): Promise<R> {
     return this.call(operation, request);
   }
 

@@ -9,8 +9,6 @@ export interface Members {
   /** Asks every member about these agents. */
   inspect(agents: readonly string[]): Promise<NodeFindings[]>;
   readonly runChecks: RunChecks;
-  /** All of them can run an agent read-only. */
-  readonly canTry?: boolean | undefined;
 }
 
 export interface Change {
@@ -131,8 +129,6 @@ async function probe(
   options: ReviewOptions,
 ): Promise<Omit<Review, 'spared'>> {
   if (resources.length === 0) return { warnings: [], hasOutsideCopy: false };
-  if (options.dryRun && !members.canTry)
-    return { warnings: ['a dry run probes nothing while a member runs an earlier release'], hasOutsideCopy: false };
   const [inside, outside, unknown]: [OfNodes, OfNodes, OfNodes] = [[], [], []];
   const checks = resources.map((one) => ({ ...checkOf(one, [], true), isReadOnly: options.dryRun === true }));
   for (const { node, objections, doubts } of await members.runChecks(checks)) {
@@ -164,7 +160,7 @@ async function missingPrograms(
 ): Promise<OfNodes> {
   const metadataOf = (one: Resource) => own[0]?.agents[resources.indexOf(one)];
   const validated = resources.filter((one) => metadataOf(one)?.canValidate);
-  if (!members.canTry || validated.length === 0) return [];
+  if (validated.length === 0) return [];
   const found: OfNodes = [];
   const checks = validated.map((one) => ({ ...checkOf(one, hosts, false), isReadOnly: true }));
   for (const { node, objections } of await members.runChecks(checks)) {

@@ -9,7 +9,7 @@ export function isPlain({ summary, groups }: Application): boolean {
   return summary !== undefined && groups.every(({ independent }) => independent);
 }
 
-/** A row for each application, as on the status page. Daemons up to 0.5.0 send no summaries. */
+/** A row for each application, as on the status page. */
 export function summaryLines(applications: readonly Application[], style: Style): string[] {
   const rows = applications.flatMap(({ name, summary }) => {
     if (summary === undefined) return [];

@@ -15,7 +15,7 @@ import { Operations } from '../operations.js';
 import type { ApplicationEvent } from '../supervision/history.js';
 import { notStored } from './edit.js';
 import { entityOf, shortOf } from './names.js';
-import { openAmf, retried, type OpenAmf } from './open.js';
+import { openAmf, retried } from './open.js';
 import { applicationIn, reasonOf, unitsOf, until } from './outcome.js';
 import { failed } from './stack.js';
 
@@ -39,7 +39,7 @@ export function addSupervisionCommands(amf: Command, context: CommandContext): v
 async function setFrozen(text: string, on: boolean, options: JsonOption, context: CommandContext): Promise<void> {
   const { io, daemon } = context;
   await followService(daemon(), openAmf, async (amf) => {
-    const application = entityOf(await treeOf(amf), text, 'safApp=');
+    const application = entityOf(await amf.tree(), text, 'safApp=');
     const name = shortOf(application);
     const outcome = await retried(() => amf.perform(Operations.freeze, { application, on }));
     for (const warning of notStored(outcome)) io.err(`Warning: ${warning}`);
@@ -64,7 +64,7 @@ async function showHistory(
   { io, daemon }: CommandContext,
 ): Promise<void> {
   const events = await withService(daemon(), openAmf, async (amf) => {
-    const tree = await treeOf(amf);
+    const tree = await amf.tree();
     const all = JSON.parse((await amf.perform(Operations.history, {})).json) as ApplicationEvent[];
     if (name === undefined) return all;
     const own = all.filter(({ application }) => application === shortOf(name));
@@ -78,11 +78,4 @@ async function showHistory(
 function lineOf({ timeMs, kind, text }: ApplicationEvent, style: Style): string {
   const line = printable(text);
   return `${style.dim(new Date(timeMs).toLocaleString('sv-SE'))}  ${kind === 'failed' ? style.red(line) : line}`;
-}
-
-/** Throws if the daemon is of a release that lacks these commands. */
-async function treeOf(amf: OpenAmf): Promise<Partial<AmfTree>> {
-  const { json, hasHistory } = await amf.perform(Operations.tree, {});
-  if (!hasHistory) throw failed('this node runs an earlier release: upgrade all nodes first');
-  return JSON.parse(json) as Partial<AmfTree>;
 }

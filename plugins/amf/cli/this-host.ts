@@ -41,7 +41,6 @@ const run = (check: Check): Promise<CheckResult> =>
 
 /** For a dry run before AMF is loaded, when no daemon can run an agent. */
 export const thisHost: Members = {
-  canTry: true,
   inspect: async (agents) => [{ ...NOTHING, agents: await Promise.all(agents.map(inspect)) }],
   runChecks: async (checks) => [{ ...NOTHING, ...columnsOf(await Promise.all(checks.map(run))) }],
 };

@@ -14,7 +14,7 @@ const WITHOUT_EFFECT = new Set([
   ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
   ...AGENT_KEYS,
 ]);
-/** Settings that earlier releases lack. They are left out while they are off. */
+/** These settings are left out while they are off, so that the JSON is the same as on 0.7.0. */
 const OPTIONAL = new Set(['retry', 'fenceOnStopFailure', 'apartFrom']);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */

@@ -25,7 +25,7 @@ export function readForNodes(text: string, file: string, nodes?: readonly string
   return read(text, file, nodes).configuration;
 }
 
-/** Like `readConfiguration`, but also rejects mistakes that a daemon tolerates because earlier releases do. */
+/** Like `readConfiguration`, but also rejects mistakes that a daemon tolerates because a stored configuration may have them. */
 export function checkConfiguration(text: string, file: string): ClusterConfiguration {
   const { configuration, reject } = read(text, file);
   checkProxies(configuration, reject);

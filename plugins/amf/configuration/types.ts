@@ -77,7 +77,7 @@ export interface GroupConfiguration {
   readonly autoAdjust: boolean;
   readonly adjustProbation: number;
   readonly autoRepair: boolean;
-  /** These two are missing unless they are on, so that the JSON of other SGs is that of earlier releases. */
+  /** These two are missing unless they are on. */
   readonly retry?: true;
   readonly fenceOnStopFailure?: true;
   /** @internal A file with agents writes one of its limits of escalation. */
@@ -111,7 +111,7 @@ export interface ComponentConfiguration {
   readonly instantiate: readonly string[];
   readonly terminate: readonly string[];
   readonly cleanup: readonly string[];
-  /** Replaces the commands. It is missing in other components, whose JSON is thus that of earlier releases. */
+  /** Replaces the commands. It is missing in other components. */
   readonly agent?: AgentConfiguration;
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
@@ -141,7 +141,7 @@ export interface AgentConfiguration {
   /** 0: it is not monitored. */
   readonly monitorInterval: number;
   readonly monitorTimeout: number;
-  /** @internal The timeouts that are not written. The agent's advice replaces their values, which are those of earlier releases. */
+  /** @internal The timeouts that are not written. The agent's advice replaces their default values. */
   readonly advised?: readonly AgentTimeout[];
   /** @internal This definition has never run. With `spares`, a copy that a probe finds fails the trial, and is not stopped. */
   readonly trial?: { readonly id: string; readonly spares: boolean };

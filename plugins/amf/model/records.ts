@@ -41,7 +41,7 @@ export interface ComponentRecord {
   fails?: true;
   /** The id of the order that started it, which identifies the incarnation. */
   life?: number;
-  /** Why the program of that incarnation may not be running. Earlier releases do not record it, so only the status may depend on it. */
+  /** Why the program of that incarnation may not be running. Only the status depends on it. */
   doubt?: { life: number; hasEnded: boolean; text: string };
   /** The library handle that registered it, and its proxy if it has one. */
   owner?: string;

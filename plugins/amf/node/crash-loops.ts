@@ -19,7 +19,7 @@ interface History {
 
 /**
  * Counts the failures of components, and derives how long a start has to wait. It is not replicated: a node only delays or fails its
- * own starts, so nodes of earlier versions keep the same model.
+ * own starts.
  */
 export class CrashLoops {
   /** By application, since this engine started. */

@@ -22,8 +22,8 @@ export interface HandoverDependencies {
   readonly log: Logger;
   readonly duty: NodeDuty;
   model(): AmfModel | undefined;
-  /** Whether the cluster has recorded that this node departs; undefined if a member does not know handovers. */
-  isRecorded(): boolean | undefined;
+  /** Whether the cluster has recorded that this node departs. */
+  isRecorded(): boolean;
   announce(departs: boolean): void;
   isServing(): boolean;
   isSynchronizing(): boolean;
@@ -105,7 +105,7 @@ export class Handover {
 
   private announce(): void {
     const { duty, isRecorded, announce } = this.dependencies;
-    if (isRecorded() === undefined || (this.announced ?? isRecorded()) === duty.isWithdrawn) return;
+    if ((this.announced ?? isRecorded()) === duty.isWithdrawn) return;
     this.announced = duty.isWithdrawn;
     announce(duty.isWithdrawn);
   }
@@ -132,11 +132,9 @@ export class Handover {
     const groups = this.affectedGroups((duty.privateModel ?? model())?.cluster);
     if (groups.length === 0) return duty.gate.close();
     const isPrivate = duty.privateModel !== undefined;
-    if (isPrivate || isRecorded() !== undefined) {
-      if (this.progresses(groups, !isPrivate && !isRecorded())) return;
-      const next = isPrivate ? 'ends its remaining components' : 'stops its components without a switchover';
-      log.log('warning', `Node ${nodeId} ${next}: ${this.step ?? 'their SGs wait for another node or for a repair'}`);
-    }
+    if (this.progresses(groups, !isPrivate && !isRecorded())) return;
+    const next = isPrivate ? 'ends its remaining components' : 'stops its components without a switchover';
+    log.log('warning', `Node ${nodeId} ${next}: ${this.step ?? 'their SGs wait for another node or for a repair'}`);
     this.restartTimeouts();
     if (isPrivate) duty.gate.close();
     else duty.stopPrivately(model()!);

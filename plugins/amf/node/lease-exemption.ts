@@ -24,7 +24,7 @@ export class LeaseExemption {
     this.timer = dependencies.clock.timer(() => this.review(false));
   }
 
-  /** Call it with this node's SUs when the configuration or the rules may have changed. */
+  /** Call it with this node's SUs when the configuration may have changed. */
   update(units: readonly Unit[]): void {
     this.names = units.filter(isRetainable).flatMap(({ components }) => components.map(processNameOf));
     this.review(this.delayMs !== undefined);

@@ -130,7 +130,7 @@ export class Resources {
     return found;
   }
 
-  /** Stops components that are active without a record, as those of an earlier release are. */
+  /** Stops components that are active without a record, as those that were started by hand or by another manager are. */
   suspect(components: readonly Component[], assigned: readonly string[]): void {
     const running = new Set(assigned);
     for (const name of this.records.expired) running.delete(name);

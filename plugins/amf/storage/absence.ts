@@ -9,8 +9,8 @@ interface Dependencies {
   availability(): Availability;
   /** This node's disk has all of the store's log. */
   isOnDisk(): boolean;
-  /** The last epoch of that log lets other nodes commit without this one. */
-  hasResigned(): boolean;
+  /** The answer for a state directory without a record. */
+  wasAbsentWithoutRecord(): boolean;
 }
 
 /**
@@ -20,7 +20,7 @@ interface Dependencies {
 export class Absence {
   private readonly record: AbsenceRecord;
   private readonly timer: Timer;
-  /** Undefined if releases up to 0.6.0, which keep no record, were the last to use the store. */
+  /** Undefined without a record. */
   private recorded: boolean | undefined;
   private phase: 'unread' | 'returning' | 'member' | 'left' = 'unread';
 
@@ -35,7 +35,7 @@ export class Absence {
   /** Whether this node has been absent before its start, and has not caught up since. */
   get isPending(): boolean {
     this.read();
-    return this.phase === 'returning' && (this.recorded ?? this.dependencies.hasResigned());
+    return this.phase === 'returning' && (this.recorded ?? this.dependencies.wasAbsentWithoutRecord());
   }
 
   /** Call it when the store's availability has changed, as it does with quorum. */

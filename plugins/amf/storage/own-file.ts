@@ -1,11 +1,11 @@
+import { UpgradedFile, type Spelling } from 'chorale/sdk/internal';
 import { directiveWord, type Files, type PluginContext } from 'chorale/sdk/engine';
 import { readInitial } from '../configuration/initial.js';
 import { hasMaskedPassword } from '../configuration/masks.js';
-import { mayHaveBeenMisread, parsed } from '../configuration/sections.js';
+import { isPlain, parsed } from '../configuration/sections.js';
 import { digestOf, formatOf, withoutOtherSections } from '../configuration/text.js';
 import type { ConfigurationText } from '../messages.proto.js';
 import { configVersionOf, nodelistOf } from '../nodelist.js';
-import { UpgradedFile } from './upgraded-file.js';
 
 export interface OwnText extends ConfigurationText {
   readonly digest: string;
@@ -61,7 +61,7 @@ export class OwnFile {
     let found: OwnText | undefined;
     try {
       found = this.read();
-      this.upgraded.update(found?.digest, () => this.mayHaveBeenMisread(found!.file));
+      this.upgraded.update(found?.digest, () => this.spellingOf(found!.file));
     } catch (error) {
       if (seen === undefined) this.dependencies.rejected((error as Error).message);
     }
@@ -85,9 +85,10 @@ export class OwnFile {
     });
   }
 
-  private mayHaveBeenMisread(file: string): boolean {
+  private spellingOf(file: string): Spelling {
     const text = this.files.read(file) ?? '';
-    return this.files.isTranscoded?.(file) === true || (formatOf(text) === 'sections' && mayHaveBeenMisread(text));
+    const isTranscoded = this.files.isTranscoded?.(file) === true;
+    return { isTranscoded, ...(formatOf(text) === 'sections' && { sections: { text, isPlain: isPlain(text) } }) };
   }
 
   private read(): OwnText | undefined {

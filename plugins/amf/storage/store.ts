@@ -1,3 +1,4 @@
+import { wasAbsentWithoutRecord } from 'chorale/sdk/internal';
 import { DurableEngine, definePlugin, type Availability, type PluginContext } from 'chorale/sdk/engine';
 import { Nothing, SERVICE_IDS, SaError, jsonCodec, ordered } from 'chorale/sdk/library';
 import { StoredText } from '../messages.proto.js';
@@ -40,7 +41,7 @@ export class AmfStore extends DurableEngine<State> {
     this.absence = new Absence(context, {
       availability: () => this.availability,
       isOnDisk: () => this.durabilityStatus.unsynced === 0 && this.durabilityStatus.disk === 'ok',
-      hasResigned: () => this.durabilityStatus.unanimous && !this.durabilityStatus.voters.includes(context.nodeId),
+      wasAbsentWithoutRecord: () => wasAbsentWithoutRecord(this.durabilityStatus, context.nodeId),
     });
     this.serve(Operations.offer, (offered) => {
       this.state.texts = [...this.textsOf(this.record), offered];

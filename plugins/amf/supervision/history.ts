@@ -95,7 +95,7 @@ export class ApplicationHistory {
 
   failed({ unit, configuration }: Component, what: string, cause: string): void {
     const node = unit.node.configuration.name;
-    // The model takes the lost connections of a node for exits. Its text is part of a state that earlier releases share.
+    // The model takes the lost connections of a node for exits. Its text is part of the state that 0.7.0 shares.
     const reason = `${configuration.name} ${what} on ${node}: ${this.isPresent(unit) ? cause : 'the node has left the cluster'}`;
     this.explain(unit, reason);
     this.add(unit.group.application, 'failed', node, ':', reason);

@@ -79,7 +79,7 @@ class AbsenceRun extends ClusterRun {
       daemon: { post_fail_delay: '20', post_join_delay: '6', startup_wait: '6' },
       plugins: (node) => [...votequorumPlugins(node, RULES[rule], votes), maintenancePlugin(() => this.hostOf(node))],
     });
-    // Releases up to 0.6.0 write no record.
+    // As in a state directory from before 0.7.0.
     const store = { load: () => undefined, save: () => undefined };
     const forgetful: typeof storePlugin = {
       ...storePlugin,

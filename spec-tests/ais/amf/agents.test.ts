@@ -7,7 +7,6 @@ import amfPlugin, { readConfiguration } from '../../../plugins/amf/index.js';
 import { seeds } from '../../support/effort.js';
 import { AisCluster } from '../cluster.js';
 import { libraries } from '../libraries.js';
-import { olderPlugin } from '../older.js';
 import { quorumPlugins } from '../quorum-plugins.js';
 import { AgentMachine } from './agent-machine.js';
 
@@ -21,12 +20,10 @@ function fileOf(settings: object = {}, cluster: object = {}): string {
 
 interface Setup {
   readonly file?: string;
-  /** The node of an earlier release. */
-  readonly older?: number;
   readonly prepare?: (machine: AgentMachine, id: number) => unknown;
 }
 
-async function threeNodes({ file = fileOf(), older, prepare }: Setup = {}) {
+async function threeNodes({ file = fileOf(), prepare }: Setup = {}) {
   const machines = new Map(NODES.map((id) => [id, new AgentMachine(id, () => ais.cluster, file)]));
   const holders = (): number[] => NODES.filter((id) => machines.get(id)!.active.has('a'));
   const overlaps: number[][] = [];
@@ -36,10 +33,7 @@ async function threeNodes({ file = fileOf(), older, prepare }: Setup = {}) {
   }
   const votes = new Map(NODES.map((id) => [id, 1]));
   let ais!: AisCluster;
-  const plugins = (id: number) => [
-    ...quorumPlugins(id, votes),
-    id === older ? olderPlugin(amfPlugin, 0, 25) : amfPlugin,
-  ];
+  const plugins = (id: number) => [...quorumPlugins(id, votes), amfPlugin];
   await AisCluster.of(NODES, plugins, {
     capabilities: (id, made) => {
       ais = made;
@@ -205,15 +199,6 @@ describe('AMF components with an agent', () => {
       expect(holders()).to.have.length(1);
     });
   }
-
-  it('are refused while a node of an earlier release is on the ring', async () => {
-    const { ais, holders, load } = await threeNodes({ older: 3 });
-    expect(holders()).to.deep.equal([]);
-    expect((await load(fileOf()).catch((error: Error) => error.message)).toString()).to.contain(
-      'upgrade all nodes first',
-    );
-    ais.cluster.close();
-  });
 
   it('leave the configuration of other components as it was', () => {
     const file = { applications: { app: { nodes: ['1'], components: { a: { command: '/a' } } } } };

@@ -26,7 +26,6 @@ export class FencedAgents {
   /** Each activation that happened while another resource, or the same one elsewhere, was active. */
   readonly overlaps: string[] = [];
   /** The plugin that the next daemon of a node loads. */
-  pluginOf: (nodeId: number) => Plugin = () => amfPlugin;
   otherPlugins: Plugin[] = [];
 
   constructor(file = fileOf('a'), seed = 1, options: FenceClusterOptions = {}) {
@@ -35,7 +34,7 @@ export class FencedAgents {
       parameters: QUICK_RING,
       daemon: { post_fail_delay: '4', post_join_delay: '6' },
       ...options,
-      plugins: (id) => [...(options.plugins?.(id) ?? []), this.pluginOf(id), ...this.otherPlugins],
+      plugins: (id) => [...(options.plugins?.(id) ?? []), amfPlugin, ...this.otherPlugins],
       capabilities: (id) => this.machine(id).boot(),
     });
     this.world.switched = ({ target }) => this.powerOff(target);

@@ -7,7 +7,6 @@ import { planOf } from '../../../plugins/amf/reconfiguration.js';
 import { AmfState } from '../../../plugins/amf/replicated-state.js';
 import { expectProportional } from '../../support/growth.js';
 import { LARGE_FILES } from './large-files.js';
-import { ALL_RULES } from '../../../plugins/amf/rules.js';
 
 describe('AMF: large configurations', function () {
   this.timeout(120_000);
@@ -16,7 +15,7 @@ describe('AMF: large configurations', function () {
     it(`are checked and replaced in linear time: ${what}`, () => {
       expectProportional(1200, (size) => {
         const [first, second] = [fileOf(size, '/bin/a'), fileOf(size, '/bin/b')];
-        const listener = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
+        const listener = { nextId: () => 1, timer: () => undefined, log: () => undefined };
         return () => {
           const state = new AmfState();
           state.configure(readConfiguration(first, 'first'), listener);
@@ -41,7 +40,7 @@ describe('AMF: large configurations', function () {
   });
 
   it('are built in many steps, also within one application', () => {
-    const listener = { rules: ALL_RULES, nextId: () => 1, timer: () => undefined, log: () => undefined };
+    const listener = { nextId: () => 1, timer: () => undefined, log: () => undefined };
     for (const what of ['groups', 'a chain of instances', 'a chain of work, each depending on the next two']) {
       const configuration = readConfiguration(LARGE_FILES[what]!(1200, '/bin/a'), 'amf');
       expect([...new AmfState().prepare(configuration, listener)].length, what).to.be.above(10);

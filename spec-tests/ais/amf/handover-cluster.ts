@@ -8,7 +8,6 @@ import { nameOf } from '../../../plugins/amf/states.js';
 import { QUICK_RING } from '../../sim/cluster-run.js';
 import { MinimalCluster } from '../../sim/harness/minimal-cluster.js';
 import { libraries } from '../libraries.js';
-import { olderPlugin } from '../older.js';
 import { quorumPlugins } from '../quorum-plugins.js';
 import { AmfMachine } from './machine.js';
 
@@ -47,8 +46,7 @@ export class HandoverCluster {
   /** Stands for the checkpoint service of all nodes. */
   readonly checkpoints = { id: 60, name: 'ckpt', priority: 10, version: 0, messages: [], isTransferring: false };
 
-  /** `old` are nodes of release 0.4.0. */
-  constructor(application: object, { old = [] as readonly number[], seed = 1, takeoverDelay = 0 } = {}) {
+  constructor(application: object, { seed = 1, takeoverDelay = 0 } = {}) {
     const file = JSON.stringify({ startupTimeout: 500, takeoverDelay, applications: { app: application } });
     this.cluster = new MinimalCluster({
       nodes: NODES,
@@ -64,7 +62,7 @@ export class HandoverCluster {
           service: { id: 60, name: 'ckpt' },
           create: () => this.checkpoints,
         }),
-        old.includes(id) ? olderPlugin(amfPlugin, 2, 27) : amfPlugin,
+        amfPlugin,
       ],
       capabilities: (id) => this.newMachine(id, file).boot(),
     });

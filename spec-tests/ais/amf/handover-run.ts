@@ -17,8 +17,6 @@ class HandoverRun extends ClusterRun {
   protected readonly cluster: SimulatedCluster;
   private readonly lab: HandoverCluster;
   private readonly random: Random;
-  /** Beside release 0.4.0, the order holds only on a node that stops. */
-  private readonly isMixed: boolean;
   private readonly owners = new Map<string, number>();
 
   constructor(seed: number) {
@@ -30,8 +28,7 @@ class HandoverRun extends ClusterRun {
       dependencies: at === 0 ? {} : { [NAMES[at - 1]!]: {} },
     });
     const application = layered(Object.fromEntries(NAMES.map((name, at) => [name, layerOf(at)])));
-    this.isMixed = seed % 3 === 0;
-    this.lab = new HandoverCluster(application, { seed, old: this.isMixed ? [3] : [] });
+    this.lab = new HandoverCluster(application, { seed });
     this.lab.delayMs = () => random.pick([1, 20, 200]);
     this.cluster = this.lab.cluster;
   }
@@ -84,7 +81,7 @@ class HandoverRun extends ClusterRun {
         owners.set(name, Number(node));
       } else if (owners.get(name) === Number(node)) {
         if (action !== 'down' && action !== 'QUIESCED') this.violate(GENTLE, event);
-        if (owners.has(NAMES[NAMES.indexOf(name) + 1] ?? '') && !this.isMixed) this.violate(ORDER, event);
+        if (owners.has(NAMES[NAMES.indexOf(name) + 1] ?? '')) this.violate(ORDER, event);
         owners.delete(name);
       }
     }

@@ -21,40 +21,33 @@ describe('AMF: planned stops and drains', function () {
   };
   afterEach(() => at.cluster.close());
 
-  for (const [release, old] of [
-    ['this release', []],
-    ['0.4.0', [3]],
-  ] as const) {
-    describe(`beside ${release}`, () => {
-      it('a stop switches over and terminates, and leaves no lock', async () => {
-        await start(layered({ db: { component: AWARE, nodes: [1, 2] } }), { old });
-        await at.stop(1);
-        expect(await events(/1$/)).to.deep.equal(['db QUIESCED 1', 'db csiRemove 1', 'db componentTerminate 1']);
-        expect(at.events.indexOf('db ACTIVE 2')).to.equal(old.length > 0 ? 3 : 1);
-        await at.start(1);
-        expect(at.tree(2).applications[0]!.instances[0]!.assignment).to.equal('FULLY_ASSIGNED');
-      });
+  it('a stop switches over and terminates, and leaves no lock', async () => {
+    await start(layered({ db: { component: AWARE, nodes: [1, 2] } }));
+    await at.stop(1);
+    expect(await events(/1$/)).to.deep.equal(['db QUIESCED 1', 'db csiRemove 1', 'db componentTerminate 1']);
+    expect(at.events.indexOf('db ACTIVE 2')).to.equal(1);
+    await at.start(1);
+    expect(at.tree(2).applications[0]!.instances[0]!.assignment).to.equal('FULLY_ASSIGNED');
+  });
 
-      it('a drain ends when the work runs elsewhere, and lasts until it is resumed', async () => {
-        await start(STACK, { old });
-        expect(await at.drain(1)).to.equal(undefined);
-        expect(at.events).to.deep.equal(MOVED);
-        expect(await events()).to.deep.equal(MOVED);
-        expect(at.check([])).to.deep.equal({});
-        expect(at.check([2, 3]).obstacle).to.contain('node 1');
-        at.engine(1).resumeNode();
-        await at.cluster.until(() => !at.check([2, 3]).obstacle, 'the return of node 1');
-      });
+  it('a drain ends when the work runs elsewhere, and lasts until it is resumed', async () => {
+    await start(STACK);
+    expect(await at.drain(1)).to.equal(undefined);
+    expect(at.events).to.deep.equal(MOVED);
+    expect(await events()).to.deep.equal(MOVED);
+    expect(at.check([])).to.deep.equal({});
+    expect(at.check([2, 3]).obstacle).to.contain('node 1');
+    at.engine(1).resumeNode();
+    await at.cluster.until(() => !at.check([2, 3]).obstacle, 'the return of node 1');
+  });
 
-      it('a stop of all nodes is orderly and starts nothing', async () => {
-        await start(STACK, { old });
-        const begin = at.cluster.now;
-        await at.stop(...NODES);
-        expect(at.events).to.deep.equal(MOVED.slice(0, 2));
-        expect(at.cluster.now - begin).to.be.below(1500);
-      });
-    });
-  }
+  it('a stop of all nodes is orderly and starts nothing', async () => {
+    await start(STACK);
+    const begin = at.cluster.now;
+    await at.stop(...NODES);
+    expect(at.events).to.deep.equal(MOVED.slice(0, 2));
+    expect(at.cluster.now - begin).to.be.below(1500);
+  });
 
   for (const [what, application] of Object.entries({
     'instantiation levels': { nodes: ['1', '2'], components: { disk: LOCAL, db: { ...LOCAL, level: 1 } } },

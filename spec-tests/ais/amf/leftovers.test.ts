@@ -1,14 +1,13 @@
 // @simulation
 import { expect } from 'chai';
+import { AdminOperation } from '../../../plugins/amf/index.js';
 import { B_01_01 } from 'chorale/sdk';
 import type { AmfEngine } from '../../../plugins/amf/engine.js';
-import amfPlugin, { AdminOperation } from '../../../plugins/amf/index.js';
 import { conditionsOf } from '../../../plugins/amf/warnings.js';
 import type { FaultyRecords } from '../../sim/harness/faulty-records.js';
 import { runAgents } from './agent-run.js';
 import { seeds } from '../../support/effort.js';
 import { libraries } from '../libraries.js';
-import { olderPlugin } from '../older.js';
 import { FencedAgents } from './fenced-agents.js';
 
 describe('AMF: resources that an earlier daemon has left', () => {
@@ -108,16 +107,6 @@ describe('AMF: resources that an earlier daemon has left', () => {
     await lab.shutDown(1);
     await expectActive('a on 3');
     expect(lab.machine(2).calls).not.to.include('start a');
-  });
-
-  it('are reported by their own node beside an earlier release', async () => {
-    lab.pluginOf = (id) => (id === 3 ? olderPlugin(amfPlugin, 1, 27) : amfPlugin);
-    await start('a on 1');
-    lab.machine(1).fault = unclear;
-    lab.kill(1);
-    lab.startAll();
-    await lab.run(5000);
-    expect(warnings(1)).to.contain('may still be active');
   });
 
   for (const seed of seeds(48)) {

@@ -3,14 +3,13 @@ import { B_01_01, type Capabilities, type Workers } from 'chorale/sdk';
 import { runTask } from '../../../core/base/workers.js';
 import amfPlugin, { AmfLibrary, type AmfTree } from '../../../plugins/amf/index.js';
 import { AisCluster } from '../cluster.js';
-import { olderPlugin } from '../older.js';
 import { AmfMachine } from './machine.js';
 
 const file = (name: string): string =>
   JSON.stringify({ applications: { [name]: { nodes: ['elsewhere'], components: { w: { command: 'w' } } } } });
 
 /** Three nodes with the application `first`. The worker thread of node 2 can be held up, or made to fail. */
-async function threeNodes({ start = [1, 2, 3], older = 0 } = {}) {
+async function threeNodes({ start = [1, 2, 3] } = {}) {
   const thread = { isHeld: false, fails: false, waiting: [] as (() => void)[] };
   const workers: Capabilities[string] = (user): Workers => ({
     run: (task, input, done) => {
@@ -20,7 +19,7 @@ async function threeNodes({ start = [1, 2, 3], older = 0 } = {}) {
       else queueMicrotask(finish);
     },
   });
-  const ais = await AisCluster.of([1, 2, 3], (node) => [node === older ? olderPlugin(amfPlugin, 0, 25) : amfPlugin], {
+  const ais = await AisCluster.of([1, 2, 3], [amfPlugin], {
     start,
     capabilities: (node, { cluster }) => ({
       ...new AmfMachine(node, () => cluster, file('first')).boot(),
@@ -78,19 +77,5 @@ describe('AMF: loading a configuration', () => {
     const { message } = await ais.error(() => amf.load(file('second'), 'next.json'));
     expect(message).to.equal('SA_AIS_ERR_NO_RESOURCES: cannot parse next.json: no memory');
     expect(await applications(1, 2, 3)).to.deep.equal(['first', 'first', 'first']);
-  });
-
-  it('is refused when a node of an earlier release joins meanwhile, and then works by its rules', async () => {
-    const { ais, amf, thread, release, applications } = await threeNodes({ start: [1, 2], older: 3 });
-    thread.isHeld = true;
-    const load = amf.load(file('second'), 'next.json');
-    load.catch(() => undefined);
-    await ais.quiet();
-    ais.cluster.start(3);
-    expect(await ais.outcome(() => load)).to.equal('TRY_AGAIN');
-    release();
-    expect(await applications(1, 2, 3)).to.deep.equal(['first', 'first', 'first']);
-    await ais.settled(amf.load(file('second'), 'next.json'));
-    expect(await applications(1, 2, 3)).to.deep.equal(['second', 'second', 'second']);
   });
 });

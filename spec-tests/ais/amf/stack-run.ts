@@ -20,7 +20,7 @@ export const STACK_EPISODES = [
   'add beside a drain',
 ] as const;
 
-export function stackFile(application: string | undefined, names = STACK, settings: object = {}): string {
+function stackFile(application: string | undefined, names = STACK, settings: object = {}): string {
   const component = (name: string, level: number) =>
     [name, { agent: 'ocf:test:Part', parameters: { name }, level, monitorInterval: 1000 }] as const;
   const components = Object.fromEntries(names.map(component));

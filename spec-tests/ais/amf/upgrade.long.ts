@@ -1,22 +1,21 @@
-// @minutes 6
+// @minutes 3
 // @needs root /usr/sbin/corosync /usr/lib/ocf/resource.d/heartbeat/Dummy
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { CHORALE, run } from '../../cli/processes.js';
 import { Lab, needsLab, type Daemon } from '../../interop/lab.js';
-import { commitOf, upgradeSources } from '../../released/releases.js';
+import { PREVIOUS_RELEASE } from '../../released/releases.js';
 import { eventually } from '../../support/wait.js';
 import { needsReleases, releasedDaemon } from '../../released/builds.js';
 
-const RELEASE = commitOf('0.4.0');
-const SOURCES = upgradeSources('0.4.0');
+const { version, commit } = PREVIOUS_RELEASE;
 const DUMMY = 'ocf:heartbeat:Dummy';
 const NOT_STORED = 'the change is not stored';
 
 describe("AMF's stored configuration beside other engines", function () {
   this.timeout(600_000);
   needsLab(this);
-  needsReleases(...SOURCES.map(({ commit }) => commit));
+  needsReleases(commit);
   let lab: Lab;
 
   const amf = (daemon: Daemon, ...words: string[]) =>
@@ -52,69 +51,30 @@ describe("AMF's stored configuration beside other engines", function () {
   });
   afterEach(() => lab.close());
 
-  it('works in memory beside release 0.4.0, and is stored after the upgrade', async () => {
+  it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
     const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
-    const [first, second, third] = daemons as [Daemon, Daemon, Daemon];
-    const { program } = first;
-    for (const daemon of [second, third]) daemon.program = releasedDaemon(RELEASE);
+    const { program } = daemons[0]!;
+    for (const daemon of daemons) daemon.program = releasedDaemon(commit);
     for (const daemon of daemons) daemon.start();
     await runs('shop');
-
-    const larger = fileOf('larger.json', 'shop', 'blog');
-    expect(await change(first, 'load', larger)).to.include(NOT_STORED);
-    await runs('shop', 'blog');
-    expect(await change(first, 'lock', 'safApp=shop')).to.include(NOT_STORED);
-    const add = ['add', 'wiki', DUMMY, `state=${lab.file('wiki')}`];
-    const refused = await amf(first, ...add);
-    expect([refused.code, /0\.4\.0/.test(refused.stderr)], refused.stderr).to.deep.equal([1, true]);
-
-    // The new command is installed before its daemon restarts.
-    expect(await change(second, 'load', larger)).to.match(
-      /not probed outside their nodes.*this node runs release 0\.4\.0/,
-    );
-    for (const words of [add, ['export'], ['move', 'blog'], ['remove', 'blog']]) {
-      const { code, stderr } = await amf(second, ...words);
-      expect([code, stderr.includes('this node runs release 0.4.0')], stderr).to.deep.equal([1, true]);
-    }
-
-    for (const daemon of [second, third]) {
+    const steps = [
+      { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
+      { words: ['lock', 'safApp=shop'], running: ['blog'] },
+      { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
+    ];
+    for (const [at, { words, running }] of steps.entries()) {
+      expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
+      await runs(...running);
+      const daemon = daemons[at]!;
       await daemon.stop();
       daemon.program = program;
       daemon.start();
       await lab.oneRing();
-      await runs('blog');
+      await runs(...running);
     }
-    expect(await change(third, 'load', larger)).not.to.include(NOT_STORED);
-    expect(await change(second, ...add)).not.to.include(NOT_STORED);
     await cutPower(daemons);
     await runs('blog', 'wiki');
   });
-
-  for (const { version, commit } of SOURCES.filter(({ hasDeployments }) => hasDeployments))
-    it(`keeps what release ${version} has stored, and the changes during the upgrade`, async () => {
-      const daemons = [1, 2, 3].map((host) => lab.daemon(host, 'chorale'));
-      const { program } = daemons[0]!;
-      for (const daemon of daemons) daemon.program = releasedDaemon(commit);
-      for (const daemon of daemons) daemon.start();
-      await runs('shop');
-      const steps = [
-        { words: ['load', fileOf('larger.json', 'shop', 'blog')], running: ['shop', 'blog'] },
-        { words: ['lock', 'safApp=shop'], running: ['blog'] },
-        { words: ['load', fileOf('all.json', 'shop', 'blog', 'wiki')], running: ['blog', 'wiki'] },
-      ];
-      for (const [at, { words, running }] of steps.entries()) {
-        expect(await change(daemons[0]!, ...words)).not.to.include(NOT_STORED);
-        await runs(...running);
-        const daemon = daemons[at]!;
-        await daemon.stop();
-        daemon.program = program;
-        daemon.start();
-        await lab.oneRing();
-        await runs(...running);
-      }
-      await cutPower(daemons);
-      await runs('blog', 'wiki');
-    });
 
   it('works in memory where Corosync has the majority, and begins with its file again', async () => {
     const daemons = lab.start('chorale', 'corosync', 'corosync');

@@ -123,7 +123,7 @@ class Story {
   private check(): void {
     const { model, members } = this.world;
     const { cluster } = model;
-    // Earlier releases go through all applications after each event, and must find nothing that was left undone.
+    // A node that has loaded the state goes through all applications, and must find nothing that was left undone.
     const settled = JSON.stringify(model.states);
     model.members(members, () => false);
     model.settle();

@@ -3,7 +3,6 @@ import { AmfModel } from '../../../../plugins/amf/model/index.js';
 import type { Component } from '../../../../plugins/amf/model/entities.js';
 import type { Call, Order } from '../../../../plugins/amf/model/records.js';
 import { CsiFlags, HaState, Transition, nameOf } from '../../../../plugins/amf/states.js';
-import { ALL_RULES } from '../../../../plugins/amf/rules.js';
 
 interface Task {
   readonly text: string;
@@ -73,7 +72,6 @@ export class World {
       },
     };
     this.model = new AmfModel(readConfiguration(JSON.stringify(configuration), 'world.json'), {
-      rules: ALL_RULES,
       nextId: () => ++this.ids,
       timer: (key, ms) => void this.timers.set(key, ms),
       log: (_, __, text) => void this.log.push(text),

@@ -48,8 +48,8 @@ export const supervisionMutations: readonly Mutation[] = [
     'failure-spares-higher-levels',
     'a failed resource stops those above it',
     'model/stop-order.ts',
-    '!unit.hasLevels || isAware ||',
-    'true ||',
+    '!unit.hasLevels || isAware',
+    'true',
     [RULES.order],
   ),
   ofCore(
