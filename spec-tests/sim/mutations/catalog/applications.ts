@@ -119,14 +119,6 @@ export const applicationMutations: readonly Mutation[] = [
     ['handover: a node releases'],
   ),
   ofHandover(
-    'mixed-stop-kills',
-    'a planned stop is gentle beside an earlier release',
-    'node/handover.ts',
-    'duty.stopPrivately(model()!)',
-    'duty.gate.close()',
-    ['handover: a node releases'],
-  ),
-  ofHandover(
     'sponsor-stops-first',
     'dependents stop before their sponsors',
     'model/group-plan.ts',

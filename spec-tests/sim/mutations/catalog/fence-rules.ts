@@ -49,6 +49,16 @@ const RULES: readonly Mutation[] = [
     history: 'ffsplit 2 watchdog rgmanager 20 1: stop 2 3000, jam 1 5, stop 1 3000, start 2 5',
   },
   {
+    id: 'leaves-before-handover',
+    breaks: 'a node stays in the domain until its work has stopped',
+    file: 'engine.ts',
+    find: 'prepareUnload(done: () => void): void {',
+    replace: `prepareStop(done: () => void): void { this.local['wantsToJoin'] = false; this.local.update(); done(); }
+      prepareUnload(done: () => void): void {`,
+    properties: [Property.ONE_COPY, Property.WORK_RETURNS],
+    history: 'majority 3 watchdog amf 5000 1: stop 1 1500, hang 1 5',
+  },
+  {
     id: 'port-unchecked',
     breaks: 'a node with a closed port is no member',
     file: 'port-state.ts',
@@ -83,15 +93,6 @@ const RULES: readonly Mutation[] = [
     replace: '',
     properties: [Property.WORK_RETURNS],
     history: 'lms 3 off rgmanager 20 1: blind 2 10000, power 1 5',
-  },
-  {
-    id: 'only-members-fence',
-    breaks: 'a quorate survivor fences, although it was a victim before',
-    file: 'domain.ts',
-    find: '[quorate.filter(isMember), quorate]',
-    replace: '[quorate.filter(isMember)]',
-    properties: [Property.WORK_RETURNS],
-    history: 'ffsplit 2 off amf 20 1: break 1 5, cut 1 10000, heal 1 5, break 1 10000, hang 2 10000',
   },
   {
     id: 'returned-victim-fenced',
@@ -225,8 +226,8 @@ const RULES: readonly Mutation[] = [
 const SEARCHED: Readonly<Record<string, string>> = {
   'unfences-with-work': 'fabric rgmanager',
   'enters-early': '^lms 3 (off|reboot) rgmanager',
-  'leaves-with-work': '^majority 3 .* 5000 ',
-  'only-members-fence': '^ffsplit 2 (?!watchdog)',
+  'leaves-before-handover': '^majority 3 watchdog amf 5000 ',
+  'lowest-node-fences': '^(lms|ffsplit) . (?!watchdog)',
   'port-unchecked': 'fabric',
   'list-forgotten': '^majority 3 (?!watchdog)',
   'no-grace': 'leases init',

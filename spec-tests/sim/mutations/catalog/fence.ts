@@ -215,6 +215,7 @@ export const fenceMutations: readonly Mutation[] = [
     'engine.ts',
     'return this.state.isProvisional;',
     'return false;',
+    ['fence: the work of that peer'],
   ),
   {
     ...loneStartMutation(
