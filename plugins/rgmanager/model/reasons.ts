@@ -1,3 +1,4 @@
+import { isReleasedFailure } from 'chorale/sdk/internal';
 import type { ServiceRecord } from './state.js';
 
 export function setReason(record: ServiceRecord, reason: string, isFailure = false): void {
@@ -7,5 +8,6 @@ export function setReason(record: ServiceRecord, reason: string, isFailure = fal
 
 /** The reason for the service's state, if that is a failure. */
 export function lastErrorOf({ reason, cause }: Pick<ServiceRecord, 'reason' | 'cause'>): string | undefined {
-  return cause?.reason === reason && cause.isFailure ? reason : undefined;
+  const isFailure = cause?.reason === reason ? cause.isFailure : isReleasedFailure(reason);
+  return isFailure ? reason : undefined;
 }

@@ -82,7 +82,7 @@ export interface ServiceRecord extends FaultRecord {
   restartTimes: number[];
   timeMs: number;
   reason: string;
-  /** Only for the status. It names the reason that it is valid for, which 0.7.0 compares. */
+  /** Only for the status. It names the reason that it is valid for, because a state from 0.7.0 may have an outdated one. */
   cause?: { readonly reason: string; readonly isFailure: boolean };
   /** By node. */
   readonly tasks: Record<number, Task>;
