@@ -176,6 +176,8 @@ const pluginClientsAndCommands = [
 
 /** The files of core/ that may name AMF, cman, the quorum disk, the fence service or rgmanager, by reason. */
 const mayNamePlugins = [
+  // Some convert the files of the bundled plugins.
+  'core/migrations/files/**',
   // The warnings of released daemons, whose plugins declare no codes.
   'core/protocol/released-texts.ts',
 

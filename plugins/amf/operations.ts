@@ -67,7 +67,7 @@ export const Operations = {
   progress: local(22, AdminRequest, Progress),
   preview: local(23, ConfigurationText, Plan),
   follow: local(24, Nothing, Nothing),
-  // Sent only by nodes.
+  // Only nodes send these three.
   checked: ordered(25, Checked, Nothing),
   fenced: ordered(26, Fenced, Nothing),
   departing: ordered(27, Departing, Nothing),
@@ -75,7 +75,7 @@ export const Operations = {
   settled: local(29, ApplicationName, Progress),
   move: ordered(30, Move, Nothing),
   inspect: ordered(31, Inspect, Findings),
-  // Sent only by nodes.
+  // Only nodes send these two.
   inspected: ordered(32, Inspected, Nothing),
   restore: ordered(33, Restore, Nothing),
   trials: local(34, Nothing, TrialStates),

@@ -44,7 +44,7 @@ export class CkptVectorError extends SaError {
 }
 
 const { ERR_INVALID_PARAM, ERR_NOT_EXIST, ERR_NO_SPACE } = SaErrorCode;
-/** Fallback texts, because older services send no cause. */
+/** The texts of the errors that are made without a cause. */
 const ADVICE = new Map<number, string>([
   [ERR_INVALID_PARAM, 'it is out of the section bounds, or incomplete'],
   [ERR_NOT_EXIST, 'there is no such section'],

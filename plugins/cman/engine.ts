@@ -410,7 +410,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
   private introduceAgain(delivered: () => void): void {
     if (this.shutdown.hasAnnounced) return;
     this.link.sendSafe(encodeTransition(this.membership.transition, Notice.INTRODUCTION));
-    if (delivered !== undefined) this.link.whenDone(delivered);
+    this.link.whenDone(delivered);
   }
 
   private isBehind(): void {
