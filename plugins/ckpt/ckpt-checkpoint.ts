@@ -60,6 +60,8 @@ export class CkptCheckpoint {
     readonly number: number,
     private readonly openFlags: number,
     private readonly creationFlags: number,
+    // oxlint-disable-next-line no-unused-vars -- the interface of 0.7.0 has this parameter
+    _canTrack = false,
   ) {}
 
   /** The handle value, unique within the library. */
