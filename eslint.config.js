@@ -58,7 +58,7 @@ const features = {
   rings: [],
   coordination: ['rings/wide'],
   management: [],
-  'cluster-map': ['coordination/engine', 'coordination/protocol'],
+  'cluster-map': ['coordination/engine', 'coordination/protocol', 'migrations'],
 };
 
 /** The folders of a feature that are not its engine. */
@@ -108,6 +108,13 @@ const programs = {
   // `chorale/ipc` has the client as well as the server.
   'ipc/standalone': [...level1, 'host', 'ipc'],
   'cli/demo': [...cli, 'ipc', ...ofAllFeatures('cli'), ...ofAllFeatures('client')],
+  // The import of the cluster map's old file needs the ring and the durable map.
+  ...Object.fromEntries(
+    ['file', 'import'].map((part) => [
+      `migrations/files/cluster-map-${part}.ts`,
+      ['base', 'protocol', 'host', 'coordination/engine', 'coordination/protocol', 'migrations'],
+    ]),
+  ),
   // The HTTP routes check their input as the client library does.
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // A test gets the bundle that the command deploys.

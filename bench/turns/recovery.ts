@@ -3,8 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SessionClient } from '../../core/client/session/session-client.js';
 import { openVotequorum } from '../../core/client/votequorum/index.js';
-import { Change, Stored } from '../../core/cluster-map/engine/messages.proto.js';
-import { SharedMap } from '../../core/cluster-map/engine/shared-map.js';
+import { Entry, Stored } from '../../core/migrations/files/cluster-map.proto.js';
 import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, MapOperations as Keys } from '../../core/coordination/protocol/map.js';
 import { ValueType } from '../../core/protocol/cmap.js';
 import type { Caller } from './caller.js';
@@ -49,14 +48,9 @@ const sharedKey = (i: number): string => `cluster.k${i}`;
 
 /** The file in which earlier releases kept the shared keys of cmap, at both of its limits. */
 function storedKeys(): Uint8Array {
-  const map = new SharedMap();
   const value = new Uint8Array(Math.floor(MAX_CMAP_BYTES / MAX_CMAP_KEYS) - sharedKey(MAX_CMAP_KEYS).length);
-  // The keys of the later ring win.
-  const ring = 1000;
-  for (const i of range(MAX_CMAP_KEYS))
-    map.apply({ change: Change.SET, key: sharedKey(i), type: ValueType.BINARY, value, step: 0 }, ring);
-  const entries = Array.from(map.entries.values(), ({ record }) => record);
-  return Stored.encode({ version: map.version, entries, whole: true });
+  const entries = range(MAX_CMAP_KEYS).map((i) => Entry.encode({ key: sharedKey(i), type: ValueType.BINARY, value }));
+  return Stored.encode({ version: { ring: 1000, revision: MAX_CMAP_KEYS, history: 1 }, entries, whole: true });
 }
 
 export const upgrade: Scenario = {

@@ -54,6 +54,6 @@ function coreServices(nodeId: number, nodeIds: readonly number[]): Plugin[] {
     quorumPlugin(true),
     votequorumPlugin(),
     coordinationPlugin((id) => ({ name: `n${id}`, address: simulatedAddress(id) })),
-    clusterMapPlugin({ clusterName: CLUSTER_NAME, listedNodes: () => 0, isConfigured: () => false, isDurable: true }),
+    clusterMapPlugin({ clusterName: CLUSTER_NAME, isConfigured: () => false, isDurable: true }),
   ];
 }

@@ -13,22 +13,19 @@ export class Bench {
   readonly cluster: SimulatedCluster;
   readonly log: string[] = [];
 
-  /** @param old the nodes that start as release 4eb924b */
-  constructor(
-    votes: boolean,
-    readonly old = new Set<number>(),
-  ) {
+  constructor(votes: boolean, isDurable = true) {
     const tell = (node: number, text: string): void => void this.log.push(`${node}: ${text}`);
     this.cluster = new MinimalCluster({
       nodes: NODES,
-      plugins: (node) => clusterMapPlugins(node, NODES, votes, !old.has(node), (text) => tell(node, text)),
+      plugins: (node) => clusterMapPlugins(node, NODES, votes, isDurable, (text) => tell(node, text)),
     });
   }
 
-  static async formed(votes = true, old: readonly number[] = []): Promise<Bench> {
-    const bench = new Bench(votes, new Set(old));
+  static async formed(votes = true, isDurable = true): Promise<Bench> {
+    const bench = new Bench(votes, isDurable);
     bench.cluster.start();
     await bench.cluster.formed(...NODES);
+    await bench.cluster.run(WRITTEN_MS);
     return bench;
   }
 

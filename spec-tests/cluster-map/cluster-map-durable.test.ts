@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { ClusterMapEngine } from '../../core/cluster-map/engine/engine.js';
 import { connect, type DurableMap } from '../../core/coordination/client/index.js';
 import { VotequorumClient } from '../../core/client/votequorum/client.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
@@ -17,12 +16,6 @@ describe("cmap's keys in the durable map", () => {
     Object.fromEntries(
       (await done((await mapOf(node)).list<unknown>('cluster.'))).map(({ key, value }) => [key.slice(8), value]),
     );
-  /** Restarts the node with today's release. */
-  const upgrade = async (node: number): Promise<void> => {
-    await bench.cluster.leave(node);
-    bench.old.delete(node);
-    await join(node, NODES);
-  };
   const join = async (node: number, ring: readonly number[]): Promise<void> => {
     bench.cluster.start(node);
     await bench.cluster.formed(...ring);
@@ -67,7 +60,6 @@ describe("cmap's keys in the durable map", () => {
     cluster.partition([1], [2, 3]);
     await cluster.formed(2, 3);
     for (let count = 0; count < 3; count++) await done(bench.cmap(3).inc('cluster.count'));
-    // Node 3 has not stored its copy yet, and that of node 1 is as old.
     cluster.crash(3);
     cluster.partition([1, 3], [2]);
     cluster.disk(3).volume.latencyMs = 500;
@@ -111,7 +103,7 @@ describe("cmap's keys in the durable map", () => {
     expect(await keys(1)).to.deep.equal({ first: 'kept', second: 'kept' });
   });
 
-  it('can be changed by a lone node whose operator has lowered the expected votes, and join the durable map later', async () => {
+  it('can be read but not changed by a lone node whose operator has lowered the expected votes', async () => {
     bench = await Bench.formed();
     const { cluster } = bench;
     await bench.set(1, 'cluster.first', 'all');
@@ -123,15 +115,14 @@ describe("cmap's keys in the durable map", () => {
       ),
     );
     await cluster.run(WRITTEN_MS);
-    const warnings = () => (cluster.node(1).host.service('clustermap')!.engine as ClusterMapEngine).conditions;
-    expect(warnings()).to.deep.equal([]);
-    await bench.set(1, 'cluster.second', 'alone');
-    expect(warnings()[0]!.text).to.include('cluster.second are not durable');
-    expect(await bench.isCurrent(1)).to.equal(1);
+    const refusal = await done(bench.cmap(1).set('cluster.second', 'string', 'alone').catch(String));
+    expect(refusal).to.match(/CS_ERR_FAILED_OPERATION.*cannot commit.*chorale status/);
+    expect(bench.log[0]).to.match(/cannot commit: waiting for nodes .*chorale accept-loss coordination/);
+    expect(await bench.isCurrent(1)).to.equal(0);
+    expect(await bench.values('cluster.first', [1])).to.deep.equal(['all']);
     cluster.start(2);
     await join(3, NODES);
-    expect(await keys(2)).to.deep.equal({ first: 'all', second: 'alone' });
-    expect(warnings()).to.deep.equal([]);
+    expect(await keys(2)).to.deep.equal({ first: 'all' });
   });
 
   it('refuse writes on a majority that has lost the disk with the last changes', async () => {
@@ -152,97 +143,18 @@ describe("cmap's keys in the durable map", () => {
     expect(await bench.values('cluster.color')).to.deep.equal(['red', 'red', 'red']);
   });
 
-  it('work from memory on nodes whose disks have never been writable, and become durable when they are', async () => {
+  it('are refused until the nodes have had writable disks', async () => {
     bench = new Bench(true);
     const { cluster } = bench;
     for (const node of NODES) cluster.disk(node).trouble = 'full';
     cluster.start();
     await cluster.run(5000);
-    await bench.set(1, 'cluster.color', 'red');
+    const cmap = bench.cmap(1);
+    expect(await bench.refusal(cmap.set('cluster.color', 'string', 'blue'))).to.equal('CS_ERR_FAILED_OPERATION');
+    expect(await bench.refusal(cmap.get('cluster.color'))).to.equal('CS_ERR_TRY_AGAIN');
     for (const node of NODES) cluster.disk(node).trouble = undefined;
     await cluster.run(5000);
-    expect(await keys(2)).to.deep.equal({ color: 'red' });
-  });
-
-  it('are shared with old nodes, and all kept, while the nodes are upgraded one by one', async () => {
-    bench = await Bench.formed(true, NODES);
-    await bench.set(1, 'cluster.before', 'old');
-    await bench.set(1, 'cluster.deleted', 'old');
-    await upgrade(1);
-    await bench.set(1, 'cluster.one', 'new');
-    await upgrade(2);
-    const map = await mapOf(1);
-    await bench.set(3, 'cluster.two', 'old');
-    await done(Promise.all([map.set('cluster.map', 'new'), map.delete('cluster.deleted')]));
-    await bench.cluster.run(50);
-    const all = { before: 'old', one: 'new', two: 'old', map: 'new' };
-    expect(await keys(2)).to.deep.equal(all);
-    const shown = async (): Promise<void> => {
-      for (const [key, value] of Object.entries({ ...all, deleted: undefined })) {
-        expect(await bench.values(`cluster.${key}`), key).to.deep.equal([value, value, value]);
-      }
-    };
-    await shown();
-    await upgrade(3);
-    await shown();
-    expect(await keys(3)).to.deep.equal(all);
-  });
-
-  it('are read from the files of old nodes that are all upgraded at once', async () => {
-    bench = await Bench.formed(true, NODES);
     await bench.set(1, 'cluster.color', 'red');
-    await done(Promise.all(NODES.map((node) => bench.cluster.leave(node))));
-    bench.old.clear();
-    const { cluster } = bench;
-    cluster.start();
-    // The call waits for the cluster, and must not see the map before the import.
     expect(await keys(2)).to.deep.equal({ color: 'red' });
-  });
-
-  it('override the copy of an old node that returns, even if that copy wins the exchange', async () => {
-    bench = await Bench.formed(false, NODES);
-    const { cluster } = bench;
-    for (const key of ['changed', 'deleted', 'kept']) await bench.set(1, `cluster.${key}`, 'old');
-    cluster.partition([1, 2], [3]);
-    for (const node of [1, 2]) await cluster.leave(node);
-    bench.old.delete(1);
-    bench.old.delete(2);
-    cluster.start(1);
-    await join(2, [1, 2]);
-    await bench.set(1, 'cluster.changed', 'new');
-    await done(bench.cmap(1).delete('cluster.deleted'));
-    // Node 3 gets to a later ring than the others, and changes its copy there.
-    for (let ring = 0; ring < 10; ring++) {
-      cluster.node(3).reform();
-      await cluster.run(WRITTEN_MS);
-    }
-    await bench.set(3, 'cluster.changed', 'stale');
-    const seen: unknown[] = [];
-    await done(bench.cmap(2).onChange('cluster.', ({ key }) => seen.push(key), { prefix: true }));
-    cluster.partition();
-    await join(3, NODES);
-    expect(await keys(1)).to.deep.equal({ changed: 'new', kept: 'old' });
-    expect(await bench.values('cluster.changed')).to.deep.equal(['new', 'new', 'new']);
-    expect(await bench.values('cluster.deleted')).to.deep.equal([undefined, undefined, undefined]);
-    expect(seen).to.deep.equal([]);
-  });
-
-  it('take over the changes that old nodes made while no durable map ran', async () => {
-    bench = await Bench.formed();
-    const { cluster } = bench;
-    const restart = async (old: readonly number[]): Promise<void> => {
-      await cluster.run(WRITTEN_MS);
-      await done(Promise.all(NODES.map((node) => cluster.leave(node))));
-      bench.old.clear();
-      for (const node of old) bench.old.add(node);
-      cluster.start();
-      await join(1, NODES);
-    };
-    for (const key of ['changed', 'deleted', 'kept']) await bench.set(1, `cluster.${key}`, 'new');
-    await restart(NODES);
-    await bench.set(1, 'cluster.changed', 'old');
-    await done(bench.cmap(1).delete('cluster.deleted'));
-    await restart([]);
-    expect(await keys(1)).to.deep.equal({ changed: 'old', kept: 'new' });
   });
 });

@@ -10,18 +10,17 @@ import { quorumPlugins } from '../ais/quorum-plugins.js';
 
 /**
  * What a node needs for the keys of the cluster; `votes`: whether votes are counted; `tell` gets the service's log. Unless `isDurable`,
- * the node stands for one of release 4eb924b.
+ * the node has no coordination service.
  */
 export function clusterMapPlugins(
   nodeId: number,
   nodeIds: readonly number[],
   votes: boolean,
-  isDurable: boolean,
+  isDurable = true,
   tell: (text: string) => void = () => undefined,
 ): Plugin[] {
   const plugin = clusterMapPlugin({
     clusterName: 'sim',
-    listedNodes: () => (votes ? 0 : nodeIds.length),
     isConfigured: (key) => key === 'cluster.of-this-file',
     isDurable,
   });

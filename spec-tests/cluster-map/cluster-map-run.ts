@@ -6,6 +6,8 @@ import { Random } from '../../core/sim/random.js';
 import type { CmapEngine } from '../../core/services/cmap/index.js';
 import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { clusterMapPlugins, cmapOf } from './cluster-map-plugins.js';
+import { MixedCluster, TODAY, type Code } from './releases.js';
+import { COPY_FILE, storedCopy } from './stored-copy.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
 const STEPS = 6;
@@ -21,16 +23,19 @@ const LAST = 'cluster.last';
 interface Dump {
   readonly open: boolean;
   readonly revision: number;
-  readonly digest: number;
-  readonly durable?: { readonly status: string; readonly differing: number };
+  /** Only in 0.7.0, whose `revision` is that of its copy. */
+  readonly digest?: number;
 }
 
-/** The nodes lack the durable map as in release 0.2, have it, or get it one by one. */
-type Nodes = 'old' | 'durable' | 'upgraded';
+/** The nodes start empty, with the files of release 0.2, or with the code of 0.7.0, from which they are upgraded one by one. */
+type Start = 'empty' | 'files' | Code;
+
+/** Large enough for an import in several messages. */
+const STORED = Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`stored.${at}`, 'x'.repeat(10_000)]));
 
 /** Clients on all nodes change the cluster map while the cluster partitions, loses nodes and restarts completely. */
-export function runClusterMap(seed: number, nodes: Nodes = 'old'): Promise<ServiceRunResult> {
-  return new ClusterMapRun(seed, nodes).play('map: nothing breaks');
+export function runClusterMap(seed: number, start: Start = 'empty'): Promise<ServiceRunResult> {
+  return new ClusterMapRun(seed, start).play('map: nothing breaks');
 }
 
 class ClusterMapRun extends ClusterRun {
@@ -48,31 +53,29 @@ class ClusterMapRun extends ClusterRun {
   private writers: Promise<void>[] = [];
   private last = 0;
 
-  /** With quorum, at most one partition changes the map. Without it, one partition's changes may be lost. */
-  private readonly votes: boolean;
-
-  private readonly durable = new Set<number>();
-
   constructor(
     seed: number,
-    private readonly nodes: Nodes,
+    private readonly origin: Start,
   ) {
     super();
-    this.votes = seed % 7 !== 0;
     this.random = new Random(seed, 'cluster map');
     this.nodeIds = Array.from({ length: this.random.pick([2, 3, 3, 4, 5]) }, (_, at) => at + 1);
     const { nodeIds } = this;
-    this.cluster = new MinimalCluster({
-      nodes: nodeIds,
-      seed,
-      parameters: QUICK_RING,
-      plugins: (node) => clusterMapPlugins(node, nodeIds, this.votes, this.durable.has(node)),
-    });
+    const options = { nodes: nodeIds, seed, parameters: QUICK_RING };
+    if (typeof origin === 'string') {
+      const hasVotes = seed % 7 !== 0;
+      this.cluster = new MinimalCluster({ ...options, plugins: (node) => clusterMapPlugins(node, nodeIds, hasVotes) });
+    } else {
+      const cluster = (this.cluster = new MixedCluster({ ...options, checkServices: false }));
+      for (const node of nodeIds) cluster.install(node, origin);
+    }
   }
 
   protected async go(): Promise<void> {
     const { cluster, random } = this;
+    if (this.origin === 'files') await this.interruptImport();
     await this.startAll();
+    await cluster.run(SETTLES_MS);
     await cluster.settled(cmapOf(cluster, 1).set(COUNT, 'u32', 0));
     for (let step = 0; step < STEPS; step++) {
       for (let writer = 0; writer < WRITERS; writer++)
@@ -84,7 +87,7 @@ class ClusterMapRun extends ClusterRun {
       cluster.lose(0);
       if (random.chance(0.5)) cluster.partition();
       if (random.chance(0.5)) await this.startAll();
-      if (this.nodes === 'upgraded') await this.upgrade(random.pick(this.nodeIds));
+      if (cluster instanceof MixedCluster) await this.upgrade(cluster, random.pick(this.nodeIds));
     }
     cluster.partition();
     await this.startAll();
@@ -92,10 +95,26 @@ class ClusterMapRun extends ClusterRun {
     await this.check('in the end');
     await this.restart();
     await this.check('after a restart of all nodes');
-    if (this.nodes === 'durable' && this.votes && this.nodeIds.length > 2) await this.mergeUnderLoad();
+    if (this.nodeIds.length > 2) await this.mergeUnderLoad();
   }
 
-  /** The returning node takes a copy in the middle of an export, and only then catches up with the durable map. */
+  /** Every majority has a node with the latest file, as it had in release 0.2. */
+  private async interruptImport(): Promise<void> {
+    const { cluster, random, nodeIds } = this;
+    for (const [at, node] of random.shuffled(nodeIds).entries()) {
+      const isStale = 2 * (at + 1) < nodeIds.length;
+      cluster.disk(node).put(COPY_FILE, isStale ? storedCopy(1, { deleted: 'x' }) : storedCopy(32, STORED));
+    }
+    for (let attempt = 0; attempt < 3; attempt++) {
+      await this.startAll();
+      await cluster.run(random.logUniform(0.01, 4 * BREAKS_MS));
+      await this.harm();
+      await cluster.run(random.logUniform(1, SETTLES_MS));
+      cluster.lose(0);
+    }
+  }
+
+  /** The returning node catches up while the key changes. */
   private async mergeUnderLoad(): Promise<void> {
     const { cluster, random, nodeIds } = this;
     const [away, ...others] = random.shuffled(nodeIds) as [number, ...number[]];
@@ -118,24 +137,23 @@ class ClusterMapRun extends ClusterRun {
     await this.check('after a merge under load');
   }
 
-  private async upgrade(node: number): Promise<void> {
-    const { cluster, random } = this;
+  private async upgrade(cluster: MixedCluster, node: number): Promise<void> {
+    const { random } = this;
     await this.startAll();
     await cluster.run(SETTLES_MS);
     for (const writer of this.nodeIds) this.writers.push(this.write(writer));
     await cluster.run(random.logUniform(0.01, BREAKS_MS));
     await cluster.leave(node);
     this.crash(node);
-    this.durable.add(node);
+    cluster.install(node, TODAY);
     await cluster.run(random.logUniform(1, SETTLES_MS));
     await this.startAll();
   }
 
-  /** Without the durable map at most one node dies at a time: an unwritten change is lost if all nodes that have it die. */
   private async harm(): Promise<void> {
     const { cluster, random, nodeIds, running } = this;
     const chance = random.below(10);
-    if (this.nodes === 'durable' && random.chance(0.3)) {
+    if (random.chance(0.3)) {
       await cluster.run(random.logUniform(1, BREAKS_MS));
       await this.restart();
     } else if (chance < 5) {
@@ -180,7 +198,6 @@ class ClusterMapRun extends ClusterRun {
     // Each pending request adds a listener.
     setMaxListeners(0, programs.signal);
     this.running.set(node, programs);
-    if (this.nodes === 'durable') this.durable.add(node);
     this.cluster.start(node);
     const seen: string[] = [];
     this.seen.set(node * 1000 + this.seen.size, seen);
@@ -221,12 +238,11 @@ class ClusterMapRun extends ClusterRun {
   private compare(): void {
     const known = new Map<string, { node: number; keys: string }>();
     for (const node of this.running.keys()) {
-      const { open, revision, digest, durable } = this.dumpOf(node);
-      // A node shows changes of its durable map before the copy has them.
-      if (!open || (durable?.differing ?? 0) > 0) continue;
+      const { open, revision, digest } = this.dumpOf(node);
+      if (!open || digest !== undefined) continue;
       const map = this.mapOf(node);
       const keys = [...map.keys('cluster.')].map((key) => `${key}=${map.string(key) ?? map.u32(key)}`).join(' ');
-      const version = `${revision} ${digest}`;
+      const version = `${revision}`;
       const other = known.get(version);
       known.set(version, { node, keys });
       if (other === undefined || other.keys === keys) continue;
@@ -237,14 +253,13 @@ class ClusterMapRun extends ClusterRun {
   private async check(when: string): Promise<void> {
     await this.cluster.run(SETTLES_MS);
     this.compare();
-    const dumps = this.nodeIds.map((node) => this.dumpOf(node));
-    const versions = new Set(dumps.map((dump) => JSON.stringify({ ...dump, durable: undefined })));
-    if (dumps.some(({ durable }) => durable?.status === 'serving' && durable.differing > 0)) {
-      this.violate('map: the copy follows the durable map', `${when}: ${JSON.stringify(dumps)}`);
-    }
+    const dumps = this.nodeIds.map((node) => this.dumpOf(node)).filter(({ digest }) => digest === undefined);
+    const versions = new Set(dumps.map((dump) => JSON.stringify(dump)));
     if (versions.size > 1) this.violate('map: one on all nodes', `${when}: ${[...versions].join(' and ')}`);
-    if (!this.votes) return;
     const map = this.mapOf(this.random.pick(this.nodeIds));
+    const hasFile =
+      map.get('cluster.deleted') === undefined && Object.keys(STORED).every((key) => map.get(`cluster.${key}`));
+    if (this.origin === 'files' && !hasFile) this.violate('map: the latest file is imported', when);
     const lost = [...this.acknowledged].filter((key) => map.get(key) === undefined);
     if (lost.length > 0) this.violate('map: no acknowledged change is lost', `${when}: ${lost.join(' ')}`);
     const made = [...this.refused].filter((key) => map.get(key) !== undefined);

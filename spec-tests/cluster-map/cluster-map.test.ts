@@ -93,23 +93,31 @@ describe('cmap: keys of the cluster', () => {
     });
   }
 
-  it('are those of one side where nobody counts votes, and the other is told what it lost', async () => {
+  it('can be changed only by a majority where nobody counts votes', async () => {
     bench = await Bench.formed(false);
     const { cluster } = bench;
-    await bench.set(1, 'cluster.common', 'old');
+    await bench.set(1, 'cluster.color', 'red');
     cluster.partition([1, 2], [3]);
     await cluster.formed(3);
     await cluster.formed(1, 2);
-    await bench.set(1, 'cluster.common', 'new');
-    await bench.set(1, 'cluster.color', 'red');
-    await bench.set(3, 'cluster.color', 'blue');
+    await bench.set(1, 'cluster.color', 'green');
+    expect(await bench.refusal(bench.cmap(3).set('cluster.color', 'string', 'blue'))).to.equal(
+      'CS_ERR_FAILED_OPERATION',
+    );
+    expect(await bench.isCurrent(3)).to.equal(0);
+    expect(bench.log).to.have.length(1);
+    expect(bench.log[0]).to.match(/^3: .*cluster.color while the durable map cannot commit: waiting for nodes 1.*2/);
     cluster.partition();
     await cluster.formed(...NODES);
-    expect(await bench.values('cluster.common')).to.deep.equal(['new', 'new', 'new']);
-    expect(await bench.values('cluster.color')).to.deep.equal(['red', 'red', 'red']);
-    const [line, ...more] = bench.log;
-    expect(line).to.match(/^3: 1 of the cluster's keys were set here while node 1 was unreachable, and are lost/);
-    expect(more).to.deep.equal([]);
+    expect(await bench.values('cluster.color')).to.deep.equal(['green', 'green', 'green']);
+  });
+
+  it('are refused on nodes without the coordination service', async () => {
+    bench = await Bench.formed(true, false);
+    const cmap = bench.cmap(1);
+    expect(await bench.refusal(cmap.set('cluster.color', 'string', 'red'))).to.equal('CS_ERR_FAILED_OPERATION');
+    expect(await bench.refusal(cmap.get('cluster.color'))).to.equal('CS_ERR_TRY_AGAIN');
+    expect(bench.log[0]).to.contain('set system.coordination: yes, or system.cluster_map: no');
   });
 
   it("stay this node's own where its configuration sets them", async () => {
@@ -133,7 +141,7 @@ describe('cmap: keys of the cluster', () => {
   });
 
   it('keep every acknowledged change while clusters fall apart and come back', async () => {
-    for (const seed of seeds(80)) {
+    for (const seed of seeds(32, [10])) {
       const { violations } = await runClusterMap(seed);
       expect(violations, `seed ${seed}`).to.deep.equal([]);
     }

@@ -37,7 +37,7 @@ class ConfdbRun extends ClusterRun {
       seed,
       parameters: QUICK_RING,
       plugins: (node) => [
-        ...clusterMapPlugins(node, this.nodeIds, true, seed % 2 === 1),
+        ...clusterMapPlugins(node, this.nodeIds, true),
         cfgPlugin({} as never, {} as never),
         confdbPlugin(() => ({ keys: {} })),
       ],

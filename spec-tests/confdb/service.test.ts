@@ -54,11 +54,11 @@ describe('the confdb service', () => {
   const load = () => map().setString('cluster.document', JSON.stringify(file));
   const root = (node = 1) => programOf(cluster, node, { uid: 0 });
 
-  function scenario(title: string, run: () => Promise<void>, { hasService = true, isDurable = true } = {}): void {
+  function scenario(title: string, run: () => Promise<void>, { hasService = true } = {}): void {
     it(title, async () => {
       const reload: CfgActions['reload'] = (progress) => progress.finished(file ? load() : ERR_INVALID_PARAM);
       const plugins = (node: number) => [
-        ...clusterMapPlugins(node, NODES, true, isDurable),
+        ...clusterMapPlugins(node, NODES, true),
         cfgPlugin({ reload } as CfgActions, {} as never),
         ...(hasService
           ? [confdbPlugin(() => ({ keys: {}, environment: ['started', { BINDPWD: 'sesame' }, []] }))]
@@ -94,7 +94,6 @@ describe('the confdb service', () => {
   for (const [path, options] of [
     ['app', {}],
     ['cluster.app', {}],
-    ['cluster.app', { isDurable: false }],
     ['app', { hasService: false }],
   ] as const) {
     const run = async (): Promise<void> => {

@@ -53,8 +53,6 @@ describe("cmap's keys of the cluster, by corosync-cmapctl", function () {
   it('has them again after all nodes were killed, as soon as most of them are back', async () => {
     tool(nodes[0]!, '-s', 'cluster.color', 'str', 'red');
     await shown('cluster.color');
-    const file = (at: number): string => `/var/lib/corosync/clustermap.node${at + 1}.keys-lab`;
-    await eventually('the stored keys', () => nodes.every((node, at) => node.exec('cat', file(at)).includes('red')));
     for (const daemon of lab.daemons) await daemon.kill();
     nodes[0]!.start();
     await nodes[0]!.on([1]);

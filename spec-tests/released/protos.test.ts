@@ -15,6 +15,7 @@ const MOVED = [
   ['core/protocol/satellites', 'core/satellites/protocol/satellites'],
   ['core/services/clustermap/', 'core/cluster-map/engine/'],
   ['core/compat/clustermap/', 'core/cluster-map/engine/'],
+  ['core/cluster-map/engine/messages', 'core/migrations/files/cluster-map'],
   ['core/services/management/', 'core/management/engine/'],
   ['core/services/wide/', 'core/rings/wide/'],
 ] as const;
@@ -36,6 +37,9 @@ const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const RENAMED_IN_FILE: typeof RENAMED = {
   'core/coordination/protocol/defined.proto': { Releases: 'Bundles', releases: 'bundles', release: 'bundle' },
 };
+
+/** Messages that no node sends any more, and that those of a release exchange only among themselves. */
+const RETIRED = ['Change', 'Order', 'Chunk'].map((name) => `core/migrations/files/cluster-map.proto: ${name} is gone`);
 
 type Declaration = protobuf.Type | protobuf.Enum;
 
@@ -95,7 +99,7 @@ describe('the messages of each release', () => {
           (change) => `${path}: ${change}`,
         );
       });
-      expect(changes).to.deep.equal([]);
+      expect(changes.filter((change) => !RETIRED.includes(change))).to.deep.equal([]);
     });
   }
 

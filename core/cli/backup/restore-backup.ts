@@ -98,7 +98,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupCont
     }
     for (const service of later)
       if (names.includes(diskDirectoryOf(service, nodeId))) await moveAside(directoryOf(service));
-    // The copy of the `cluster.` keys that is shared with earlier releases would be merged into the restored map.
+    // The copy of the `cluster.` keys that 0.7.0 has left would be imported into the restored map.
     for (const name of names) {
       const isCopy = [`clustermap.node${nodeId}.keys-`, 'clustermap.keys-'].some((prefix) => name.startsWith(prefix));
       if (isCopy && !name.includes(REPLACED)) await moveAside(join(stateDir, name));

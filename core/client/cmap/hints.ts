@@ -9,7 +9,10 @@ export const cmapHints = new Map<number, string>([
     CsErrorCode.ERR_INVALID_PARAM,
     ': the value does not fit its type, the key requires another type, or it is not an integer.',
   ],
-  [CsErrorCode.ERR_FAILED_OPERATION, ': too few nodes are present to change replicated keys; see "chorale quorum".'],
+  [
+    CsErrorCode.ERR_FAILED_OPERATION,
+    ': the durable map, which has the replicated keys, cannot commit. "chorale status" and the daemon\'s log name the cause and the remedy.',
+  ],
   [CsErrorCode.ERR_INTERRUPT, ': nodes were lost during the change. Read the key: the change may have been made.'],
   [CsErrorCode.ERR_NO_SPACE, ': the replicated keys exceed their count or size limit.'],
   [CsErrorCode.ERR_NOT_SUPPORTED, ': statistics can only be read, and cleared by setting a stats.clear key.'],

@@ -4,9 +4,9 @@ import type { Plugin } from '../../host/plugin.js';
 import { CLUSTER_MAP_SERVICE_ID, clusterMapPlugin } from '../engine/index.js';
 import type { Composition } from '../../daemon/parts/part.js';
 
-/** Recordings of nodes from before the cluster map do not have the setting. */
+/** @param isDurable the node runs the coordination service */
 export function clusterMapServices(daemon: Composition, isDurable: boolean): Plugin[] {
-  const { system, quorum, totem } = daemon.config;
+  const { system, totem } = daemon.config;
   if (!system.clusterMap) return [];
   const others = daemon.configured.map(({ request }) => request.plugin.service);
   const other = others.find(({ id }) => id === CLUSTER_MAP_SERVICE_ID);
@@ -18,7 +18,6 @@ export function clusterMapServices(daemon: Composition, isDurable: boolean): Plu
     );
     return [];
   }
-  const listedNodes = (): number => (quorum.provider === 'none' ? daemon.config.nodes.length : 0);
   let read: ClusterConfig['entries'] = [];
   let own = new Set<string>();
   const isConfigured = (key: string): boolean => {
@@ -28,5 +27,5 @@ export function clusterMapServices(daemon: Composition, isDurable: boolean): Plu
     // The documents name the agents that root runs, so no write to the map may supply one.
     return own.has(key) || key === CLUSTER_DOCUMENT_KEY || key === CLUSTER_LINES_KEY;
   };
-  return [clusterMapPlugin({ clusterName: totem.clusterName, listedNodes, isConfigured, isDurable })];
+  return [clusterMapPlugin({ clusterName: totem.clusterName, isConfigured, isDurable })];
 }

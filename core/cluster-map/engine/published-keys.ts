@@ -43,7 +43,8 @@ export class PublishedKeys {
   }
 
   /** Publishes these keys and removes all others, in steps if there are many. Trackers are notified only of differences. */
-  show(keys: ReadonlySet<string>): void {
+  show(names: Iterable<string>): void {
+    const keys = new Set(names);
     // A previous engine may have left keys behind.
     this.shown ??= new Set([...this.icmap.keys('cluster.')].filter((key) => this.owns(key)));
     this.rest = [...keys, ...[...this.shown].filter((key) => !keys.has(key))].reverse();
@@ -66,12 +67,13 @@ export class PublishedKeys {
     }
   }
 
-  /** Publishes whether the keys are current. `revision`, if given, supplies the change count from now on. */
-  mark(isCurrent: boolean, revision?: () => number): void {
-    if (revision !== undefined) {
-      this.icmap.markReadOnly(STATE, true);
-      this.icmap.supply(REVISION, ValueType.U64, revision);
-    }
-    this.icmap.setNumber(CURRENT, ValueType.U8, Number(isCurrent));
+  supplyRevision(revision: () => number): void {
+    this.icmap.supply(REVISION, ValueType.U64, revision);
   }
+}
+
+/** Publishes whether the keys are current. */
+export function markCurrent(icmap: Icmap, isCurrent: boolean): void {
+  if (!icmap.isReadOnly(CURRENT)) icmap.markReadOnly(STATE, true);
+  icmap.setNumber(CURRENT, ValueType.U8, Number(isCurrent));
 }

@@ -56,8 +56,8 @@ const SCENARIOS: Record<
   move: async (seed) => (await import('../../management/move-run.js')).runMove(seed),
   confdb: async (seed) => (await import('../../confdb/run.js')).runConfdb(seed),
   clustermap: async (seed) => (await import('../../cluster-map/cluster-map-run.js')).runClusterMap(seed),
-  durablemap: async (seed) => (await import('../../cluster-map/cluster-map-run.js')).runClusterMap(seed, 'durable'),
-  upgrade: async (seed) => (await import('../../cluster-map/cluster-map-run.js')).runClusterMap(seed, 'upgraded'),
+  'clustermap-files': async (seed) =>
+    (await import('../../cluster-map/cluster-map-run.js')).runClusterMap(seed, 'files'),
   map: async (seed) => (await import('../../coordination/map-run.js')).runMap(seed),
   sequencer: async (seed) => (await import('../../totem-srp/sequencer-run.js')).runSequencer(seed),
   token: async (seed) => (await import('../../totem-srp/token-run.js')).runToken(seed),

@@ -11,7 +11,7 @@ interface Tracked {
   readonly value: CmapValue | undefined;
   /** The number of the change. */
   readonly count: number;
-  /** It was made in the cluster map's in-memory copy. */
+  /** It was made in a copy. */
   readonly imported: boolean;
 }
 
@@ -23,15 +23,15 @@ export interface DurableListener {
   /** A node's `change` is committed. The result is undefined if it was not applied because the keys are shared. */
   applied(change: CmapChange, node: number, result: CsErrorNumber | undefined): void;
   imported(node: number): void;
-  /** Calls `run` when these keys have the changes that the copy has now. Returns false, and does not call it, if they have them already. */
-  afterImport(isWanted: (key: string) => boolean, run: () => void): boolean;
+  /** Calls `run` when the members' stored copies are imported. Returns false, and does not call it, if they are already. */
+  afterImport(run: () => void): boolean;
   replaced(): void;
   statusChanged(): void;
 }
 
 /**
- * The `cluster.` keys in cmap's form, with their changes numbered. The numbers tell whether the durable map or the in-memory copy has
- * the later value of a key: see core/cluster-map/README.md.
+ * The `cluster.` keys in cmap's form, with their changes numbered. The numbers tell whether the durable map or a copy has the later
+ * value of a key. Nodes of 0.7.0 have such copies, and apply the same log: see core/cluster-map/README.md.
  */
 export class ClusterKeys implements CmapCounters {
   /** The number of the last change. */
@@ -42,7 +42,7 @@ export class ClusterKeys implements CmapCounters {
   forgotten = 1;
   /** The number of the last imported change. */
   lastImport = 0;
-  /** The ring has nodes without the durable map, so cmap clients change the copy. */
+  /** A member of 0.7.0 lacks the durable map, so the cmap clients of 0.7.0 change their copy. */
   shared = false;
   /** The size of the existing keys and their values. */
   bytes = 0;

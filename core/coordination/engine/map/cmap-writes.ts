@@ -1,6 +1,5 @@
 import { CsErrorCode, type CsErrorNumber } from '../../../base/errors.js';
 import type { ReadRoom } from '../../../host/causal/missing-entries.js';
-import { hasDisjointQuorums } from '../../../host/durability.js';
 import {
   adjustedValue,
   checkValue,
@@ -25,7 +24,7 @@ const STOPPED = unavailable('waiting', 'the coordination service has stopped on 
 /** Makes one change of the map. `cmap` is the value's other form, for a `cluster.` key. */
 export type Write = (entry: Entry, cmap: CmapValue | undefined, imported: boolean) => void;
 
-/** The changes that reach the map through cmap: its clients' writes, and imports from the cluster map's in-memory copy. */
+/** The changes that reach the map through cmap: its clients' writes, and imports from a copy of the keys. */
 export class CmapWrites {
   listener: DurableListener | undefined;
   /** The engine has stopped. */
@@ -65,17 +64,6 @@ export class CmapWrites {
 
   get isOvertaken(): boolean {
     return this.host.causal?.isOvertaken === true;
-  }
-
-  /** The number of nodes that the cluster should have. */
-  get configuredNodes(): number {
-    const rules = this.host.context.cluster?.rules();
-    return rules === undefined ? 0 : rules.votes.size || rules.expectedVotes;
-  }
-
-  /** Another partition may be quorate too, and nothing is meant to fence it. */
-  get hasDisjointQuorums(): boolean {
-    return hasDisjointQuorums(this.host.context.cluster?.rules());
   }
 
   /** A membership change may drop a `change` or an `import`, but does not reorder them. */

@@ -7,7 +7,6 @@ import { ClusterError } from '../../../protocol/sessions.js';
 import { LATER } from '../../../replication/replicated-engine.js';
 import type { Connection, OpenCall, PartHost } from '../../../replication/sessions/part.js';
 import type { DurableKeys } from './cluster-keys.js';
-import { isClusterKey } from './cmap-values.js';
 import type { Change } from './change.js';
 import type { Entry } from './entry.js';
 import { MAX_HISTORY_BYTES, MAX_HISTORY_CHANGES, sizeOf } from './history.js';
@@ -45,10 +44,9 @@ export class MapReads {
     clusterKeys: DurableKeys,
   ) {
     host.serveRead(MapOperations.read, (range, call) => {
-      // After an upgrade, the stored keys of the earlier release must not seem to be missing.
-      const isWanted = (key: string): boolean => (range.prefix ? key.startsWith(range.key) : key === range.key);
-      const mayBeShared = range.prefix || isClusterKey(range.key);
-      const waits = mayBeShared && clusterKeys.listener?.afterImport(isWanted, () => call.reply(this.read(range)));
+      // Keys that wait for their import must not seem to be missing.
+      const mayBeShared = range.key.startsWith('cluster.') || (range.prefix && 'cluster.'.startsWith(range.key));
+      const waits = mayBeShared && clusterKeys.listener?.afterImport(() => call.reply(this.read(range)));
       return waits === true ? LATER : this.read(range);
     });
     host.serveQuery(MapOperations.readStale, (range) => this.read(range));
