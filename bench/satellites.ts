@@ -15,7 +15,7 @@ import { freePort } from '../core/platform/free-port.js';
 import { NodeEntropy } from '../core/platform/node-entropy.js';
 import { nodeClock } from '../core/platform/node-clock.js';
 import { NodeStreams } from '../core/platform/node-streams.js';
-import { systemCipher } from '../core/platform/system-cipher.js';
+import { sodiumCipher } from '../core/platform/sodium-cipher.js';
 import { Reason, RingFn, processBody } from '../core/protocol/cpg.js';
 import { Satellite } from '../core/satellites/satellite/satellite.js';
 import { GROUP, Receiver } from './satellites/receiver.js';
@@ -202,14 +202,14 @@ function begin(nodeId: number): Receiver {
   const { outgoing } = receiver;
   receiver.satellite = new Satellite({
     clock: nodeClock,
-    cipher: systemCipher(),
+    cipher: sodiumCipher,
     // A parent accepts ten handshakes per second from one address.
     streams: new NodeStreams(`127.1.${place >> 8}.${place & 255}`),
     entropy: new NodeEntropy(),
     log: silentLogger,
     nodeId,
     name: `satellite-${nodeId}`,
-    key: satelliteKey(systemCipher(), masterKey(systemCipher(), secret), nodeId),
+    key: satelliteKey(sodiumCipher, masterKey(sodiumCipher, secret), nodeId),
     run: () => Math.floor(Date.now() / 1000),
     parents: () => hosts.map((host) => ({ host, port })),
     listener: {

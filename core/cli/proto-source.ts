@@ -74,7 +74,7 @@ function addImports(root: protobuf.Root, names: string[], options: ProtoOptions,
         root.define('google.protobuf').addJSON(Object(wellKnown).nested.google.nested.protobuf.nested);
         continue;
       }
-      const imports = parseInto(root, decodeText(readFileSync(file)).text, options);
+      const imports = parseInto(root, decodeText(readFileSync(file)), options);
       addImports(root, imports, { ...options, directories: [dirname(file), ...directories] }, seen);
     } catch (cause) {
       throw new Error(`${name}: ${(cause as Error).message}`, { cause });

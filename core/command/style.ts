@@ -1,3 +1,5 @@
+import { styleText } from 'node:util';
+
 /** Text colors and weights. They have no effect when colors are off. */
 export interface Style {
   /** The text in bold. Like the other styles, it changes nothing where colors are off. */
@@ -18,18 +20,19 @@ const same = (text: string): string => text;
 
 export const plainStyle: Style = { bold: same, dim: same, red: same, green: same, yellow: same, cyan: same };
 
-const wrap =
-  (on: number, off: number) =>
+/** `styleFor` has decided for the stream, which need not be the standard output. */
+const styled =
+  (format: keyof Style) =>
   (text: string): string =>
-    text === '' ? '' : `\u001b[${on}m${text}\u001b[${off}m`;
+    text && styleText(format, text, { validateStream: false });
 
 export const ansiStyle: Style = {
-  bold: wrap(1, 22),
-  dim: wrap(2, 22),
-  red: wrap(31, 39),
-  green: wrap(32, 39),
-  yellow: wrap(33, 39),
-  cyan: wrap(36, 39),
+  bold: styled('bold'),
+  dim: styled('dim'),
+  red: styled('red'),
+  green: styled('green'),
+  yellow: styled('yellow'),
+  cyan: styled('cyan'),
 };
 
 /** Enables colors on a capable terminal, unless NO_COLOR is set and not empty (https://no-color.org). */

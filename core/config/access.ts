@@ -6,7 +6,7 @@ import type { Origin, Place, Report } from './errors.js';
 import type { AccessConfig } from './model.js';
 import type { ConfigStore } from './store.js';
 import { codePoint, firstInvisible } from './text/invisible.js';
-import { nearest } from './text/words.js';
+import { nearest } from '../base/nearest.js';
 import { resolveIds } from './users.js';
 
 const KEYS = ACCESS_DIRECTIVES.map(({ path }) => path.slice('access.'.length));

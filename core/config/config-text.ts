@@ -1,6 +1,5 @@
 import { dirname } from 'node:path';
 import type { ConfigLine, ConfigSection, ParsedSection } from '../base/config-tree.js';
-import { decodeText } from '../base/text-encoding.js';
 import { collect } from './collect.js';
 import { joinPath, type Assignment, type Section } from './directive-tree.js';
 import { findDirective, type DirectivePath, type KeyIn } from './directives/index.js';
@@ -8,6 +7,7 @@ import { ConfigError, Report } from './errors.js';
 import { parseCorosyncConf } from './parser.js';
 import type { ConfigSource } from './sources/source.js';
 import { directiveLines, linesIn, sectionsAt } from './syntax/tree.js';
+import { configBytes, linesOf } from './text/decode.js';
 import { readValue } from './values.js';
 
 const INDENT = '  ';
@@ -34,10 +34,10 @@ export class ConfigText {
     bytes: Uint8Array,
     private readonly file: string,
   ) {
-    const { text, byteLines } = decodeText(Buffer.from(bytes));
-    this.lineEnd = text.includes('\r\n') ? '\r' : '';
+    const content = configBytes(bytes);
+    this.lineEnd = content.includes('\r\n') ? '\r' : '';
     this.top = { kind: 'section', name: '', origin: { file, line: 0 }, items: [] };
-    this.use(text.split('\n').map((line, at) => Buffer.from(line, byteLines.has(at + 1) ? 'latin1' : 'utf8')));
+    this.use(linesOf(content).map((line) => Buffer.from(line)));
   }
 
   /** The edited file. UTF-16 has become UTF-8. */
@@ -164,8 +164,7 @@ export class ConfigText {
 
   /** @internal */
   tree(report: Report, lines = this.lines): Section {
-    const { text, byteLines } = decodeText(joined(lines));
-    return parseCorosyncConf(text, this.file, report, byteLines);
+    return parseCorosyncConf(joined(lines), this.file, report);
   }
 
   /** @internal The warning for each unknown key or section, by path. */

@@ -4,7 +4,7 @@ import type { Section } from './directive-tree.js';
 import type { Report } from './errors.js';
 import { withoutTrailingComments } from './openais/comments.js';
 import { parseCorosyncConf } from './parser.js';
-import { readTextFile, warnOfEncoding } from './text/read-file.js';
+import { readConfigFile, warnOfEncoding } from './text/read-file.js';
 
 /** Parses every regular file of `uidgid.d` or `service.d` in `parent`. The directory may be absent. */
 export async function readDropIns(parent: string, key: 'uidgid' | 'service', report: Report): Promise<Section[]> {
@@ -18,12 +18,12 @@ export async function readDropIns(parent: string, key: 'uidgid' | 'service', rep
   for (const name of names.sort()) {
     const path = join(directory, name);
     if (!(await stat(path).catch(skip(path)))?.isFile()) continue;
-    const read = await readTextFile(path).catch(skip(path));
+    const read = await readConfigFile(path).catch(skip(path));
     if (read === undefined) continue;
     warnOfEncoding(read, path, report);
     // Only the files of openais and Corosync 1 have a service.d.
-    const text = key === 'service' ? withoutTrailingComments(read.text) : read.text;
-    found.push(parseCorosyncConf(text, path, report, read.byteLines));
+    const bytes = key === 'service' ? withoutTrailingComments(read.bytes) : read.bytes;
+    found.push(parseCorosyncConf(bytes, path, report));
   }
   return found;
 }

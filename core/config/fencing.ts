@@ -5,7 +5,7 @@ import { assignmentsIn, sectionsIn, type Assignment, type Section } from './dire
 import { Report, type Origin } from './errors.js';
 import type { NodeConfig } from './model.js';
 import type { ConfigStore } from './store.js';
-import { nearest } from './text/words.js';
+import { nearest } from '../base/nearest.js';
 import { readBare } from './values.js';
 
 export const isFenceService = (name: string | undefined): boolean => name === 'chorale/fence';

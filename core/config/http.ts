@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ipBytes } from '../base/ip-address.js';
+import { ipBytes } from '../base/ip-bytes.js';
 import type { Report } from './errors.js';
 import type { HttpConfig } from './model.js';
 import type { ConfigStore } from './store.js';

@@ -2,16 +2,10 @@ import type { Section } from './directive-tree.js';
 import { findDirective, isSection } from './directives/index.js';
 import type { Report } from './errors.js';
 import { parseLines } from './syntax/parser.js';
+import { linesOf } from './text/decode.js';
 
-/**
- * Parses corosync.conf, and suggests corrections from the table of directives.
- * @param byteLines the lines that were decoded as Latin-1
- */
-export function parseCorosyncConf(
-  text: string,
-  file: string,
-  report: Report,
-  byteLines?: ReadonlySet<number>,
-): Section {
-  return parseLines(text.split('\n'), file, report, { byteLines, directives: { findDirective, isSection } });
+/** Parses the text of a corosync.conf, or its `configBytes`. It suggests corrections from the table of directives. */
+export function parseCorosyncConf(content: string | Buffer, file: string, report: Report): Section {
+  const lines = typeof content === 'string' ? content.split('\n') : linesOf(content);
+  return parseLines(lines, file, report, { directives: { findDirective, isSection } });
 }

@@ -96,5 +96,5 @@ export function findUp(folder: string, path: string): string | undefined {
 }
 
 export function readPackageJson(folder: string): Readonly<Record<string, unknown>> {
-  return JSON.parse(decodeText(readFileSync(join(folder, 'package.json'))).text) as Record<string, unknown>;
+  return JSON.parse(decodeText(readFileSync(join(folder, 'package.json')))) as Record<string, unknown>;
 }

@@ -3,27 +3,28 @@ import { sodium } from './sodium.js';
 
 const NONCE_BYTES = 24;
 
-/** The Cipher of libsodium, which must be available: see `systemCipher`. */
+/** The Cipher of libsodium. Each function throws as `sodium` does. */
 export const sodiumCipher: Cipher = {
   hash(key, ...parts) {
     const digest = Buffer.alloc(KEY_BYTES);
-    sodium()!.crypto_generichash_batch(digest, parts.map(buffer), ...(key === undefined ? [] : [buffer(key)]));
+    sodium().crypto_generichash_batch(digest, parts.map(buffer), ...(key === undefined ? [] : [buffer(key)]));
     return digest;
   },
   random(length) {
     const bytes = Buffer.alloc(length);
-    sodium()!.randombytes_buf(bytes);
+    sodium().randombytes_buf(bytes);
     return bytes;
   },
   keyPair(secret = sodiumCipher.random(KEY_BYTES)): KeyPair {
     const publicKey = Buffer.alloc(KEY_BYTES);
-    sodium()!.crypto_scalarmult_base(publicKey, buffer(secret));
+    sodium().crypto_scalarmult_base(publicKey, buffer(secret));
     return { secret, publicKey };
   },
   agree(secret, publicKey) {
     const shared = Buffer.alloc(KEY_BYTES);
+    const library = sodium();
     try {
-      sodium()!.crypto_scalarmult(shared, buffer(secret), buffer(publicKey));
+      library.crypto_scalarmult(shared, buffer(secret), buffer(publicKey));
     } catch {
       return undefined;
     }
@@ -32,7 +33,7 @@ export const sodiumCipher: Cipher = {
   encrypt(key, count, head, message) {
     const whole = Buffer.allocUnsafeSlow(head.length + message.length + TAG_BYTES);
     whole.set(head);
-    sodium()!.crypto_aead_xchacha20poly1305_ietf_encrypt(
+    sodium().crypto_aead_xchacha20poly1305_ietf_encrypt(
       whole.subarray(head.length),
       buffer(message),
       buffer(head),
@@ -48,8 +49,9 @@ export const sodiumCipher: Cipher = {
     const message = Buffer.allocUnsafeSlow(length);
     const head = buffer(encrypted.subarray(0, headBytes));
     const body = buffer(encrypted.subarray(headBytes));
+    const library = sodium();
     try {
-      sodium()!.crypto_aead_xchacha20poly1305_ietf_decrypt(message, null, body, head, nonce(count), buffer(key));
+      library.crypto_aead_xchacha20poly1305_ietf_decrypt(message, null, body, head, nonce(count), buffer(key));
     } catch {
       return undefined;
     }

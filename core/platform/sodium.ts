@@ -1,11 +1,18 @@
 import type Sodium from 'sodium-native';
-import { attempt } from '../base/errors.js';
+import { messageOf } from '../base/errors.js';
 import { requireInPackage } from './package-folder.js';
 
-let loaded: { readonly library: typeof Sodium | undefined } | undefined;
+let library: typeof Sodium | undefined;
 
-/** libsodium, which is loaded with the first key. Undefined where sodium-native has no addon that loads, as with musl. */
-export function sodium(): typeof Sodium | undefined {
-  loaded ??= { library: attempt(() => requireInPackage('sodium-native') as typeof Sodium) };
-  return loaded.library;
+/** libsodium, which is loaded with the first key. Throws an Error with the remedy if it does not load. */
+export function sodium(): typeof Sodium {
+  try {
+    return (library ??= requireInPackage('sodium-native') as typeof Sodium);
+  } catch (cause) {
+    throw new Error(
+      `keys and encryption need the package sodium-native, which does not load on this host (${messageOf(cause).split('\n')[0]}). ` +
+        'Use Linux on x64 or arm64 with glibc 2.33 or later, or Alpine; on such a host, install Chorale again',
+      { cause },
+    );
+  }
 }

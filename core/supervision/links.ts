@@ -1,3 +1,4 @@
+import { ipBytes } from '../base/ip-bytes.js';
 import type { Processes } from '../base/processes.js';
 import type { RunningAction } from './agents/runner.js';
 
@@ -68,9 +69,5 @@ export function deadLinkOf({ address, link }: FloatingAddress, links: readonly H
 }
 
 function bitsOf(address: string): string {
-  const join = (parts: readonly string[], radix: number, width: number): string =>
-    parts.map((part) => parseInt(part, radix).toString(2).padStart(width, '0')).join('');
-  if (!address.includes(':')) return join(address.split('.'), 10, 8);
-  const [head = '', tail = ''] = address.split('::').map((half) => join(half.split(':').filter(Boolean), 16, 16));
-  return head.padEnd(128 - tail.length, '0') + tail;
+  return Array.from(ipBytes(address) ?? [], (byte) => byte.toString(2).padStart(8, '0')).join('');
 }

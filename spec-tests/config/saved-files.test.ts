@@ -2,11 +2,11 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { decodeText } from '../../core/base/text-encoding.js';
 import { readKeyFile } from '../../core/cli/commands/cmap/load.js';
 import { loadConfig } from '../../core/config/load.js';
 import { reloadConfig } from '../../core/config/reload.js';
-import { readTextFile } from '../../core/config/text/read-file.js';
+import { decodeConfig } from '../../core/config/text/decode.js';
+import { readConfigFile } from '../../core/config/text/read-file.js';
 import { Icmap } from '../../core/services/cmap/icmap.js';
 import { setEntries } from '../../core/services/cmap/configuration.js';
 import { fakeHost } from './host.js';
@@ -39,9 +39,11 @@ describe('files as editors save them', () => {
     ['with a byte-order mark', Buffer.from(`\ufeff${text('Zürich')}`), /byte-order mark/],
     ['in UTF-16', utf16(`\ufeff${text('Zürich')}`, false), /UTF-16/],
     ['in UTF-16 with the high byte first', utf16(`\ufeff${text('Zürich')}`, true), /UTF-16/],
-    ['in UTF-16 without a mark', utf16(text('Zürich'), false), /UTF-16/],
-    ['in UTF-16 without a mark, the high byte first', utf16(text('Zürich'), true), /UTF-16/],
-    ['with carriage returns alone', text('Zürich').replaceAll('\n', '\r'), /carriage return/],
+    [
+      'with a comment in Latin-1',
+      Buffer.concat([Buffer.from('# Größe\n', 'latin1'), Buffer.from(text('Zürich'))]),
+      undefined,
+    ],
     ['with the line ends of Windows', text('Zürich').replaceAll('\n', '\r\n'), undefined],
   ] as const) {
     it(`are read ${name}${remark === undefined ? '' : ', with a warning'}`, async () => {
@@ -51,6 +53,14 @@ describe('files as editors save them', () => {
       expect(warnings).to.have.length(remark === undefined ? 0 : 1);
       if (remark !== undefined) expect(warnings[0]).to.match(remark).and.to.contain('save it');
     });
+  }
+
+  for (const [name, bytes, remedy] of [
+    ['in UTF-16 without a mark', utf16(text('Zürich'), false), /UTF-16 without a byte-order mark.*iconv/],
+    ['in UTF-16 without a mark, the high byte first', utf16(text('Zürich'), true), /UTF-16 without.*iconv/],
+    ['with carriage returns alone', `# A comment\n${text('a')}`.replaceAll('\n', '\r'), /carriage return alone.*tr /],
+  ] as const) {
+    it(`are refused ${name}`, async () => expect(await load(bytes).catch(String)).to.match(remedy));
   }
 
   it('give the multicast address of their bytes, as Corosync computes it', async () => {
@@ -73,7 +83,7 @@ describe('files as editors save them', () => {
   });
 
   it('are refused at once when they are too large, or no files', async () => {
-    const refusal = (path: string) => readTextFile(path).then(() => 'nothing', String);
+    const refusal = (path: string) => readConfigFile(path).then(() => 'nothing', String);
     await truncate(file, 5 * 1024 * 1024);
     expect(await refusal(file)).to.contain('it has 5.0 MB, and the limit is 4 MB');
     expect(await refusal('/dev/zero')).to.contain('it is a device, not a file');
@@ -86,8 +96,8 @@ describe('files as editors save them', () => {
 
   it('may come from a command of the shell', () => {
     const program =
-      "import { readTextFile } from './core/config/text/read-file.ts';" +
-      'readTextFile(process.argv[1]).then(({ text }) => console.log(text), console.error);';
+      "import { readConfigFile } from './core/config/text/read-file.ts';" +
+      'readConfigFile(process.argv[1]).then(({ bytes }) => console.log(String(bytes)), console.error);';
     const script = 'exec "$0" --import=tsx --input-type=module -e "$1" <(printf abc)';
     const run = spawnSync('bash', ['-c', script, process.execPath, program], { encoding: 'utf8' });
     expect(run.stdout + run.stderr).to.equal('abc\n');
@@ -112,8 +122,8 @@ describe('key files as editors save them', () => {
     for (const bytes of [
       `\ufeff${keys}`,
       utf16(`\ufeff${keys}`, false),
-      utf16(keys, true),
-      keys.replaceAll('\n', '\r'),
+      keys.replaceAll('\n', '\r\n'),
+      Buffer.concat([Buffer.from('# Größe\n', 'latin1'), Buffer.from(keys)]),
     ]) {
       expect(await read(bytes)).to.deep.equal(expected);
     }
@@ -121,13 +131,15 @@ describe('key files as editors save them', () => {
 
   it('are refused with the line where that cannot be known, or a character is not seen', async () => {
     expect(await read(Buffer.from('a.b u8 1\nmy.text str Zürich\n', 'latin1'))).to.match(/keys:2: .*UTF-8/);
+    expect(await read(utf16('a.b u8 1\n', true))).to.match(/UTF-16 without a byte-order mark.*iconv/);
+    expect(await read('# A comment\ra.b u8 1\r')).to.match(/keys:1: .*carriage return alone/);
     expect(await read('a.b u8 1\nmy.\u200bkey u8 1\n')).to.match(/keys:2: .*invisible character.*U\+200B/);
   });
 });
 
 describe('decoding', () => {
-  it('keeps each line in its own encoding', () => {
-    const bytes = Buffer.concat([Buffer.from('ü\n'), Buffer.from('ü\n', 'latin1'), Buffer.from('ü')]);
-    expect(decodeText(bytes)).to.deep.equal({ text: 'ü\nü\nü', byteLines: new Set([2]), oddities: [] });
+  it('gives the text of which plugins have stored digests', () => {
+    const bytes = Buffer.concat([Buffer.from('\ufeffü\r\n'), Buffer.from('ü\n # ü\n', 'latin1'), Buffer.from('# ü')]);
+    expect(decodeConfig(bytes)).to.equal('ü\r\nü\n # \ufffd\n# ü');
   });
 });

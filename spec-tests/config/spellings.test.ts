@@ -5,9 +5,9 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Machine } from '../../core/base/machine.js';
 import type { Store } from '../../core/base/store.js';
-import { decodeText } from '../../core/base/text-encoding.js';
 import { ConfigText } from '../../core/config/config-text.js';
 import { modeFor } from '../../core/config/file-mode.js';
+import { decodeConfig } from '../../core/config/text/decode.js';
 import { MachineStore, StoredFiles } from '../../core/daemon/machine/machine-store.js';
 import { editNodelist } from '../../core/management/daemon/edits.js';
 import { checkedVersion } from '../../core/management/daemon/push.js';
@@ -40,7 +40,7 @@ const FILE = itemsOf(`totem { version: 2; cluster_name: c; config_version: 7 }
   fencing { device { name: pdu; agent: fence_apc; password: ${PASSWORD} }
     ${ofNodes((id) => `node { nodeid: ${id}; method { device { name: pdu; port: ${id} } } }`)} }`);
 
-const configOf = async (bytes: Buffer) => (await load(decodeText(bytes).text, { hostname: 'n1' })).config;
+const configOf = async (bytes: Buffer) => (await load(decodeConfig(bytes), { hostname: 'n1' })).config;
 
 /** What the daemon takes from a file, without the keys of other programs. */
 async function meaningOf(bytes: Buffer): Promise<Record<string, unknown>> {

@@ -53,7 +53,7 @@ function rearranged(item: Item, pick: Pick): Item[] {
 
 export function spelled(items: readonly Item[], pick: Pick = (usual) => usual): Buffer {
   const sections = items.flatMap((item) => [...pick([], [pick(...FOREIGN)]), ...rearranged(item, pick)]);
-  const end = pick('\n', '\r\n', '\r');
+  const end = pick('\n', '\r\n');
   const text = sections.flatMap((item) => linesOf(item, pick)).join(end) + pick(end, '');
   const marked = `\ufeff${text}`;
   const latin1 = Buffer.from(text.replaceAll('\u200b', ''), 'latin1');

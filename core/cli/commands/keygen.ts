@@ -18,7 +18,7 @@ import {
   type Stream,
 } from '../../platform/named-file.js';
 import { MASTER_FILE, readMaster } from '../../config/satellite-keys.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import { failed, type CommandError } from '../../command/context.js';
 import { between, done, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandFamily } from '../../command/command-io.js';
@@ -113,7 +113,7 @@ function targetOf(name: string): NamedFile {
 
 async function sendKey(stream: Stream, size: number): Promise<void> {
   if (isTerminal(stream)) throw failed('a key is not written to a terminal: redirect the output, or name a file');
-  const key = systemCipher().random(size);
+  const key = sodiumCipher.random(size);
   try {
     await writeStream(stream, [key]);
   } catch (error) {
@@ -126,7 +126,7 @@ async function sendKey(stream: Stream, size: number): Promise<void> {
 /** Writes a new key with mode 0400. Throws a CommandError. */
 async function writeKey(file: string, size: number, force: boolean): Promise<void> {
   if (!force && existsSync(file)) throw existing(file);
-  const key = systemCipher().random(size);
+  const key = sodiumCipher.random(size);
   try {
     await mkdir(dirname(file), { recursive: true });
     if (!force) return await createFile(file, key, { mode: KEY_MODE });
@@ -150,13 +150,13 @@ async function writeSatelliteKeys(
   directory: string,
   force: boolean,
 ): Promise<string[]> {
-  const master = readMaster(systemCipher(), masterFile, 'the key of the ring nodes');
+  const master = readMaster(sodiumCipher, masterFile, 'the key of the ring nodes');
   const ids = Array.from({ length: last - first + 1 }, (_, i) => first + i);
   const files = ids.map((nodeId) => join(directory, `satellite-${nodeId}.key`));
   const known = force ? undefined : files.find((file) => existsSync(file));
   if (known !== undefined) throw existing(known, '--out');
   const write = (file: string, nodeId: number): Promise<void> =>
-    replaceFile(file, satelliteKey(systemCipher(), master, nodeId), {
+    replaceFile(file, satelliteKey(sodiumCipher, master, nodeId), {
       temporary: temporaryOf(file),
       mode: SATELLITE_KEY_MODE,
     });

@@ -24,7 +24,7 @@ export function makeCodecs(
   }
   if (c === '-') throw new ProtoError('--c writes two files, PATH.h and PATH.c: give it a path');
   for (const file of files) {
-    const proto = decodeText(readFileSync(file)).text;
+    const proto = decodeText(readFileSync(file));
     const directories = [dirname(file), ...protoPath, '.'];
     if (c === undefined) {
       write(`${file}.ts`, generateCodec(proto, basename(file), directories, true));

@@ -5,6 +5,6 @@ const COMMENTED = /^([ \t]*(?:\w+[ \t]*\{|\}|\w+[ \t]*:[ \t]*[\d.]+(?=[ \t])))[ 
  * Removes the comments that openais and Corosync 1 ignore at the end of a line. Those after a word stay, because they were part of the
  * value: `secauth: off # for now` asked for encryption.
  */
-export function withoutTrailingComments(text: string): string {
-  return text.replace(COMMENTED, '$1');
+export function withoutTrailingComments(bytes: Buffer): Buffer {
+  return Buffer.from(bytes.toString('latin1').replace(COMMENTED, '$1'), 'latin1');
 }

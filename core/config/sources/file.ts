@@ -1,12 +1,12 @@
 import { basename, dirname } from 'node:path';
-import type { DecodedText } from '../../base/text-encoding.js';
 import { readDropIns } from '../drop-ins.js';
 import type { Environment } from '../environment.js';
 import { ConfigError, Report } from '../errors.js';
 import { withoutTrailingComments } from '../openais/comments.js';
 import { isOpenaisFile } from '../openais/detect.js';
 import { parseCorosyncConf } from '../parser.js';
-import { MAX_FILE_BYTES, readTextFile, warnOfEncoding, tooLarge } from '../text/read-file.js';
+import { decodeConfig } from '../text/decode.js';
+import { MAX_FILE_BYTES, readConfigFile, warnOfEncoding, tooLarge, type ConfigFile } from '../text/read-file.js';
 import type { ConfigSource, SourceContent } from './source.js';
 
 /** Lower than the limit for corosync.conf, because a tree takes more memory than lines. */
@@ -31,20 +31,21 @@ export class FileSource implements ConfigSource {
       return { cluster: parseClusterXml(found.text, this.name, report) };
     }
     warnOfEncoding(found, this.name, report);
-    const bare = withoutTrailingComments(found.text);
-    const allowsComments = bare !== found.text && isOpenaisFile(parseCorosyncConf(bare, this.name, new Report()));
-    const root = parseCorosyncConf(allowsComments ? bare : found.text, this.name, report, found.byteLines);
+    const bare = withoutTrailingComments(found.bytes);
+    const allowsComments = !bare.equals(found.bytes) && isOpenaisFile(parseCorosyncConf(bare, this.name, new Report()));
+    const root = parseCorosyncConf(allowsComments ? bare : found.bytes, this.name, report);
     // Corosync 3 ignores service.d, so beside a file with a nodelist it may be a leftover.
     const dropIns = isOpenaisFile(root) ? await readDropIns(this.directory, 'service', report) : [];
     return { root: { ...root, items: [root, ...dropIns].flatMap(({ items }) => items) } };
   }
 
-  private async text(isCalledXml: boolean): Promise<DecodedText> {
+  private async text(isCalledXml: boolean): Promise<ConfigFile & { readonly text: string }> {
     try {
-      const found = await readTextFile(this.name, isCalledXml ? MAX_XML_BYTES : MAX_FILE_BYTES);
-      const size = Buffer.byteLength(found.text);
-      if (size > MAX_XML_BYTES && isXml(found.text, isCalledXml)) throw tooLarge(size, MAX_XML_BYTES);
-      return found;
+      const found = await readConfigFile(this.name, isCalledXml ? MAX_XML_BYTES : MAX_FILE_BYTES);
+      const text = decodeConfig(found.bytes);
+      const size = Buffer.byteLength(text);
+      if (size > MAX_XML_BYTES && isXml(text, isCalledXml)) throw tooLarge(size, MAX_XML_BYTES);
+      return { ...found, text };
     } catch (error) {
       const advice = this.environment.anyHost === true ? 'name another file' : 'write it, or name another with -c FILE';
       const text = `the configuration cannot be read: ${(error as Error).message}; ${advice}`;

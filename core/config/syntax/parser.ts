@@ -2,6 +2,7 @@ import { SERVICE_SETTINGS, isSecretParameter, secretsIn } from '../../base/passw
 import { joinPath, MAX_PATH_BYTES, type Section } from '../directive-tree.js';
 import type * as directives from '../directives/index.js';
 import { HIDDEN, type ConfigProblem, type Origin, type Report } from '../errors.js';
+import type { Line } from '../text/decode.js';
 import { trimInvisible, firstInvisible, visibleWord } from '../text/invisible.js';
 
 /** Maximum line length, excluding the newline. */
@@ -16,8 +17,6 @@ const trimEnd = (text: string): string => text.replace(/(?<![ \t])[ \t]+$/, '');
 const bytesOf = (text: string): number => Buffer.byteLength(text);
 
 interface ParserOptions {
-  /** The lines that were decoded as Latin-1. */
-  readonly byteLines?: ReadonlySet<number> | undefined;
   /** For suggestions. It is passed in, so that the client libraries do not load the tables. */
   readonly directives?: Pick<typeof directives, 'findDirective' | 'isSection'>;
   readonly anyLength?: boolean;
@@ -28,8 +27,15 @@ interface ParserOptions {
  * Parses corosync.conf: comments, `name {`, `key: value` and `}`, each on its own line. Any other line is reported and skipped, so
  * that one pass finds every error.
  */
-export function parseLines(lines: readonly string[], file: string, report: Report, options: ParserOptions): Section {
+export function parseLines(lines: readonly Line[], file: string, report: Report, options: ParserOptions): Section {
   const parser = new Parser(file, report, options);
+  // The whole file would pass as one comment, or as one value.
+  if (lines.length === 1 && /\r[^\r]/.test(lines[0]!.toString())) {
+    const text = "the lines end with a carriage return alone; convert the file, for example with: tr '\\r' '\\n'";
+    report.problem('parse', at({ file, line: 1 }), text);
+    report.unbalanced = true;
+    return parser.root;
+  }
   for (const [index, line] of lines.entries()) {
     if (report.problems.length >= MAX_PROBLEMS) {
       report.problem(
@@ -71,9 +77,11 @@ class Parser {
     return this.open[this.open.length - 1]!;
   }
 
-  line(raw: string, origin: Origin): void {
-    if (this.plainLine(raw, origin)) return;
-    const length = this.options.byteLines?.has(origin.line) ? raw.length : bytesOf(raw);
+  line(written: Line, origin: Origin): void {
+    const isBytes = typeof written !== 'string';
+    const raw = isBytes ? written.toString('latin1') : written;
+    if (!isBytes && this.plainLine(raw, origin)) return;
+    const length = Buffer.byteLength(written);
     if (length > MAX_LINE_BYTES && !this.options.anyLength) {
       const text = `the line is ${length} bytes long; at most ${MAX_LINE_BYTES} are allowed, so shorten or split it`;
       this.report.problem('parse', at(origin, this.innermost.path), text);
@@ -104,16 +112,15 @@ class Parser {
       return this.report.problem('parse', at(origin, this.innermost.path), text);
     }
     if (brace >= 0) this.sectionStart(content.slice(0, brace), content.slice(brace + 1), origin, loneWord);
-    else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin);
+    else if (colon >= 0) this.assignment(content.slice(0, colon), content.slice(colon + 1), origin, isBytes);
     else if (content.includes('}')) this.sectionEnd(content, origin);
     else this.unreadable(trimInvisible(content), origin);
   }
 
   /** A shortcut for most lines, because a plugin may parse a large section on the ring's thread. */
   private plainLine(raw: string, origin: Origin): boolean {
-    const { anyLength, byteLines } = this.options;
-    const found = (anyLength || bytesOf(raw) <= MAX_LINE_BYTES) && PLAIN_LINE.exec(raw);
-    if (!found || byteLines?.has(origin.line)) return false;
+    const found = (this.options.anyLength || bytesOf(raw) <= MAX_LINE_BYTES) && PLAIN_LINE.exec(raw);
+    if (!found) return false;
     const { section: parent, path } = this.innermost;
     const name = found[1];
     const value = found[2];
@@ -216,7 +223,7 @@ class Parser {
     this.open.push({ section, path: joinPath(path, name) });
   }
 
-  private assignment(before: string, after: string, origin: Origin): void {
+  private assignment(before: string, after: string, origin: Origin, isBytes: boolean): void {
     const { section, path } = this.innermost;
     const key = this.visibleName(trimEnd(before), origin);
     const value = after.replace(/^[ \t]+/, '');
@@ -229,8 +236,7 @@ class Parser {
       this.report.problem('parse', at(origin, joinPath(path, key)), text);
       return;
     }
-    const bytes = this.options.byteLines?.has(origin.line) ? { isBytes: true as const } : {};
-    section.items.push({ kind: 'assignment', key, value, ...bytes, origin });
+    section.items.push({ kind: 'assignment', key, value, ...(isBytes && { isBytes }), origin });
   }
 
   private sectionEnd(written: string, origin: Origin): void {

@@ -1,5 +1,4 @@
 import type { ConfigLine, ConfigSection, ParsedLine, ParsedSection } from '../../base/config-tree.js';
-import { normalizedText } from '../../base/text-encoding.js';
 import type { DirectivePath } from '../directives/index.js';
 import { Report } from '../errors.js';
 import { visible, visibleWord } from '../text/invisible.js';
@@ -23,7 +22,7 @@ export interface ParsedConfig {
  */
 export function parseConfig(text: string, options: { readonly bracesInValues?: boolean } = {}): ParsedConfig {
   const report = new Report();
-  const lines = normalizedText(text).split('\n');
+  const lines = text.replace(/^\ufeff+/, '').split('\n');
   // The limits count the bytes of the file, which a decoded text no longer tells.
   const root = parseLines(lines, '', report, { ...options, anyLength: true });
   const problems = report.problems.map((problem) => ({ line: problem.origin.line, text: visible(problem.text) }));

@@ -1,33 +1,36 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { decodeText, type DecodedText, type Oddity } from '../../base/text-encoding.js';
+import { getBOMEncoding } from '../../base/text-encoding.js';
 import type { Report } from '../errors.js';
+import { configBytes, isComment, linesOf } from './decode.js';
 
 /** The configuration of the largest cluster is about 60 KB. */
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
-const WARNINGS: Readonly<Record<Oddity, string>> = {
-  'utf-16': 'is UTF-16, which Corosync cannot read; save it as UTF-8',
-  'byte-order mark': 'begins with a byte-order mark, which Corosync cannot read; save it as UTF-8 without one',
-  'carriage returns':
-    'ends its lines with a carriage return alone, which Corosync cannot read; save it with Unix line endings',
-};
+/** A file that `readConfigFile` has read. */
+export interface ConfigFile {
+  /** See `configBytes`. */
+  readonly bytes: Buffer;
+  /** The encoding that its byte-order mark has named. */
+  readonly mark: string | null;
+}
 
-export function warnOfEncoding({ oddities, byteLines }: DecodedText, path: string, report: Report): void {
-  for (const oddity of oddities) report.warn({ origin: { file: path, line: 0 }, key: '' }, WARNINGS[oddity]);
-  const { size } = byteLines;
-  if (size === 0) return;
-  const [first] = byteLines;
-  const lines = size === 1 ? 'this line is' : `${size} lines from this one on are`;
-  const text = `${lines} not UTF-8; the bytes are taken as they are, as Corosync does, and shown as Latin-1`;
-  report.warn({ origin: { file: path, line: first! }, key: '' }, text);
+export function warnOfEncoding({ bytes, mark }: ConfigFile, file: string, report: Report): void {
+  const warn = (line: number, text: string): void => void report.warn({ origin: { file, line }, key: '' }, text);
+  if (mark === 'utf-8')
+    warn(0, 'begins with a byte-order mark, which Corosync cannot read; save it as UTF-8 without one');
+  else if (mark !== null) warn(0, 'is UTF-16, which Corosync cannot read; save it as UTF-8');
+  const others = linesOf(bytes).flatMap((line, at) => (typeof line === 'string' || isComment(line) ? [] : at + 1));
+  if (others.length === 0) return;
+  const lines = others.length === 1 ? 'this line is' : `${others.length} lines from this one on are`;
+  warn(others[0]!, `${lines} not UTF-8; the bytes are taken as they are, as Corosync does, and shown as Latin-1`);
 }
 
 /**
- * Reads a text file in any common encoding. Oversized and special files are refused before reading.
+ * Oversized and special files are refused before reading.
  * @throws Error with the reason
  */
-export async function readTextFile(path: string, maxBytes = MAX_FILE_BYTES): Promise<DecodedText> {
+export async function readConfigFile(path: string, maxBytes = MAX_FILE_BYTES): Promise<ConfigFile> {
   const found = await stat(path);
   // Allow process substitution and piped standard input; any other pipe could block forever.
   const isInheritedPipe = found.isFIFO() && /^\/(?:dev|proc)\//.test(path);
@@ -36,7 +39,7 @@ export async function readTextFile(path: string, maxBytes = MAX_FILE_BYTES): Pro
   // `end` is inclusive, so one byte beyond the limit is read.
   const bytes = Buffer.concat(await createReadStream(path, { end: maxBytes }).toArray());
   if (bytes.length > maxBytes) throw tooLarge(undefined, maxBytes);
-  return decodeText(bytes);
+  return { bytes: configBytes(bytes), mark: getBOMEncoding(bytes) };
 }
 
 function kindOf(found: Awaited<ReturnType<typeof stat>>): string {

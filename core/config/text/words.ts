@@ -1,3 +1,5 @@
+import { nearest } from '../../base/nearest.js';
+
 /** Synonyms of yes and no; a directive accepts one of each. */
 const SYNONYMS: readonly (readonly string[])[] = [
   ['yes', 'on', 'true', '1', 'enable', 'enabled'],
@@ -18,34 +20,4 @@ export function meantWord(text: string, words: readonly string[]): string | unde
 /** Normalizes case and drops dashes, underscores and spaces. */
 export function normalizeName(text: string): string {
   return text.toLowerCase().replace(/[-_ ]/g, '');
-}
-
-/** The candidate with the smallest edit distance, up to `maxDistance`. */
-export function nearest(text: string, candidates: Iterable<string>, maxDistance: number): string | undefined {
-  let found: string | undefined;
-  let fewest = maxDistance + 1;
-  for (const candidate of candidates) {
-    const distance = editDistance(text, candidate, fewest);
-    if (distance < fewest) {
-      fewest = distance;
-      found = candidate;
-    }
-  }
-  return found;
-}
-
-/** Levenshtein's distance, or `limit` if it is not below that. */
-function editDistance(a: string, b: string, limit: number): number {
-  if (Math.abs(a.length - b.length) >= limit) return limit;
-  let previous = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const substitution = previous[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1);
-      row.push(Math.min(previous[j]! + 1, row[j - 1]! + 1, substitution));
-    }
-    if (Math.min(...row) >= limit) return limit;
-    previous = row;
-  }
-  return Math.min(previous[b.length]!, limit);
 }

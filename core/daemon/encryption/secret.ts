@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.js';
 import { isOwnCipher } from '../../config/encryption.js';
 import type { KeySource } from '../../config/model.js';
 import { sodium } from '../../platform/sodium.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import type { KeyId } from '../../services/cfg/key-store.js';
 
 const MIN_BYTES = 128;
@@ -13,11 +13,11 @@ const OWN_TERMINATOR = 0xdb;
 const KEY_ID_BYTES = 8;
 
 /**
- * Reads the shared key into memory that is wiped after `use`, and locked if libsodium is available. Throws an Error with the remedy if
+ * Reads the shared key into locked memory that is wiped after `use`. Throws an Error with the remedy if
  * the key is unusable. Only the first 4096 bytes of a file count.
  */
 export function withSecret<Result>(source: KeySource, cipher: string, use: (key: Buffer) => Result): Result {
-  const memory = sodium()?.sodium_malloc(MAX_KEY_BYTES) ?? Buffer.alloc(MAX_KEY_BYTES);
+  const memory = sodium().sodium_malloc(MAX_KEY_BYTES);
   try {
     memory.fill(0);
     const key = readSecret(source, memory);
@@ -45,13 +45,13 @@ function readSecret(source: KeySource, key: Buffer): Buffer {
 }
 
 export function keyIdOf(cipher: string, hash: string, key: Buffer): KeyId {
-  const digest = systemCipher().hash(Buffer.from(`chorale key id ${cipher}/${hash}`), key);
+  const digest = sodiumCipher.hash(Buffer.from(`chorale key id ${cipher}/${hash}`), key);
   return Buffer.from(digest).toString('hex', 0, KEY_ID_BYTES);
 }
 
 /** The key of lease packets. It is derived, so that the lease thread never holds the ring's key. */
 export function leaseKeyOf(key: Buffer): Uint8Array {
-  return systemCipher().hash(Buffer.from('chorale lease key, version 1'), key);
+  return sodiumCipher.hash(Buffer.from('chorale lease key, version 1'), key);
 }
 
 function readFile(file: string, into: Buffer): number {

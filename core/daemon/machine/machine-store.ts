@@ -98,10 +98,11 @@ export class MachineStore implements Store {
     const path = resolve(dirname(this.configuration), name);
     try {
       const bytes = readFileSync(path);
-      const isDecoded = this.isConfiguration(name) || decodeText(bytes).oddities.includes('utf-16');
-      const utf8 = bytes.toString();
-      const text = isDecoded ? decodeConfig(bytes) : utf8;
-      return { text, ...(text !== utf8 && { isTranscoded: true }) };
+      const isConfiguration = this.isConfiguration(name);
+      const text = isConfiguration ? decodeConfig(bytes) : decodeText(bytes);
+      // In another file, the mark of UTF-8 alone does not count.
+      const isTranscoded = isConfiguration ? bytes.toString() !== text : !bytes.toString().endsWith(text);
+      return { text, ...(isTranscoded && { isTranscoded }) };
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       return code === 'ENOENT' || code === 'ENOTDIR' ? {} : { problem: messageOf(error) };

@@ -1,7 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import { readMaster } from '../../config/satellite-keys.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import { KeyRing } from '../../daemon/encryption/key-ring.js';
 
 /** The two keys that are derived from one key file. */
@@ -17,8 +17,8 @@ const BACKBONE_DIGESTS = [0, 1, 2, 3];
 /** The key for sending comes first. Throws an Error with the remedy if a file is unusable. */
 export function readRingsKeys({ rings, totem }: ClusterConfig): RingsKey[] {
   return rings!.keyFiles.map((file, at) => {
-    const master = readMaster(systemCipher(), file, DIRECTIVES[at]!);
-    const derive = (purpose: string): Uint8Array => systemCipher().hash(master, Buffer.from(purpose));
+    const master = readMaster(sodiumCipher, file, DIRECTIVES[at]!);
+    const derive = (purpose: string): Uint8Array => sodiumCipher.hash(master, Buffer.from(purpose));
     return {
       announcements: derive('chorale announcements 1'),
       backbone: Buffer.concat(

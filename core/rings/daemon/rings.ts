@@ -12,7 +12,7 @@ import { LocalService } from '../../host/local-service.js';
 import { interfaceEntries } from '../../platform/interfaces.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import { responseMessage } from '../../protocol/client-message.js';
 import { RingsView } from '../../protocol/control.proto.js';
 import { RINGS } from '../protocol/conditions.js';
@@ -190,7 +190,7 @@ class Rings {
     this.connector = new Connector({ nodeId: node.nodeId, address, port: port + 1, mtu }, this.settingsOf(config), {
       clock: nodeClock,
       entropy: new NodeEntropy(),
-      cipher: systemCipher(),
+      cipher: sodiumCipher,
       log,
       store: this.daemon.get(machinePart).bindings!.store!,
       multicast: (bytes) => socket.multicast(bytes),
@@ -234,7 +234,7 @@ class Rings {
       address === localNode.address || (isWildcard(address!) && isIPv4(address!) === isIPv4(localNode.address));
     return {
       nodeId: localNode.nodeId,
-      ring: identityOf(systemCipher(), {
+      ring: identityOf(sodiumCipher, {
         ...rings!,
         ...this.list,
         clusterName: totem.clusterName,

@@ -1,5 +1,5 @@
 import { CsErrorCode } from '../../base/errors.js';
-import { ipBytes } from '../../base/ip-address.js';
+import { ipBytes } from '../../base/ip-bytes.js';
 import type { CfgNetwork, NodeLinks, OwnLink } from '../../services/cfg/index.js';
 import type { Icmap } from '../../services/cmap/index.js';
 

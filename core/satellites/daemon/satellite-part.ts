@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { readOwnKey } from '../../config/satellite-keys.js';
 import type { PluginHost } from '../../host/plugin-host.js';
 import { NodeStreams } from '../../platform/node-streams.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import { cfgPlugin } from '../../services/cfg/index.js';
 import { SATELLITE_PREFIXES, replaceEntries } from '../../services/cmap/index.js';
@@ -43,7 +43,7 @@ export const satellitePart = definePurePart('satellite services', (daemon): Part
   const tunnel = new Tunnel();
   const link = {
     streams: new NodeStreams(),
-    cipher: systemCipher(),
+    cipher: sodiumCipher,
     key: requireKey(() => readOwnKey(sectionOf(daemon.config))),
     name: sectionOf(daemon.config).name,
     parents: () => sectionOf(daemon.config).parents,

@@ -8,7 +8,7 @@ import { readMaster } from '../../config/satellite-keys.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import type { PriorityControl } from '../../platform/ordinary-priority.js';
 import { RESTART_SECONDS, RestartingThread } from '../../platform/restarting-thread.js';
-import { systemCipher } from '../../platform/system-cipher.js';
+import { sodiumCipher } from '../../platform/sodium-cipher.js';
 import type { SatelliteLinksPort, ServerOrder, ServerReport, ServerRules } from '../server/messages.js';
 import type { EventPorts } from '../../daemon/capabilities/event-ports.js';
 
@@ -71,8 +71,8 @@ export class ServerThread {
 
 /** The server's admission rules. Throws if a master key is unusable. */
 export function rulesOf({ keyFile, secondKeyFile, tailMiB, nodeIds, refused, limit }: SatellitesConfig): ServerRules {
-  const master = readMaster(systemCipher(), keyFile, 'satellites.keyfile');
+  const master = readMaster(sodiumCipher, keyFile, 'satellites.keyfile');
   const second = secondKeyFile ?? [new KeyFile(keyFile).next].find(existsSync);
-  const secondMaster = second && readMaster(systemCipher(), second, 'satellites.second_keyfile');
+  const secondMaster = second && readMaster(sodiumCipher, second, 'satellites.second_keyfile');
   return { master, ...(secondMaster && { secondMaster }), nodeIds, refused, limit, tail: tailMiB * 2 ** 20 };
 }

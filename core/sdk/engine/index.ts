@@ -79,7 +79,7 @@ export type { Configuration, MessageReceiver, RingContact, RingId } from '../../
 // Dependencies of an engine
 export { clusterIdOf } from '../../base/cluster-id.js';
 export { first } from '../../base/first.js';
-export { ipBytes } from '../../base/ip-address.js';
+export { ipBytes } from '../../base/ip-bytes.js';
 export type { Clock, Timer } from '../../base/clock.js';
 export type { Entropy } from '../../base/entropy.js';
 export type { Ballot } from '../../base/leases.js';

@@ -1,4 +1,5 @@
 import { childrenOf, type ClusterElement } from 'chorale/sdk/engine';
+import { nearest } from 'chorale/sdk/internal';
 import type { Source } from './source.js';
 import type { Problem } from './types.js';
 
@@ -109,20 +110,12 @@ export function quoted(text: string): string {
   return JSON.stringify(text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}...` : text);
 }
 
-/** A question that names the known word which differs only in case and punctuation, or in one letter; empty if there is none. */
+/** A question that names the known word which differs only in case and punctuation, or by a typing error; empty if there is none. */
 export function suggestion(word: string, known: Iterable<string>): string {
   const plain = (text: string): string => text.toLowerCase().replace(/[\W_]/g, '');
-  const one = plain(word);
-  for (const candidate of known) {
-    const other = plain(candidate);
-    let at = 0;
-    while (at < one.length && one[at] === other[at]) at++;
-    const restMatches = (skipped: number, skippedOther: number): boolean =>
-      one.slice(at + skipped) === other.slice(at + skippedOther);
-    const isSwap = one[at] === other[at + 1] && one[at + 1] === other[at] && restMatches(2, 2);
-    if (restMatches(1, 1) || restMatches(1, 0) || restMatches(0, 1) || isSwap) return `; did you mean ${candidate}?`;
-  }
-  return '';
+  const words = new Map(Array.from(known, (one) => [plain(one), one] as const));
+  const meant = nearest(plain(word), words.keys(), word.length < 5 ? 1 : 2);
+  return meant === undefined ? '' : `; did you mean ${words.get(meant)}?`;
 }
 
 function labelOf([type, attributes]: ClusterElement): string {

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
-import { decodeText, type DecodedText } from '../../../base/text-encoding.js';
 import type { CmapClient } from '../../../client/cmap/index.js';
-import { readTextFile } from '../../../config/text/read-file.js';
+import { configBytes, isComment, linesOf } from '../../../config/text/decode.js';
+import { readConfigFile } from '../../../config/text/read-file.js';
 import { firstInvisible } from '../../../config/text/invisible.js';
 import { CommandError, failed, usage } from '../../../command/context.js';
 import { checkKeyType, plainInput, type TypedInput } from './input.js';
@@ -14,17 +14,20 @@ export type KeyCommand =
 
 /** Parses a whole key file; `-` is standard input. Rejects with a CommandError that names the line. */
 export async function readKeyFile(file: string, stdin: AsyncIterable<Uint8Array>): Promise<KeyCommand[]> {
-  let content: DecodedText;
+  let bytes: Buffer;
   try {
-    content = file === '-' ? decodeText(await buffer(stdin)) : await readTextFile(file);
+    bytes = file === '-' ? configBytes(await buffer(stdin)) : (await readConfigFile(file)).bytes;
   } catch (error) {
     const text = `${file} cannot be read: ${(error as Error).message}. Name a file that can be read, or -`;
     throw failed(text);
   }
   const name = file === '-' ? 'standard input' : file;
-  const [unknown] = content.byteLines;
-  if (unknown !== undefined) throw usage(`${name}:${unknown}: save it as UTF-8`);
-  return content.text.split('\n').flatMap((line, i) => parseLine(line, `${name}:${i + 1}`));
+  return linesOf(bytes).flatMap((line, i) => {
+    const where = `${name}:${i + 1}`;
+    if (typeof line !== 'string' && !isComment(line))
+      throw usage(`${where}: this line is not UTF-8; save the file in that encoding`);
+    return parseLine(line.toString(), where);
+  });
 }
 
 /** Applies the lines of a key file in order. */
@@ -45,6 +48,8 @@ export async function loadKeys(
 
 function parseLine(line: string, where: string): KeyCommand[] {
   const words = line.trim();
+  if (words.includes('\r'))
+    throw usage(`${where}: a line ends with a carriage return alone; save the file with Unix line endings`);
   if (words === '' || words.startsWith('#')) return [];
   const [, carets, key] = /^(\^{0,2})(\S*)/.exec(words)!;
   if (key === '') throw usage(`${where}: the key is missing`);

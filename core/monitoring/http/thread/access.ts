@@ -1,7 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { ipBytes } from '../../../base/ip-address.js';
+import { ipBytes } from '../../../base/ip-bytes.js';
 import type { HttpConfig } from '../../../config/model.js';
 import { digestOf, readToken } from '../secrets.js';
 import { textReply, type Reply } from './replies.js';

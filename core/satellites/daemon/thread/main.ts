@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { NodeStreams } from '../../../platform/node-streams.js';
 import { nodeClock } from '../../../platform/node-clock.js';
-import { systemCipher } from '../../../platform/system-cipher.js';
+import { sodiumCipher } from '../../../platform/sodium-cipher.js';
 import { SatelliteServer, type ServerOptions } from '../../server/server.js';
 import type { ThreadOrder } from '../server-thread.js';
 
@@ -9,7 +9,7 @@ const port = parentPort!;
 const server = new SatelliteServer({
   ...(workerData as Pick<ServerOptions, 'nodeId' | 'listen' | 'rules'>),
   clock: nodeClock,
-  cipher: systemCipher(),
+  cipher: sodiumCipher,
   streams: new NodeStreams(),
   report: (report) => port.postMessage(report),
   closed: () => port.close(),

@@ -80,7 +80,7 @@ async function main(options: Options, command: Command): Promise<void> {
     if (options.seed !== undefined)
       await runOne(generatePlan(options.seed, ofKind(options)), seedOption(options.seed, options), options);
     else if (options.plan !== undefined) {
-      await runOne(readPlan(decodeText(readFileSync(options.plan)).text), `--plan ${options.plan}`, options);
+      await runOne(readPlan(decodeText(readFileSync(options.plan))), `--plan ${options.plan}`, options);
     } else await runMany(options);
   } catch (error) {
     const isInput =
