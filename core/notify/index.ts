@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { messageOf } from '../base/errors.js';
 import { printable } from '../base/printable.js';
+import { decodeText } from '../base/text-encoding.js';
 import type { ConnectOptions } from '../client/connect.js';
 import { loadNative } from '../platform/native.js';
 import type { Threshold } from './condition-events.js';
@@ -88,7 +89,7 @@ export async function createNotifier(options: NotifyOptions, dependencies: Notif
 
 function fromFile<T>(path: string, read: (text: string) => T): T {
   try {
-    return read(readFileSync(path, 'utf8'));
+    return read(decodeText(readFileSync(path)));
   } catch (error) {
     throw new Error(`${path} cannot be used: ${messageOf(error)}`, { cause: error });
   }

@@ -50,4 +50,5 @@ export { frozenObstacle, supervisionWarnings } from '../supervision/warnings.js'
 export type { Supervised } from '../supervision/warnings.js';
 export type { BundledHostCheck } from '../host/plugin.js';
 export { outageCondition } from '../host/workload.js';
+export { decodeText } from '../base/text-encoding.js';
 export { nearest } from '../base/nearest.js';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { attempt, messageOf } from '../../base/errors.js';
+import { decodeText } from '../../base/text-encoding.js';
 import type { HttpConfig, HttpTlsConfig } from '../../config/model.js';
 
 const MIN_TOKEN_LENGTH = 16;
@@ -40,10 +41,14 @@ export function commentLikeLines(file: string): number[] {
 }
 
 function readLines(directive: string, file: string): string[] {
-  return read(directive, file)
-    .toString('utf8')
-    .split(/\r\n?|\n/)
-    .map((line) => line.trim());
+  const bytes = read(directive, file);
+  try {
+    return decodeText(bytes)
+      .split(/\r\n?|\n/)
+      .map((line) => line.trim());
+  } catch (cause) {
+    throw new Error(`${directive}: ${file}: ${messageOf(cause)}`, { cause });
+  }
 }
 
 function isToken(line: string): boolean {

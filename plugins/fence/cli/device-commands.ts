@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { text as readText } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import {
   CommandError,
   CommandExit,
@@ -15,6 +15,7 @@ import {
   type ConfigText,
   type JsonOption,
 } from 'chorale/sdk/cli';
+import { decodeText } from 'chorale/sdk/internal';
 import { isSecretParameter } from 'chorale/sdk/engine';
 import { VOUCHED } from '../agents/arguments.js';
 import { hasStatus, type AgentMetadata } from '../agents/metadata.js';
@@ -221,9 +222,10 @@ function checkedValue(key: string, value: string): string {
 async function readPassword({ io }: CommandContext, file: string): Promise<string> {
   if (file === '-' && io.stdin.isTTY) throw usage('a terminal would show the password: use a pipe or a file');
   try {
-    const text = await (file === '-' ? readText(io.stdin) : readFile(file, 'utf8'));
-    // Editors add a byte order mark and line ends.
-    return text.replace(/^\uFEFF|[\r\n]+$/g, '');
+    const text = decodeText(await (file === '-' ? buffer(io.stdin) : readFile(file)));
+    if (text.includes('\ufffd')) throw new Error('it is not UTF-8; save it in that encoding');
+    // Editors add line ends.
+    return text.replace(/[\r\n]+$/, '');
   } catch (error) {
     throw new CommandError(CommandExit.FAILED, `cannot read the password: ${messageOf(error)}`);
   }
