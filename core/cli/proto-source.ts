@@ -52,6 +52,9 @@ export function mapEntryOf({ resolvedType }: protobuf.Field): protobuf.Type | un
 
 /** Returns the names of the file's imports. */
 function parseInto(root: protobuf.Root, proto: string, { keepCase = false }: ProtoOptions): string[] {
+  // The first comment would reach to the end of the file.
+  if (/\/\/[^\n\r]*\r[^\n\r]/.test(proto) && !proto.includes('\n'))
+    throw new Error('the lines end with a carriage return alone; save the file with Unix line endings');
   return protobuf.parse(proto, root, { alternateCommentMode: true, keepCase }).imports ?? [];
 }
 

@@ -174,6 +174,7 @@ describe('codecs from .proto files', () => {
   const refusals: readonly [what: string, proto: string, text: RegExp][] = [
     ['a syntax error', 'message {', /x\.proto: /],
     ['a file without messages', '', /declares no message/],
+    ['carriage returns alone', 'message A {}\r// B\rmessage B {}', /carriage return alone/],
     ['a service', 'message A {} service S {}', /"service S" is not supported/],
     ['a missing import', 'import "other.proto"; message A {}', /imports other\.proto/],
     ['a type that is not there', 'message A { Missing m = 1; }', /Missing/],
