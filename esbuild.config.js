@@ -9,6 +9,9 @@ import { fileURLToPath } from 'node:url';
 
 /** Each of these wrappers is bundled with its library. */
 const LIBRARIES = [
+  'dist/core/base/ip-bytes.js',
+  'dist/core/base/nearest.js',
+  'dist/core/base/text-encoding.js',
   'dist/core/host/container.js',
   'dist/core/log/winston.js',
   'dist/plugins/amf/configuration/jsonc.js',
@@ -34,7 +37,7 @@ const UNBUNDLED_COMMANDS = /\/(replay|recording-log|demo|doctor\/index|proto|plu
 const XML_PARSER = /\/xml\.js$/;
 
 /** The SDK, and small libraries that the daemon always loads. */
-const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long|@exodus\/bytes|fastest-levenshtein|ipaddr\.js)(\/|$)/;
+const BUNDLED_PACKAGES = /^(chorale|commander|protobufjs|long)(\/|$)/;
 /** A declaration of which a second copy would differ: an error class, a symbol, a variable or a singleton. */
 const HAS_IDENTITY =
   /^(export )?(class \w+ extends \w*Error\b|const \w+ = Symbol\(|let )|^export const \w+ = new (?!Map|Set|Text|Uint8)/m;

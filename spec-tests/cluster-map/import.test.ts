@@ -72,6 +72,8 @@ describe("the import of the cluster map's file", () => {
     const all = Object.fromEntries(Array.from({ length: 5000 }, (_, at) => [at, 'x'.repeat(800)]));
     install([storedCopy(5000, all)]);
     bench.cluster.start();
+    await bench.cluster.formed(...NODES);
+    expect(await bench.values('cluster.4999')).to.deep.equal(NODES.map(() => all[4999]));
     expect(await keys(2)).to.deep.equal(all);
   });
 

@@ -47,6 +47,12 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   private readonly timer: Timer;
   /** The reads of the durable map that wait for the migration. */
   private readonly reads: (() => void)[] = [];
+  /** The reads of cmap's clients that wait for the publication of the keys. */
+  private readonly retries: (() => void)[] = [];
+  private readonly publication = {
+    isOutOfReach: false,
+    whenRoom: (retry: () => void) => void this.retries.push(retry),
+  };
   private isSynchronized = false;
   /** The durable map has served since the start. Until then this node cannot know which keys exist. */
   private isOpen = false;
@@ -66,7 +72,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
       (key) => this.owns(key),
       (key) => durable.keys.get(key),
       turnsOf(dependencies),
-      () => this.mark(),
+      () => this.update(),
     );
     this.migration = new ClusterMapImport(dependencies, durable, () => this.update());
     this.messages = this.migration.messages;
@@ -95,13 +101,14 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     this.timer.stop();
     this.migration.close();
     this.writes.close();
-    this.releaseReads();
+    for (const run of [...this.reads.splice(0), ...this.retries.splice(0)]) run();
   }
 
   /** A start is awaited only while it ends by itself, because confdb's programs also read where the durable map cannot serve. */
   get readRoom(): SharedKeys['readRoom'] {
     const { readRoom: room, isStarting, isOvertaken } = this.durable;
-    return !isStarting || isOvertaken || (this.isStarting && !room?.isOutOfReach) ? room : undefined;
+    if (room === undefined) return this.isPublishing ? this.publication : undefined;
+    return !isStarting || isOvertaken || (this.isStarting && !room.isOutOfReach) ? room : undefined;
   }
 
   get isHidden(): boolean {
@@ -189,6 +196,11 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
     };
   }
 
+  /** cmap is about to get keys that the durable map has, or is importing. */
+  private get isPublishing(): boolean {
+    return !this.isStopped && (!this.published.isWhole || (this.isHidden && this.availability.state === 'serving'));
+  }
+
   /** The durable map learns of a change of the quorum a little later than this service. */
   private get availability(): Availability {
     const { availability } = this.durable;
@@ -231,10 +243,7 @@ export class ClusterMapEngine implements ServiceEngine, SyncParticipant, SharedK
   private send(): void {
     if (this.isSynchronized && this.availability.state === 'serving') this.migration.run();
     this.writes.send();
-    if (this.migration.isComplete) this.releaseReads();
-  }
-
-  private releaseReads(): void {
-    for (const run of this.reads.splice(0)) run();
+    if (this.migration.isComplete) for (const run of this.reads.splice(0)) run();
+    if (!this.isPublishing) for (const retry of this.retries.splice(0)) retry();
   }
 }

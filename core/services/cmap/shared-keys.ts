@@ -13,7 +13,7 @@ export type ChangeDone = (error: CsErrorNumber, sum?: CmapValue) => void;
 /** The owner of replicated keys, which applies their changes on all nodes. */
 export interface SharedKeys {
   /** @internal Set while reads of the keys have to wait. */
-  readonly readRoom?: ReadRoom | undefined;
+  readonly readRoom?: Omit<ReadRoom, 'whenApplied'> | undefined;
   /** @internal Keys may exist that this node does not show yet. */
   readonly isHidden?: boolean;
   owns(key: string): boolean;
