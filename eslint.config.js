@@ -23,8 +23,9 @@ const ringAndHost = {
   knet: ['base', 'net'],
   totem: ['base', 'net'],
   sync: ['base'],
+  'migrations/nodes': ['base'],
   // The host depends on the ring contract in base, never on an implementation of it.
-  host: ['base', 'sync', 'protocol'],
+  host: ['base', 'sync', 'protocol', 'migrations/nodes'],
   node: ['base', 'net', 'totem', 'host', 'protocol', 'sync'],
   recorder: ['base', 'migrations', 'net', 'totem', 'host', 'node', 'protocol'],
   ipc: ['base', 'platform', 'protocol', 'host'],
@@ -54,8 +55,8 @@ const upToLevel4 = [...upToLevel2, ...Object.keys({ ...buildingBlocks, ...proces
 
 /** Level 5. Each feature, and what its engine may import of other features. */
 const features = {
-  satellites: [],
-  rings: [],
+  satellites: ['migrations/nodes'],
+  rings: ['migrations/nodes'],
   coordination: ['rings/wide'],
   management: [],
   'cluster-map': ['coordination/engine', 'coordination/protocol', 'migrations'],
@@ -299,7 +300,7 @@ export default tseslint.config(
   },
   { files: ['**/*.cjs'], rules: { '@typescript-eslint/no-require-imports': 'off' } },
   // The manual quotes the examples, and the released programs never change.
-  { ignores: ['examples/**', 'spec-tests/released/programs/**'], rules: { 'no-duplicate-imports': 'error' } },
+  { ignores: ['examples/**'], rules: { 'no-duplicate-imports': 'error' } },
   { plugins: { chorale } },
   // A new folder needs an entry in the tables.
   mayImport('core', ['core/base']),

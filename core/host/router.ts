@@ -108,6 +108,8 @@ export class Router {
   featureLevel: () => number = () => 0;
   /** @internal See `SyncEngine.sendingService`; the host sets it. */
   sendingService: () => number | undefined = () => undefined;
+  /** @internal See `ReleaseCheck.accepts`; the host sets it. */
+  accepts: (message: MessageView, sender: number) => boolean = () => true;
   /** @internal */
   readonly causal: CausalOrder;
   /** @internal The service that has queued this node's last multicast. */
@@ -195,6 +197,7 @@ export class Router {
     const fn = id & 0xffff;
     const isMessage = target?.logFunctions?.has(fn) !== true;
     this.causal.onDelivery(sender, isMessage);
+    if (this.synchronizing && !this.accepts(message, sender)) return;
     if (target === undefined) {
       this.counters.unknownService++;
       return;

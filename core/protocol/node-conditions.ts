@@ -99,6 +99,12 @@ export const MEMBERSHIP = defineConditions({
     text: 'the merge with node {nodeId} waits because it keeps failing, for {seconds} s or until a path is repaired; run chorale doctor on both sides',
     notes: 'Two nodes of the two rings do not reach each other in both directions.',
   },
+  'node-too-old': {
+    severity: 'warning',
+    text: 'node {nodeId} was stopped, because it runs a release before 0.7.0: upgrade it to 0.7.0 or later, and start it again',
+    notes:
+      'See [releases before 0.7.0](cluster/old-releases.md). The warning lasts an hour, or until the node returns.',
+  },
   'node-absent': {
     severity: 'warning',
     text: 'not on this ring: node {nodes}; check whether choraled or corosync runs there',

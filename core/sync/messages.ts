@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, levelOf } from '../base/features.js';
+import { FEATURE_LEVEL } from '../base/features.js';
 import type { MessageView } from '../base/message-view.js';
 import type { RingId } from '../base/ring.js';
 
@@ -16,7 +16,7 @@ export const SERVICE_IDS = 64;
 const RING_ID_AT = 16;
 const COUNT_AT = 32;
 const LIST_AT = 40;
-/** Marks the names after the ids, where Corosync and releases up to 0.4.0 neither write nor read anything. */
+/** Marks the names after the ids, where Corosync neither writes nor reads anything. */
 const NAMES_MARK = 0x4e41_4d45;
 
 /** A member's services. */
@@ -25,8 +25,10 @@ export interface ServiceList {
   readonly ids: ReadonlySet<number>;
   /** By id. Undefined for a member that announces none. */
   readonly names: ReadonlyMap<number, string> | undefined;
-  /** @internal See `FEATURES`. Missing for Corosync, and for releases up to 0.4.0. */
+  /** @internal See `FEATURES`. Missing for Corosync. */
   readonly featureLevel?: number | undefined;
+  /** @internal See `ReleaseCheck`. Missing for Corosync and 0.7.0. */
+  readonly standing?: number | undefined;
 }
 
 /** A barrier announces that the sender has sent its state for the current service. */
@@ -36,16 +38,19 @@ export function encodeBarrier(ringId: RingId, littleEndian: boolean): Uint8Array
 
 /**
  * A service build lists the sender's participating services: ids 0 to 63, ascending. The names follow as `u32 mark, u32 length` and
- * a line `ID NAME` for each, and a line `features LEVEL`, which release 0.5.0 skips. The message grows only if they do not fit.
+ * a line `ID NAME` for each, a line `features LEVEL` and a line `standing N`. The message grows only if they do not fit.
  */
 export function encodeServiceBuild(
   ringId: RingId,
   ids: readonly number[],
   littleEndian: boolean,
   names?: ServiceList['names'],
+  standing?: number,
 ): Uint8Array {
   const lines = [...(names ?? [])].map(([id, name]) => `${id} ${name}\n`);
-  const text = new TextEncoder().encode(`${lines.join('')}features ${FEATURE_LEVEL}\n`);
+  lines.push(`features ${FEATURE_LEVEL}\n`);
+  if (standing !== undefined) lines.push(`standing ${standing}\n`);
+  const text = new TextEncoder().encode(lines.join(''));
   const namesAt = LIST_AT + 4 * ids.length;
   const size = Math.max(SERVICE_BUILD_BYTES, names === undefined ? 0 : namesAt + 8 + text.length);
   const message = encodeHeader(SyncMessage.SERVICE_BUILD, size, ringId, littleEndian);
@@ -78,16 +83,18 @@ export function decodeServiceIds(message: MessageView): Set<number> | undefined 
   return ids;
 }
 
-/** The names and the feature level in a service build with valid ids. */
+/** What follows the ids in a service build with valid ids. */
 export function decodeServiceTrailer(message: MessageView): Omit<ServiceList, 'ids'> {
   const namesAt = LIST_AT + 4 * message.u32(COUNT_AT);
   const length = message.u32(namesAt + 4);
   if (message.u32(namesAt) !== NAMES_MARK || namesAt + 8 + length > message.length) return { names: undefined };
   const text = new TextDecoder().decode(message.copy(namesAt + 8, length));
   const lines = text.matchAll(/^(\d\d?) ([!-~]{1,64})$/gm);
+  const standing = /^standing (\d)$/m.exec(text)?.[1];
   return {
     names: new Map(Array.from(lines, ([, id, name]) => [Number(id), name!])),
-    featureLevel: Number(/^features (\d{1,9})$/m.exec(text)?.[1] ?? levelOf('serviceNames')),
+    featureLevel: Number(/^features (\d{1,9})$/m.exec(text)?.[1] ?? 0),
+    ...(standing !== undefined && { standing: Number(standing) }),
   };
 }
 

@@ -38,6 +38,24 @@ function foreign(
   return seen;
 }
 
+describe('a satellite whose parent runs a release before 0.7.0', () => {
+  it('takes nothing from it, names the remedy, and goes to another parent or waits for the upgrade', () => {
+    const world = new World();
+    const old = world.parent(1);
+    old.server.order({ kind: 'keys', isFull: true, news: [key('totem.old', '1')] });
+    world.parent(2);
+    const [lonely, other] = [world.satellite(1001, [1]), world.satellite(1002, [1, 2], { prefers: () => true })];
+    world.run(10_000);
+    expect([lonely.keys.size, lonely.quorate, other.satellite.linkStatus.parent]).to.deep.equal([0, [], 2]);
+    for (const { log } of [lonely, other])
+      expect(log.join('\n')).to.include('node 1 runs a release before 0.7.0: upgrade it to 0.7.0 first');
+    expect(old.reports.filter(({ kind }) => kind === 'attach')).to.have.length(2);
+    old.order({ kind: 'keys', isFull: true, news: [] });
+    world.run(30_000);
+    expect(lonely.satellite.quorate).to.equal(true);
+  });
+});
+
 describe('the server of satellites', () => {
   it('tells a satellite all there is, then what changes, and again all after another parent', () => {
     const world = new World();

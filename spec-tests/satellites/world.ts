@@ -1,5 +1,7 @@
 import { satelliteKey, masterKey } from '../../core/base/satellite-keys.js';
 import { sodiumCipher } from '../../core/platform/sodium-cipher.js';
+import { ValueType } from '../../core/protocol/cmap.js';
+import { SERVICES_KEY } from '../../core/satellites/engine/forwarded-services.js';
 import type { QuorumState } from '../../core/satellites/link/entries.js';
 import { Satellite, type SatelliteOptions } from '../../core/satellites/satellite/satellite.js';
 import type { LinkName, ServerOrder, ServerReport, ServerRules } from '../../core/satellites/server/messages.js';
@@ -14,6 +16,7 @@ export const MASTER = masterKey(sodiumCipher, new Uint8Array(256).fill(0x41));
 export const RULES: ServerRules = { master: MASTER, nodeIds: [[1000, 9999]], refused: [], limit: 1000 };
 export const TIMES = { tokenMs: 1000, beatMs: 1000, leaseMs: 3000, goneMs: 4500 };
 const PULSE_MS = 250;
+const NO_SERVICES = { key: SERVICES_KEY, type: ValueType.STRING, value: Uint8Array.of(0) };
 
 export const hostOf = (nodeId: number): string => `10.0.${nodeId >> 8}.${nodeId & 255}`;
 
@@ -59,13 +62,16 @@ export class World {
       },
     });
     const attached = (link: LinkName): void => server.order({ kind: 'attached', link });
-    const parent: TestParent = { server, reports, serves: true, order: (order) => server.order(order) };
+    const order = (one: ServerOrder): void =>
+      server.order(one.kind === 'keys' && one.isFull ? { ...one, news: [NO_SERVICES, ...one.news] } : one);
+    const parent: TestParent = { server, reports, serves: true, order };
     const pulse = clock.timer(() => {
       server.order({ kind: 'pulse', serves: parent.serves });
       pulse.start(PULSE_MS);
     });
     pulse.start(0);
     server.open();
+    order({ kind: 'keys', isFull: true, news: [] });
     server.order({ kind: 'times', times: TIMES });
     server.order({
       kind: 'status',

@@ -1,4 +1,6 @@
+import { TOO_OLD, UPGRADE_REMEDY, isOldNeighbour } from '../../migrations/nodes/recognition.js';
 import type { RingIdentity } from './announcement.proto.js';
+import type { Heard } from './datagram.js';
 import { conflictOf, mismatchOf, type Refusal } from './identity.js';
 
 export const MAX_RINGS = 32;
@@ -46,6 +48,21 @@ export function refusalsOf(own: Applicant, others: readonly Applicant[]): Map<Ap
       const text = `duplicate node id ${one.nodeId}: two nodes use it; give each ring its own rings.name and node ids`;
       for (const node of one === own ? [one, first] : [one]) refusals.set(node, { cause: 'node id', text });
     }
+  }
+  return refusals;
+}
+
+/**
+ * The nodes that are refused for a release. Gateways of 0.7.0 share a backbone with a gateway that is too old, so its nodes are refused
+ * too for as long as that runs. The result is two backbones that each agree about their members.
+ */
+export function releaseRefusalsOf<Node extends { readonly last: Heard }>(others: readonly Node[]): Map<Node, Refusal> {
+  const oldGateway = others.find(({ last }) => last.isGateway && isOldNeighbour(last));
+  const refusals = new Map<Node, Refusal>();
+  for (const one of others) {
+    const culprit = isOldNeighbour(one.last) ? one : one.last.checksReleases ? undefined : oldGateway;
+    if (culprit === undefined) continue;
+    refusals.set(one, { cause: 'release', text: `node ${culprit.last.nodeId} ${TOO_OLD}: ${UPGRADE_REMEDY}` });
   }
   return refusals;
 }

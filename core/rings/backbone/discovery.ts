@@ -424,6 +424,7 @@ export class Discovery {
       gateways: [],
       refusal: '',
       probesInTurns: true,
+      checksReleases: true,
       isBrief: false,
       ...fields,
     });

@@ -15,7 +15,7 @@ export interface RingDescription {
 
 /** The kind of a refusal, and its explanation with the remedy. */
 export interface Refusal {
-  readonly cause: 'key' | 'cluster name' | 'node id' | 'ring name' | 'refused by peer';
+  readonly cause: 'key' | 'cluster name' | 'node id' | 'ring name' | 'release' | 'refused by peer';
   readonly text: string;
 }
 

@@ -1,4 +1,4 @@
-import { refusalsOf, type Applicant } from './admission.js';
+import { refusalsOf, releaseRefusalsOf, type Applicant } from './admission.js';
 import type { Heard } from './datagram.js';
 import { ALIVE_MS, MAX_NAMED, Neighbour } from './neighbour.js';
 
@@ -41,11 +41,16 @@ export class Neighbours {
     const replying = this.all.filter((one) => one.isAlive(now));
     const hasTwins = new Set([own, ...replying].map(({ nodeId }) => nodeId)).size <= replying.length;
     // The comparison of all rings is quadratic. Its result depends on the time only if two nodes have one id.
-    const inputs = JSON.stringify([own, replying.map((one) => (one.isEstablished ? 1 : -1) * one.fingerprint)]);
+    const tooOld = releaseRefusalsOf(replying);
+    const ranks = replying.map((one) => (one.isEstablished ? 1 : -1) * one.fingerprint);
+    const inputs = JSON.stringify([own, ranks, [...tooOld.values()]]);
     if (inputs === this.judged.inputs && !hasTwins) return this.judged.isRefused;
     const alive = hasTwins ? replying.filter((one) => !replying.some((other) => other.succeeds(one))) : replying;
-    const refusals = refusalsOf(own, alive);
-    for (const one of alive) one.refusal = refusals.get(one);
+    const refusals = refusalsOf(
+      own,
+      alive.filter((one) => !tooOld.has(one)),
+    );
+    for (const one of alive) one.refusal = tooOld.get(one) ?? refusals.get(one);
     this.judged = { inputs, isRefused: refusals.has(own) };
     return this.judged.isRefused;
   }

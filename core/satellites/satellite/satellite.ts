@@ -6,6 +6,7 @@ import type { Logger } from '../../base/logger.js';
 import type { RingId } from '../../base/ring.js';
 import { isPowerOfTwo } from '../../base/log-limits.js';
 import type { StreamAddress } from '../../base/streams.js';
+import { TOO_OLD, UPGRADE_REMEDY, isOldParent } from '../../migrations/nodes/recognition.js';
 import {
   EntryType,
   EntryWriter,
@@ -40,6 +41,8 @@ const HURRY_MS = 250;
 const UNKNOWN_ROUNDS = 3;
 /** Maximum time to wait for BYE to be sent. */
 const BYE_TIMEOUT_MS = 500;
+/** A parent whose release is too old is tried again after this time, because its handshake does not show an upgrade. */
+const TOO_OLD_MS = 30_000;
 
 export type SatelliteState = 'seeking' | 'live' | 'moving' | 'leaving';
 
@@ -117,6 +120,8 @@ export class Satellite implements LinkOwner {
   private word: QuorumState | undefined;
   linkStatus: LinkStatus = { state: 'seeking', parent: 0, address: '' };
   private calls = BELOW_WRAP;
+  /** By parent. */
+  private readonly tooOldUntil = new Map<number, number>();
   private readonly questions = new Map<number, Answered>();
 
   constructor(private readonly options: SatelliteOptions) {
@@ -185,17 +190,16 @@ export class Satellite implements LinkOwner {
       for (const entry of entries) this.options.cpg?.apply(entry);
       return;
     }
+    const keyEntries = entries.filter(({ type }) => type === EntryType.KEYS);
+    const keys = keyEntries.flatMap(({ body }) => [...readKeys(body)]);
+    const isFull = keyEntries.some(({ fn }) => fn === KEYS_FULL);
+    if (isFull && isOldParent(keys)) return this.refuseParent(link);
     this.place = place;
-    const keys: KeyChange[] = [];
-    let isFull = false;
     let hasNews = false;
     for (const entry of entries) {
       if (entry.type === EntryType.RING) this.members = numbersFrom(entry.body, 0);
       else if (entry.type === EntryType.QUORUM) this.word = readQuorum(entry.body);
-      else if (entry.type === EntryType.KEYS) {
-        isFull ||= entry.fn === KEYS_FULL;
-        keys.push(...readKeys(entry.body));
-      } else this.take(entry);
+      else if (entry.type !== EntryType.KEYS) this.take(entry);
       hasNews ||= entry.type === EntryType.QUORUM || entry.type === EntryType.RING;
     }
     if (keys.length > 0 || isFull) this.onKeys(keys, isFull);
@@ -220,6 +224,14 @@ export class Satellite implements LinkOwner {
   }
 
   // Internals
+
+  /** The keys come first on a link, so programs have seen nothing of this parent. */
+  private refuseParent(link: ParentLink): void {
+    const { parent } = this.linkStatus;
+    this.tooOldUntil.set(parent, this.options.clock.now() + TOO_OLD_MS);
+    link.close();
+    this.ended(link, `node ${parent} ${TOO_OLD}: ${UPGRADE_REMEDY}`);
+  }
 
   private parentLost(): void {
     this.link = undefined;
@@ -311,6 +323,7 @@ export class Satellite implements LinkOwner {
       open: (address, owner) =>
         new ParentLink(this.options, address, { run, link: ++this.links, wish, name, place, resumes }, owner),
       mayResumeAt: (parent) => this.options.cpg?.mayResumeAt(parent) ?? true,
+      isTooOld: (parent) => clock.now() < (this.tooOldUntil.get(parent) ?? -Infinity),
       told: ({ parents }: Welcome) => {
         if (parents.length > 0) this.others = parents;
       },

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../base/clock.js';
 import type { StreamAddress } from '../../base/streams.js';
+import { TOO_OLD, UPGRADE_REMEDY } from '../../migrations/nodes/recognition.js';
 import { Answer, isTaken, type Welcome } from '../link/handshake.js';
 import type { LinkOwner, ParentLink } from './parent-link.js';
 
@@ -30,6 +31,8 @@ export interface SearchOptions {
   readonly open: (address: StreamAddress, owner: LinkOwner) => ParentLink;
   /** Whether the satellite can continue at a parent that offers to resume. */
   readonly mayResumeAt: (parent: number) => boolean;
+  /** Whether a recent link has shown that this parent's release is too old. */
+  readonly isTooOld: (parent: number) => boolean;
   /** A parent has accepted the satellite. The link waits for a new owner and for `begin`. */
   readonly found: (link: ParentLink) => void;
   readonly failed: (refusals: readonly Refusal[]) => void;
@@ -61,6 +64,10 @@ export class Search implements LinkOwner {
 
   welcomed(link: ParentLink, welcome: Welcome): void {
     this.options.told(welcome);
+    if (this.options.isTooOld(welcome.parent)) {
+      link.close();
+      return this.refused(link, { why: `node ${welcome.parent} ${TOO_OLD}: ${UPGRADE_REMEDY}` });
+    }
     const isUsable = welcome.answer !== Answer.RESUMED || this.options.mayResumeAt(welcome.parent);
     const answer = isUsable ? welcome.answer : Answer.UNKNOWN_PLACE;
     if (isTaken(answer)) {

@@ -1,5 +1,6 @@
 // @simulation
 import { expect } from 'chai';
+import type { Announcement } from '../../../core/rings/backbone/announcement.proto.js';
 import type { Discovery } from '../../../core/rings/backbone/discovery.js';
 import { Random } from '../../../core/sim/random.js';
 import { AnnouncementNetwork, keyOf, settingsOf, type RingOptions } from './announcement-network.js';
@@ -14,6 +15,16 @@ function elect(nodes: readonly (Discovery | undefined)[], isConnected = true): v
   for (const node of nodes) node!.setRole({ isGateway: true, isConnected, rotationMs: 0 });
 }
 
+/** Makes nodes announce themselves as another release does, and admit every release. */
+function imitate(nodes: readonly Discovery[], fields: Partial<Announcement>): void {
+  for (const node of nodes) {
+    const datagram = (Reflect.get(node, 'datagram') as (kind: number, more: object) => Uint8Array).bind(node);
+    const judge = (): boolean => false;
+    Object.assign(node, { datagram: (kind: number, more: object) => datagram(kind, { ...more, ...fields }) });
+    Object.assign(Reflect.get(node, 'neighbours') as object, { judge });
+  }
+}
+
 describe('discovery of other rings', () => {
   let network: AnnouncementNetwork;
   beforeEach(() => (network = new AnnouncementNetwork()));
@@ -26,6 +37,24 @@ describe('discovery of other rings', () => {
     network.run(6);
     return all;
   }
+
+  it('refuses a ring of a release before 0.7.0, and one of 0.7.0 while that shares a backbone with it', () => {
+    const [a, b, previous] = [network.ring('a', [1]), network.ring('b', [2]), network.ring('p', [3])];
+    imitate(previous, { checksReleases: false });
+    elect([...a, ...b, ...previous]);
+    network.run(10);
+    expect(gateways(a[0]!)).to.deep.equal(['b2', 'p3']);
+    const old = network.ring('o', [4]);
+    imitate(old, { checksReleases: false, probesInTurns: false });
+    elect(old);
+    network.run(10);
+    expect([...a, ...b, ...previous, ...old].map(gateways)).to.deep.equal([['b2'], ['a1'], ['o4'], ['p3']]);
+    for (const { findings } of [...a, ...previous, ...old])
+      expect(findings.refused[0]!.text).to.include('node 4 runs a release before 0.7.0: upgrade it to 0.7.0 first');
+    network.stop('o4');
+    network.run(30);
+    expect(gateways(a[0]!)).to.deep.equal(['b2', 'p3']);
+  });
 
   it('finds other rings by multicast at once, and measures the round trip', () => {
     network.delayMs = (from, to) => (from[0] === to[0] ? 0.1 : 25);
