@@ -1,4 +1,4 @@
-import { commitOf, upgradeSources } from '../released/releases.js';
+import { SUPPORTED_RELEASES } from '../released/releases.js';
 import type { Operator } from './operator.js';
 
 export interface Procedure {
@@ -27,21 +27,6 @@ export const PROCEDURES: readonly Procedure[] = [
     name: 'rolling restart without drain',
     async run(operator) {
       for (const host of operator.hosts) await restart(operator, host, () => operator.awaitVotes(host));
-    },
-  },
-  {
-    // 0.4.0 has no drain, so the node that was upgraded last runs it for the next.
-    name: 'upgrade from 0.4.0',
-    beginsWith: commitOf('0.4.0'),
-    async run(operator) {
-      let upgraded: number | undefined;
-      for (const host of operator.hosts) {
-        if (upgraded !== undefined && operator.keepsQuorumWithout(host)) await operator.drain(host, upgraded);
-        else await operator.awaitCheck(upgraded ?? host);
-        const wait = (): Promise<void> => operator.awaitVotes(host);
-        await restart(operator, host, wait, () => operator.install(host));
-        upgraded = host;
-      }
     },
   },
   {
@@ -129,15 +114,13 @@ export const PROCEDURES: readonly Procedure[] = [
         await operator.recover(hosts.at(-1)!);
       }),
   },
-  ...upgradeSources('0.4.0')
-    .filter(({ version }) => version !== '0.4.0')
-    .map(({ version, commit }): Procedure => ({
-      name: `upgrade from ${version}`,
-      beginsWith: commit,
-      async run(operator) {
-        for (const host of operator.hosts) await drainAndRestart(operator, host, () => operator.install(host));
-      },
-    })),
+  ...SUPPORTED_RELEASES.map(({ version, commit }): Procedure => ({
+    name: `upgrade from ${version}`,
+    beginsWith: commit,
+    async run(operator) {
+      for (const host of operator.hosts) await drainAndRestart(operator, host, () => operator.install(host));
+    },
+  })),
 ];
 
 /** False if the others need this host for quorum, in which case the command must refuse. */

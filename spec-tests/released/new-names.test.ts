@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { readInterface, type Interface } from './interface.js';
-import { RELEASES } from './releases.js';
+import { SUPPORTED_RELEASES } from './releases.js';
 
 const read = (file: string): string => readFileSync(join(import.meta.dirname, file), 'utf8');
 
@@ -19,7 +19,9 @@ function namesOf(paths: Interface): string[] {
 describe('the public interface', () => {
   it('has only the names of the releases and of new-names.txt', () => {
     const released = new Set(
-      RELEASES.flatMap(({ report }) => namesOf((JSON.parse(read(report)) as { interface: Interface }).interface)),
+      SUPPORTED_RELEASES.flatMap(({ report }) =>
+        namesOf((JSON.parse(read(report)) as { interface: Interface }).interface),
+      ),
     );
     const today = new Set(namesOf(readInterface(resolve(import.meta.dirname, '../..'), true)));
     const added = [...today].filter((name) => !released.has(name));

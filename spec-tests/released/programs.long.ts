@@ -2,7 +2,7 @@
 // @minutes 2
 import { ReleasedPrograms } from './programs.js';
 
-describe("the examples of each release, compiled with today's package", function () {
+describe("the examples of each supported release, compiled with today's package", function () {
   this.timeout(1_800_000);
   let project: ReleasedPrograms;
   before(() => (project = new ReleasedPrograms()).compile());

@@ -2,7 +2,7 @@ import { cpSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Project } from '../install/project.js';
 import { execFileSync } from '../support/commands.js';
-import { RELEASES } from './releases.js';
+import { SUPPORTED_RELEASES } from './releases.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
 const SEED_SUPPORT = 'spec-tests/support/effort.ts';
@@ -19,11 +19,11 @@ const COMPILER_OPTIONS = {
   skipLibCheck: true,
 };
 
-/** A project with today's package, and a folder for each release: its own `examples`, and what `programs` has for it. */
+/** A project with today's package, and a folder with the unchanged `examples` of each supported release. */
 export class ReleasedPrograms extends Project {
   async compile(): Promise<void> {
     this.link('@types', 'chai', 'commander', 'fast-check', 'inversify', 'mocha', 'protobufjs');
-    for (const { commit } of RELEASES) {
+    for (const { commit } of SUPPORTED_RELEASES) {
       const options = { cwd: CHECKOUT, maxBuffer: Infinity };
       const input = execFileSync('git', ['archive', `--prefix=${commit}/`, commit, 'examples'], options);
       execFileSync('tar', ['-xC', this.folder], { input });
@@ -32,8 +32,7 @@ export class ReleasedPrograms extends Project {
       for (const test of this.filesOf(commit, '.test.ts'))
         if (OUTSIDE_IMPORT.test(readFileSync(test, 'utf8'))) rmSync(test);
     }
-    cpSync(join(import.meta.dirname, 'programs'), this.folder, { recursive: true });
-    const protos = RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));
+    const protos = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, '.proto'));
     await this.output('chorale', 'proto', ...protos.filter((file) => !existsSync(`${file}.ts`)));
     this.write('tsconfig.json', JSON.stringify({ compilerOptions: COMPILER_OPTIONS }));
     await this.output('tsc');
@@ -46,7 +45,7 @@ export class ReleasedPrograms extends Project {
 
   /** Runs the examples' own tests, on simulated clusters. */
   test(ending: string, ...options: string[]): Promise<string> {
-    const files = RELEASES.flatMap(({ commit }) => this.filesOf(commit, ending));
+    const files = SUPPORTED_RELEASES.flatMap(({ commit }) => this.filesOf(commit, ending));
     return this.output('node', 'node_modules/mocha/bin/mocha.js', '--timeout=0', '--fail-zero', ...options, ...files);
   }
 }

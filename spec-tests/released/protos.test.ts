@@ -2,44 +2,17 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import protobuf from 'protobufjs';
-import { RELEASES } from './releases.js';
+import { SUPPORTED_RELEASES } from './releases.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 
-/** The beginning of a released path, and today's. */
-const MOVED = [
-  ['core/ipc/', 'core/protocol/'],
-  ['core/sdk/engine/', 'core/replication/'],
-  ['core/backbone/', 'core/rings/backbone/'],
-  ['core/protocol/coordination/', 'core/coordination/protocol/'],
-  ['core/protocol/satellites', 'core/satellites/protocol/satellites'],
-  ['core/services/clustermap/', 'core/cluster-map/engine/'],
-  ['core/compat/clustermap/', 'core/cluster-map/engine/'],
-  ['core/cluster-map/engine/messages', 'core/migrations/files/cluster-map'],
-  ['core/services/management/', 'core/management/engine/'],
-  ['core/services/wide/', 'core/rings/wide/'],
-] as const;
-
-/** A new name counts as a reuse of the number, unless it is listed here because the meaning is the same. */
-const RENAMED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  '4eb924b': {
-    SpeechRecord: 'ProxyRecord',
-    SilenceOrder: 'ProxyLostOrder',
-    speeches: 'proxies',
-    speaker: 'proxyNode',
-    speaker_life: 'proxy_run',
-    polite: 'graceful',
-  },
-  '9951e65b': { disk_fails: 'resigns' },
-};
-
-/** The same for words that other files still use, by today's path. */
-const RENAMED_IN_FILE: typeof RENAMED = {
-  'core/coordination/protocol/defined.proto': { Releases: 'Bundles', releases: 'bundles', release: 'bundle' },
+/** Today's path of a released file. */
+const MOVED: Readonly<Record<string, string>> = {
+  'core/cluster-map/engine/messages.proto': 'core/migrations/files/cluster-map.proto',
 };
 
 /** Messages that no node sends any more, and that those of a release exchange only among themselves. */
-const RETIRED = ['Change', 'Order', 'Chunk'].map((name) => `core/migrations/files/cluster-map.proto: ${name} is gone`);
+const RETIRED = ['Change', 'Order', 'Chunk'].map((name) => `core/cluster-map/engine/messages.proto: ${name} is gone`);
 
 type Declaration = protobuf.Type | protobuf.Enum;
 
@@ -81,8 +54,8 @@ function incompatibilities(released: string, today: string): string[] {
   });
 }
 
-describe('the messages of each release', () => {
-  for (const { commit } of RELEASES) {
+describe('the messages of each supported release', () => {
+  for (const { commit } of SUPPORTED_RELEASES) {
     it(`${commit}: no field number is reused or has another type`, () => {
       const folder = join(import.meta.dirname, commit);
       const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
@@ -90,14 +63,9 @@ describe('the messages of each release', () => {
       );
       expect(files).to.not.have.length(0);
       const changes = files.flatMap((file) => {
-        const path = MOVED.reduce((moved, [from, to]) => moved.replace(from, to), file);
-        const released = readFileSync(join(folder, file), 'utf8').replace(
-          /\w+/g,
-          (word) => RENAMED[commit]?.[word] ?? RENAMED_IN_FILE[path]?.[word] ?? word,
-        );
-        return incompatibilities(released, readFileSync(join(ROOT, path), 'utf8')).map(
-          (change) => `${path}: ${change}`,
-        );
+        const released = readFileSync(join(folder, file), 'utf8');
+        const today = readFileSync(join(ROOT, MOVED[file] ?? file), 'utf8');
+        return incompatibilities(released, today).map((change) => `${file}: ${change}`);
       });
       expect(changes.filter((change) => !RETIRED.includes(change))).to.deep.equal([]);
     });

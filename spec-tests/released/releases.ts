@@ -1,10 +1,10 @@
 export interface Release {
   /** The name that users read, in the changelog, the manual and messages. Two releases can have the same. */
   readonly version: string;
-  /** Also the name of the folder with its `.proto` files, and with `state.tar.gz`, which write-node-state.ts writes. */
+  /** Also the name of the folder with `state.tar.gz`, which write-node-state.ts writes. */
   readonly commit: string;
-  /** The record of its interface, which write.ts prints. */
-  readonly report: string;
+  /** The record of its interface, which write.ts prints. A release without one is supported only for its stored files. */
+  readonly report?: string;
   /** Whether it stores the `cluster.` keys of cmap. */
   readonly hasClusterMap: boolean;
   /** Whether it has durable state and backups. write-state.ts records them in COMMIT.tar.gz. */
@@ -19,15 +19,14 @@ export interface Release {
   readonly hasEffects?: boolean;
 }
 
-/** Oldest first. Their programs and files must keep working, and their daemons must be able to share a ring with today's. */
+/** Oldest first. The files that they have stored must open. */
 export const RELEASES: readonly Release[] = [
-  { version: '0.1', commit: '93b2798', report: '0.1.0.json', hasClusterMap: false, hasDurableState: false },
-  { version: '0.2', commit: '4eb924b', report: '4eb924b.json', hasClusterMap: true, hasDurableState: false },
-  { version: '0.3', commit: '9951e65b', report: '9951e65b.json', hasClusterMap: true, hasDurableState: true },
+  { version: '0.1', commit: '93b2798', hasClusterMap: false, hasDurableState: false },
+  { version: '0.2', commit: '4eb924b', hasClusterMap: true, hasDurableState: false },
+  { version: '0.3', commit: '9951e65b', hasClusterMap: true, hasDurableState: true },
   {
     version: '0.4.0',
     commit: '2106772f',
-    report: '2106772f.json',
     hasClusterMap: true,
     hasDurableState: true,
     hasServiceState: true,
@@ -35,7 +34,6 @@ export const RELEASES: readonly Release[] = [
   {
     version: '0.5.0',
     commit: 'd0e71a93',
-    report: 'd0e71a93.json',
     hasClusterMap: true,
     hasDurableState: true,
     hasServiceState: true,
@@ -44,7 +42,6 @@ export const RELEASES: readonly Release[] = [
   {
     version: '0.5.0',
     commit: 'e5bd3d22',
-    report: 'e5bd3d22.json',
     hasClusterMap: true,
     hasDurableState: true,
     hasServiceState: true,
@@ -54,7 +51,6 @@ export const RELEASES: readonly Release[] = [
   {
     version: '0.6.0',
     commit: 'f1d3a497',
-    report: 'f1d3a497.json',
     hasClusterMap: true,
     hasDurableState: true,
     hasServiceState: true,
@@ -75,8 +71,14 @@ export const RELEASES: readonly Release[] = [
   },
 ];
 
+/** Their programs must keep working, and their daemons must share a ring with today's. Their folders also have their `.proto` files. */
+export const SUPPORTED_RELEASES = RELEASES.filter((each): each is Release & { report: string } => 'report' in each);
+
 /** The release from which most clusters upgrade. */
 export const PREVIOUS_RELEASE = RELEASES.at(-1)!;
+
+/** The newest release whose daemons are refused. */
+export const LAST_REFUSED_RELEASE = RELEASES.findLast(({ report }) => report === undefined)!;
 
 /** The commit of the first release with this version, for a test of what that release lacks. */
 export function commitOf(version: string): string {

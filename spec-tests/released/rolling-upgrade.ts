@@ -7,7 +7,7 @@ import type { Release } from './releases.js';
 /** Upgrades the nodes in this order, under programs with the release's library and with today's, and checks all that they saw. */
 export async function upgradeUnderLoad(
   cluster: LoadedCluster,
-  { commit, version }: Release,
+  { commit }: Release,
   order: readonly number[],
 ): Promise<void> {
   const works = (on: readonly number[]) => Promise.all([cluster.serves(...on), cluster.grantsLock(on, now())]);
@@ -16,7 +16,7 @@ export async function upgradeUnderLoad(
   const today = cluster.daemon(1).program;
   for (const node of nodes) cluster.daemon(node).program = released;
   await cluster.start(...nodes);
-  const library = join(released, version === '0.3' ? '../../client/cluster' : '../../coordination/client', 'index.js');
+  const library = join(released, '../../coordination/client/index.js');
   for (const node of nodes) cluster.startProgram(node, node % 2 === 1 ? { library } : {});
   await works(nodes);
 

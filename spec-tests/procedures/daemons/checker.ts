@@ -92,8 +92,6 @@ export class Checker {
 
   /** An outage may extend a deadline by its own length. A handler's effect may take as long as a write. */
   private checkTimers(): void {
-    // 0.4.0 takes the slow commits of a catch-up for outages, and an upgraded node can only import its deadlines.
-    const excuses = [...this.outages, ...this.spans('mixedCatchUp', 'caughtUp')];
     const expiries = new Map(
       only(this.events, 'expired')
         .reverse()
@@ -106,7 +104,7 @@ export class Checker {
       if (expiry !== undefined && expiry < since + delayMs)
         this.report(armed, `${key} is ${since + delayMs - expiry} ms early`);
       const at = expiry ?? this.end;
-      const pauses = excuses.map(({ from, to }) => Math.max(0, Math.min(to, at) - Math.max(from, armed.at)));
+      const pauses = this.outages.map(({ from, to }) => Math.max(0, Math.min(to, at) - Math.max(from, armed.at)));
       const lateMs = at - pauses.reduce((due, ms) => due + ms, armed.at + delayMs);
       this.latestTimerMs = Math.max(this.latestTimerMs, lateMs);
       if (lateMs > MAX_DELAY_MS) this.report(armed, `${key} is ${expiry ? '' : 'at least '}${lateMs} ms late`);

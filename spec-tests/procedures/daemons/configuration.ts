@@ -1,8 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { initialConfig } from '../../../core/management/cli/initial-config.js';
 import { addressOf } from '../../interop/lab-configuration.js';
-import { commitOf } from '../../released/releases.js';
 import { edited } from '../../whole/files.js';
 import type { History } from './history.js';
 import { programOf, type Host } from './host.js';
@@ -28,7 +27,7 @@ export function fencingOf(host: number): string {
 }
 
 /** The file of `chorale init`, with fencing and the services of the workloads. `hosts` begins with 1. */
-export function configurationOf(hosts: readonly number[], quorum: readonly string[], release?: string): string {
+export function configurationOf(hosts: readonly number[], quorum: readonly string[]): string {
   const initial = initialConfig('shop', 'n1', [addressOf(1)]);
   const text = edited(initial.replace('corosync_votequorum', ['$&', ...quorum].join('\n')), (file) => {
     for (const id of hosts.slice(1))
@@ -41,8 +40,29 @@ export function configurationOf(hosts: readonly number[], quorum: readonly strin
     for (const name of SERVICES) file.addSection(file.root, 'service', [['name', name]]);
   });
   const device = section('device', 'name: pdu', 'agent: /etc/corosync/fence', 'vouched: yes');
-  const lacksAis = release === commitOf('0.4.0') || release === commitOf('0.5.0');
-  return `${lacksAis ? text.replace(/^ais \{[^}]*\}/m, '') : text}${section('fencing', device, ...hosts.map(fencingOf))}\n`;
+  return `${text}${section('fencing', device, ...hosts.map(fencingOf))}\n`;
+}
+
+/** Follows the manual's setup of satellites, before any daemon starts. */
+export async function configureSatellite(satellite: Host, parents: readonly Host[]): Promise<void> {
+  const master = '/etc/corosync/satellites.key';
+  const accepting = section('satellites', `keyfile: ${master}`, 'nodeids: 1000-1999');
+  const first = parents[0]!;
+  await first.chorale(`keygen -k ${master}`);
+  for (const { etc } of parents) {
+    if (etc !== first.etc) copyFileSync(join(first.etc, 'satellites.key'), join(etc, 'satellites.key'));
+    appendFileSync(join(etc, 'corosync.conf'), `${accepting}\n`);
+  }
+  await first.chorale('keygen --satellites 1001-1001 --out /etc/corosync/keys');
+  const keys = join(first.etc, 'keys');
+  copyFileSync(join(keys, readdirSync(keys)[0]!), join(satellite.etc, 'satellite.key'));
+  const addresses = parents.map(({ id }) => addressOf(id)).join(' ');
+  const sections = [
+    section('totem', 'version: 2', 'cluster_name: shop'),
+    section('satellite', 'nodeid: 1001', 'keyfile: /etc/corosync/satellite.key', `parents: ${addresses}`),
+    section('logging', 'to_stderr: yes', 'to_syslog: no'),
+  ];
+  writeFileSync(join(satellite.etc, 'corosync.conf'), `${sections.join('\n')}\n`);
 }
 
 /** Installs the defined service, the fence agent, and an AMF application with a unit on each present or future host. */

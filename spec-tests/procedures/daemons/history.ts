@@ -26,9 +26,6 @@ interface Details {
   failed: unknown;
   outage: unknown;
   restored: unknown;
-  /** An upgraded host catches up beside a daemon of 0.4.0. */
-  mixedCatchUp: unknown;
-  caughtUp: unknown;
   /** No daemon runs, so the state in memory is gone. */
   allOff: unknown;
 }

@@ -10,8 +10,7 @@ import { Refusal, type Operator } from '../../procedures/operator.js';
 import type { Procedure } from '../../procedures/procedures.js';
 import { eventually } from '../../support/wait.js';
 import { releasedDaemon } from '../../released/builds.js';
-import { commitOf } from '../../released/releases.js';
-import { configurationOf, fencingOf, installPrograms } from './configuration.js';
+import { configurationOf, configureSatellite, fencingOf, installPrograms } from './configuration.js';
 import { History, timeText } from './history.js';
 import { Host, TODAY } from './host.js';
 import { PATIENCE_MS, Workloads } from './workloads.js';
@@ -25,18 +24,17 @@ export interface Shape {
 }
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
-const unitOf = (host: number): string => `safSu=n${host},safSg=shop,safApp=shop`;
 
 /** Runs the manual's commands on laboratory hosts. */
 export class RealOperator implements Operator {
   hosts: readonly number[];
   readonly workloads: Workloads;
+  /** The host after the nodes. */
+  readonly spare: Host;
   private readonly lab: Lab;
   private readonly arbiter: Arbiter | undefined;
   private readonly machines: Host[];
   private readonly history: History;
-  private readonly locked = new Set<number>();
-  private readonly beginsWithoutDrain: boolean;
   private readonly firstFile: string;
   private lastHost: number;
   private outages = 0;
@@ -47,25 +45,26 @@ export class RealOperator implements Operator {
   constructor({ size, hasDevice }: Shape, { newHosts, beginsWith }: Procedure, logs: string) {
     const all = upTo(size + (newHosts?.(size) ?? 0));
     const release = beginsWith === undefined ? TODAY : dirname(releasedDaemon(beginsWith));
-    this.beginsWithoutDrain = beginsWith === commitOf('0.4.0');
     this.hosts = upTo(size);
     this.lastHost = size;
     this.history = new History(join(logs, 'history'));
     this.workloads = new Workloads(this.history, all.length);
     this.lab = new Lab({ nodes: size, hosts: all.length + 1, transport: 'knet' });
     this.arbiter = hasDevice ? new Arbiter(all.length + 1, 'ffsplit') : undefined;
-    this.firstFile = configurationOf(this.hosts, this.arbiter?.section ?? [], beginsWith);
-    this.machines = all.map((id) => {
+    this.firstFile = configurationOf(this.hosts, this.arbiter?.section ?? []);
+    const hostOf = (id: number): Host => {
       const log = (line: string): void => appendFileSync(join(logs, 'log'), `${timeText(Date.now())} n${id} ${line}\n`);
       const host = new Host(id, { directory: this.lab.file(`n${id}`), hasDevice, log });
       host.release = release;
       installPrograms(host, all, this.history);
       return host;
-    });
+    };
+    this.machines = all.map(hostOf);
+    this.spare = hostOf(all.length + 1);
   }
 
-  /** Starts the cluster and its workloads. */
-  setUp(): Promise<void> {
+  /** Starts the cluster and its workloads. `hasSatellite` prepares the spare host, which a quorum device would use. */
+  setUp(hasSatellite = false): Promise<void> {
     const key = randomBytes(256);
     for (const { etc } of this.listed) {
       writeFileSync(join(etc, 'authkey'), key, { mode: 0o400 });
@@ -73,6 +72,7 @@ export class RealOperator implements Operator {
     }
     this.arbiter?.start();
     return this.outage(async () => {
+      if (hasSatellite) await configureSatellite(this.spare, this.listed);
       await Promise.all(this.listed.map((host) => host.start()));
       await this.awaitVotes(1);
       await this.workloads.storeBallast(this.host(1));
@@ -120,12 +120,6 @@ export class RealOperator implements Operator {
 
   async stop(id: number): Promise<void> {
     const host = this.host(id);
-    if (this.beginsWithoutDrain && host.release !== TODAY) {
-      await this.listed.find(({ release }) => release === TODAY)?.chorale(`node drain n${id}`);
-      // 0.4.0 would kill the components, so the manual has the operator end them.
-      for (const action of ['lock', 'lock-instantiation']) await host.chorale(`amf ${action} ${unitOf(id)}`);
-      this.locked.add(id);
-    }
     this.history.add('leaving', id);
     await host.stop(process.env['DEVICE_STOPS'] !== 'last');
     if (!this.machines.some(({ isRunning }) => isRunning)) this.history.add('allOff', 0);
@@ -139,12 +133,6 @@ export class RealOperator implements Operator {
     }
     await host.start();
     this.history.add('back', id);
-    if (this.locked.delete(id)) {
-      if (this.listed.some(({ release }) => release !== TODAY)) this.history.add('mixedCatchUp', 0);
-      await this.awaitCheck(id);
-      this.history.add('caughtUp', 0);
-      for (const action of ['unlock-instantiation', 'unlock']) await host.chorale(`amf ${action} ${unitOf(id)}`);
-    }
   }
 
   awaitVotes(host: number): Promise<void> {
@@ -243,7 +231,7 @@ export class RealOperator implements Operator {
     return this.hosts.map((id) => this.host(id));
   }
 
-  private host(id: number): Host {
+  host(id: number): Host {
     return this.machines[id - 1]!;
   }
 

@@ -21,8 +21,6 @@ import { ManagedFile } from './managed-file.js';
 import type { Release } from './release.js';
 import { withSlowTransfers } from './slow-transfers.js';
 
-/** The least time that the daemon of 0.4.0 gives its engines to prepare a stop. */
-const RELEASED_STOP_MS = 3000;
 const NO_LINKS = { addressesOf: () => undefined, ownLinks: [], linksOf: () => undefined, unknownNode: 1 };
 
 /** One run of choraled on a simulated host: the services of a ring node, and the daemon's parts that they call. */
@@ -97,14 +95,7 @@ export class Daemon {
   get warnings(): string[] {
     const { services } = this.node.host;
     const stopped = services.filter(({ running }) => !running).map(({ name }) => `service ${name} does not run`);
-    const views = this.release.pluginViews(services);
-    // This warning is correct, and lasts until the last node that ignores the setting is upgraded.
-    const isSettingIgnored = this.cluster.hosts.some(({ daemon }) => daemon?.release.hasRequireQuorum === false);
-    const expected = views
-      .flatMap(({ conditions }) => conditions?.active ?? [])
-      .filter(({ code }) => isSettingIgnored && code === 'quorum-not-required')
-      .map(({ text }) => text);
-    const all = views.flatMap(({ warnings }) => warnings).filter((text) => !expected.includes(text));
+    const all = this.release.pluginViews(services).flatMap(({ warnings }) => warnings);
     // These rules do not suit fencing in larger clusters, which no procedure changes.
     const isWarnedOf = /^(lms|last_man_standing|allow_downscale|auto_tie_breaker)$/.test(
       this.cluster.setting.rule.name,
@@ -145,7 +136,7 @@ export class Daemon {
       ...(rule.provider === undefined ? [release.votequorumPlugin(), management] : []),
       ...(rule.provider === 'cman' ? [release.cman] : []),
       release.tuningPlugin(node, undefined, release.version),
-      ...(release.hasDrain ? [release.maintenancePlugin(() => node().host)] : []),
+      release.maintenancePlugin(() => node().host),
       slow === 'map' ? withSlowTransfers(coordination) : coordination,
       slow === 'checkpoint' ? withSlowTransfers(release.ckpt) : release.ckpt,
       release.msg,
@@ -172,7 +163,7 @@ export class Daemon {
   stop(): Promise<void> {
     if (this.isRunning && !this.isStopping) {
       this.isStopping = true;
-      void this.handOver().then(() => this.cluster.leaveRing(this));
+      void this.node.host.prepareStop().then(() => this.cluster.leaveRing(this));
     }
     return this.ended;
   }
@@ -188,13 +179,6 @@ export class Daemon {
   exited(): void {
     this.host.daemon = undefined;
     this.resolveEnded();
-  }
-
-  private handOver(): Promise<void> {
-    const { host } = this.node;
-    if (this.release.hasDrain) return host.prepareStop();
-    const limitMs = Math.max(RELEASED_STOP_MS, ...host.services.map(({ engine }) => engine.stopTimeoutMs ?? 0));
-    return Promise.race([host.prepareStop(), this.cluster.sleep(limitMs)]);
   }
 
   private applyReload(progress: ReloadProgress): void {

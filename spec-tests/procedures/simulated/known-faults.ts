@@ -22,7 +22,7 @@ export interface KnownFault {
   readonly property: string;
 }
 
-/** The faults of release 0.4.0, each with a cell that shows it. The mutations that bring one back run the same cell. */
+/** Faults of planned work, each with a cell that shows it. The mutation that causes one runs that cell. */
 export const KNOWN_FAULTS = {
   'a join and a removal leave an empty cluster': {
     cell: cellOf('move to new hosts', 1, 'plain votes'),
@@ -71,10 +71,6 @@ export const KNOWN_FAULTS = {
   'a stop kills the components': {
     cell: cellOf('stop and start all', 2, 'plain votes'),
     property: Property.NOT_KILLED,
-  },
-  'a rolling restart starts the timers again': {
-    cell: cellOf('rolling restart', 3, 'plain votes', { slow: 'checkpoint' }),
-    property: Property.TIMERS,
   },
 } satisfies Record<string, KnownFault>;
 

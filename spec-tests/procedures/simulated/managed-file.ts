@@ -12,7 +12,6 @@ import { ChangeKind, type Change } from '../../../core/management/engine/message
 import type { Daemon } from './daemon.js';
 
 const RETIRE_DELAY_MS = 100;
-const SETTLE_MS = 5000;
 
 /** The daemon's `NodeConfig` without a file system. The edits, the parser and the reload are the product's. */
 export class ManagedFile implements ManagedConfig {
@@ -57,7 +56,6 @@ export class ManagedFile implements ManagedConfig {
       this.daemon.host.file = text;
       this.stored = config;
       if (this.daemon.loaded !== config) await this.daemon.reload(config);
-      if (!this.daemon.release.hasDrain) await this.settle();
       return void this.announce();
     }, done);
 
@@ -91,21 +89,13 @@ export class ManagedFile implements ManagedConfig {
     const text = file.bytes.toString();
     const config = await host.load(text);
     release.reloadConfig(this.daemon.config, config, true);
-    const sequel = release.hasDrain ? release.sequelOf(change) : undefined;
+    const sequel = release.sequelOf(change);
     if (sequel !== undefined) {
       release.editNodelist(file, sequel, config, references);
       await host.load(file.bytes.toString());
     }
     this.prepared.set(version, { text, config });
     return { summary: release.summaryOf(config), notes: [] };
-  }
-
-  /** The daemon of 0.4.0 gives the durable services this long to change their voters. */
-  private settle(): Promise<void> {
-    const { cluster, durabilities } = this.daemon;
-    const end = cluster.now + SETTLE_MS;
-    const isSettled = () => durabilities.every(({ isSettled, status }) => isSettled || status.state === 'unavailable');
-    return cluster.when(() => cluster.now >= end || isSettled());
   }
 
   private announce(): void {

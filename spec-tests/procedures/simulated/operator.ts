@@ -2,7 +2,6 @@ import { messageOf } from '../../../core/base/errors.js';
 import { ConfigText } from '../../../core/config/config-text.js';
 import type { Request } from '../../../core/management/engine/contract.js';
 import { KeyCoordinator } from '../../../core/management/keys/coordinator.js';
-import { releasedUnavailability } from '../../../core/protocol/released-texts.js';
 import { maintenanceOf } from '../../../core/services/maintenance/contract.js';
 import { simulatedAddress } from '../../../core/sim/core-services.js';
 import { openFence } from '../../../plugins/fence/index.js';
@@ -211,9 +210,7 @@ export class SimulatedOperator implements Operator {
     await forceQuorum();
     await this.waitFor('recover', () => {
       const stopped = this.daemon(survivor).durabilities.filter(({ status }) => status.state !== 'serving');
-      for (const one of stopped)
-        if ((one.status.code ?? releasedUnavailability(one.status.text)) === 'durable-awaits-absent-node')
-          one.acceptLoss(() => undefined);
+      for (const one of stopped) if (one.status.code === 'durable-awaits-absent-node') one.acceptLoss(() => undefined);
       return stopped.map(({ status }) => status.text);
     });
     if (!cluster.setting.hasFencing) return;
@@ -263,7 +260,7 @@ export class SimulatedOperator implements Operator {
   }
 
   /** The end of `chorale join`. */
-  protected async awaitJoin(host: number): Promise<void> {
+  private async awaitJoin(host: number): Promise<void> {
     await this.request(host, { kind: 'ready' });
   }
 

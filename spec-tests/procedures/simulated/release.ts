@@ -40,7 +40,7 @@ const MODULES = [
   ...['config/config-text', 'config/entries', 'config/load', 'config/reload', 'sim/sim-node'],
   ...['coordination/defined/define', 'coordination/engine/index', 'management/daemon/edits', 'management/engine/index'],
   'monitoring/overview/plugin-views',
-  ...['cfg', 'cmap', 'quorum', 'tuning', 'votequorum'].map((service) => `services/${service}/index`),
+  ...['cfg', 'cmap', 'maintenance', 'quorum', 'tuning', 'votequorum'].map((service) => `services/${service}/index`),
 ];
 const PLUGINS = ['amf', 'ckpt', 'cman', 'fence', 'msg'] as const;
 
@@ -48,22 +48,13 @@ const PLUGINS = ['amf', 'ckpt', 'cman', 'fence', 'msg'] as const;
 export type Release = Modules &
   Readonly<Record<(typeof PLUGINS)[number], Plugin>> & {
     readonly version: string;
-    /** Whether it has the maintenance service, and hands its work over when it stops. */
-    readonly hasDrain: boolean;
-    /** Whether it honours `ais.require_quorum`. */
-    readonly hasRequireQuorum: boolean;
   };
 
 async function importRelease(root: URL, version: string): Promise<Release> {
   const load = (path: string): Promise<{ default?: Plugin }> => import(new URL(`${path}.js`, root).href);
-  const hasDrain = version !== '0.4.0';
-  const hasRequireQuorum = !['0.4.0', '0.5.0'].includes(version);
-  const modules = [...MODULES, ...(hasDrain ? ['services/maintenance/index'] : [])].map((path) => load(`core/${path}`));
+  const modules = MODULES.map((path) => load(`core/${path}`));
   const plugins = PLUGINS.map(async (name) => ({ [name]: (await load(`plugins/${name}/index`)).default }));
-  return Object.assign(
-    { version, hasDrain, hasRequireQuorum },
-    ...(await Promise.all([...modules, ...plugins])),
-  ) as Release;
+  return Object.assign({ version }, ...(await Promise.all([...modules, ...plugins]))) as Release;
 }
 
 export const TODAY = await importRelease(new URL('../../../', import.meta.url), packageVersion());

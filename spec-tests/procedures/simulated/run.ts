@@ -39,11 +39,11 @@ export function titleOf({ scenario, rule, size, slow, hasFencing, isAsInit, seed
 }
 
 /** A run goes on after a violation, so that a delay does not hide the loss that follows it. */
-export async function runCell(cell: Cell, Operator = SimulatedOperator): Promise<ServiceRunResult> {
+export async function runCell(cell: Cell): Promise<ServiceRunResult> {
   const { scenario, size } = cell;
   const release = scenario.beginsWith === undefined ? TODAY : await builtRelease(scenario.beginsWith);
   const cluster = new ProcedureCluster(cell, size + (scenario.newHosts?.(size) ?? 0), release);
-  const operator = new Operator(cluster);
+  const operator = new SimulatedOperator(cluster);
   const run = { hasEnded: false };
   const fail = (error: unknown): void => cluster.failed(messageOf(error).trim());
   void operator

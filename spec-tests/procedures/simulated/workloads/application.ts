@@ -12,8 +12,6 @@ const CALLBACK_MS = 100;
 export class ApplicationWorkload extends Workload<ProcedureCluster> {
   private readonly components = new Map<ComponentProgram, Daemon>();
   private activeAt = 0;
-  /** An upgrade cannot change how the old daemon stops. */
-  excusesRelease = true;
 
   get active(): Daemon[] {
     return [...this.components].flatMap(([{ works }, daemon]) =>
@@ -40,7 +38,7 @@ export class ApplicationWorkload extends Workload<ProcedureCluster> {
     // Without a provider, a node that starts is quorate alone.
     if (active.length > 1 && cluster.setting.rule.provider !== 'none')
       cluster.violate(Property.ONE_ACTIVE, `nodes ${active.map(({ id }) => id).join(' and ')} are active`);
-    const drained = active.find(({ isDrained, release }) => isDrained && release.hasDrain);
+    const drained = active.find(({ isDrained }) => isDrained);
     if (drained !== undefined) cluster.violate(Property.DRAINED, `the component on node ${drained.id} is active`);
   }
 
@@ -53,7 +51,7 @@ export class ApplicationWorkload extends Workload<ProcedureCluster> {
     };
     component.process.watchers.add(({ signal }) => {
       this.components.delete(component);
-      if (signal === undefined || (this.excusesRelease && !daemon.release.hasDrain && daemon.isStopping)) return;
+      if (signal === undefined) return;
       const isPlanned = daemon.isStopping && !this.cluster.hosts.some(({ hasFailed }) => hasFailed);
       if (isPlanned || !this.outages.isOngoing)
         this.cluster.violate(

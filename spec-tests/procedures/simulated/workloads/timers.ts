@@ -8,8 +8,6 @@ import { MAX_DELAY_MS, Workload } from './workload.js';
 /** They end all over a procedure, also after the restart of every node that saw them start. */
 const DELAYS_MS = [8, 20, 50, 85, 120, 160, 210].map((seconds) => 1000 * seconds);
 const INTERVAL_MS = 500;
-/** 0.4.0 leaves an expiry to the lowest node for this long, even if that node is catching up. */
-const RANK_DELAY_MS = 2000;
 
 export function alarmService({ defineService }: Release) {
   return defineService({
@@ -73,8 +71,7 @@ export class TimerWorkload extends Workload<ProcedureCluster> {
 
   private async read(deadline: Deadline, client: Cluster): Promise<void> {
     const { cluster } = this;
-    const hasRankDelay = cluster.daemons.some(({ host }) => host.release.version === '0.4.0');
-    const isOverdue = this.outages.uptime > deadline.latest + (hasRankDelay ? RANK_DELAY_MS : 0);
+    const isOverdue = this.outages.uptime > deadline.latest;
     const hasEnded = await deadline.hasEnded(client);
     if (hasEnded && cluster.now < deadline.earliest) cluster.violate(Property.TIMERS, `${deadline.name} is early`);
     if (!hasEnded && isOverdue) cluster.violate(Property.TIMERS, `${deadline.name} is late`);

@@ -122,5 +122,5 @@ const undone: readonly (Mutation & { readonly fault: FaultName })[] = [
   },
 ];
 
-/** Each brings back a fault of planned work that release 0.4.0 had. */
+/** Each causes one of the known faults of planned work. */
 export const procedureMutations: readonly Mutation[] = undone.map((mutation) => ({ ...mutation, runs: 'procedures' }));
