@@ -73,6 +73,6 @@ describe('names in the documents', () => {
     const linked = [...textOf('docs/README.md').matchAll(/\]\(([^)#]+)/g)].map(([, path]) => join('docs', path!));
     const pages = PAGES.filter((page) => page.startsWith('docs/') && page !== 'docs/README.md');
     expect(pages).to.have.length.above(30);
-    expect(linked).to.include.members(pages.filter((page) => !textOf(page).startsWith('# Moved\n')));
+    expect(linked).to.include.members(pages);
   });
 });

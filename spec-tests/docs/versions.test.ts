@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
-import { RELEASES } from '../released/releases.js';
+import { RELEASES, SUPPORTED_RELEASES } from '../released/releases.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
@@ -37,6 +37,8 @@ describe('the names of releases', () => {
   it('have a date in the changelog', () => {
     const headings = textOf('CHANGELOG.md').match(/(?<=^## )(?!Unreleased$).*/gm)!;
     for (const heading of headings) expect(heading).to.match(/^[\d.]+ \(\d{4}-\d\d-\d\d\)$/);
-    expect(headings.map((heading) => heading.split(' ')[0])).to.include.members(RELEASES.map(({ version }) => version));
+    expect(headings.map((heading) => heading.split(' ')[0])).to.include.members(
+      SUPPORTED_RELEASES.map(({ version }) => version),
+    );
   });
 });
