@@ -16,6 +16,11 @@ export const keepsResult = <Result>(stored: StoredResult<Result>): Result => sto
 const COMPILED =
   /^(defineService|Handlers|ServiceClient|Service(Definition|Description) (changes|reads|timers|migrate)|ServiceContext timers|FaultRunOptions (services|workload))\b/;
 
+/** Types of properties that were replaced by one that promises more. */
+const NARROWER: Readonly<Record<string, string>> = {
+  'Operation<Q, R>': 'Operation<Q, R> & { readonly isLocal?: true; }',
+};
+
 /** Types that now refuse a promise. spec-tests/sdk/synchronous-types.ts shows that synchronous code still compiles. */
 const SYNCHRONOUS: Readonly<Record<string, string>> = {
   void: 'Synchronous',
@@ -27,6 +32,9 @@ const SYNCHRONOUS: Readonly<Record<string, string>> = {
   'CallHandler<Q, R>': '(request: Q, call: OpenCall<R>) => NoPromise<R, Then> | typeof LATER',
 };
 
+/** Callbacks that get a further argument, which released implementations ignore. */
+const STILL_IMPLEMENTED = ['FaultRunOptions check?(2): WorkloadTools has to be given now'];
+
 const isArgument = (part: string): boolean => /\(\d+\)$/.test(part);
 const mayBeMissing = (type: string): boolean => type.startsWith('?');
 
@@ -36,7 +44,7 @@ function missing(name: string, released: Shape, today: Shape): string[] {
     const now = today[part];
     if (now === undefined) return true;
     if (now === type || now === SYNCHRONOUS[type] || COMPILED.test(`${name} ${part}`)) return false;
-    if (!isArgument(part)) return true;
+    if (!isArgument(part)) return now !== NARROWER[type];
     if (type === '?') return !mayBeMissing(now); // Its type was inferred from its default.
     return now !== `?${type}`;
   });
@@ -65,7 +73,7 @@ describe('what was released', () => {
         const lost = Object.entries(names).flatMap(([name, shape]) =>
           name in now ? missing(name, shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
         );
-        expect(lost).to.deep.equal([]);
+        expect(lost.filter((change) => !STILL_IMPLEMENTED.includes(change))).to.deep.equal([]);
       });
     }
 

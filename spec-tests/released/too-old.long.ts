@@ -8,12 +8,13 @@ import { needsLab, type Daemon } from '../interop/lab.js';
 import { needsReleases, releasedDaemon } from './builds.js';
 import { LAST_REFUSED_RELEASE } from './releases.js';
 
-/** The contents of the state directory. Every ring raises the stored ring id. */
+/** Every start raises the ring id, and drops the zeros that a log has preallocated. An exit with an error leaves a flight record. */
 function storedFiles(daemon: Daemon): Record<string, string> {
   const entries = readdirSync(join(daemon.socket, '../../../state'), { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile() && !entry.name.startsWith('ringid_'));
+  const files = entries.filter((entry) => entry.isFile() && !/^(ringid_|blackbox)/.test(entry.name));
   const paths = files.map(({ parentPath, name }) => join(parentPath, name));
-  return Object.fromEntries(paths.map((path) => [path, readFileSync(path, 'base64')]));
+  const trimmed = (bytes: Buffer): string => bytes.toString('hex', 0, bytes.findLastIndex((byte) => byte !== 0) + 1);
+  return Object.fromEntries(paths.map((path) => [path, trimmed(readFileSync(path))]));
 }
 
 describe(`a daemon of ${LAST_REFUSED_RELEASE.version} and today's daemons`, function () {

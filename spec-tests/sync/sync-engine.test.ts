@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Logger } from '../../core/base/logger.js';
-import { FEATURE_LEVEL, levelOf } from '../../core/base/features.js';
+import { FEATURE_LEVEL } from '../../core/base/features.js';
 import { encodeBarrier, encodeServiceBuild } from '../../core/sync/messages.js';
 import type { SyncOptions } from '../../core/sync/sync-engine.js';
 import type { RingId } from '../../core/base/ring.js';
@@ -397,9 +397,9 @@ describe('synchronization: the feature level of a ring', () => {
   const names: SyncOptions['names'] = { announce: () => new Map(), shared: ({ ids }) => ids, compare: () => undefined };
   const ownLine = `features ${FEATURE_LEVEL}`;
   const PEERS: [peer: string, line: string | undefined, level: number][] = [
-    ['Corosync or 0.4.0', undefined, 0],
-    ['0.5.0', '', levelOf('serviceNames')],
-    ['a malformed level', 'features -1', levelOf('serviceNames')],
+    ['Corosync', undefined, 0],
+    ['a list without a level', '', 0],
+    ['a malformed level', 'features -1', 0],
     ['the same build', ownLine, FEATURE_LEVEL],
     ['a later build', `features ${FEATURE_LEVEL + 1}`, FEATURE_LEVEL],
   ];
