@@ -98,7 +98,7 @@ describe('the server of satellites', () => {
     parent.order({ kind: 'keys', isFull: true, news: [...news, key('totem.long', 'y'.repeat(500_000))] });
     const { keys } = world.satellite(1001, [1]);
     world.run(500);
-    expect(keys.size).to.equal(5001 + 3);
+    expect(keys.size).to.equal(5001 + 4);
     expect(keys.get('totem.long')).to.have.length(500_000);
   });
 

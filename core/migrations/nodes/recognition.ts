@@ -36,5 +36,7 @@ export function isOldNeighbour({ probesInTurns }: { readonly probesInTurns: bool
  * parent cannot recognize a satellite of those releases.
  */
 export function isOldParent(keys: readonly { readonly key: string }[]): boolean {
-  return !keys.some(({ key }) => key === 'runtime.satellite.services');
+  // A server that has only just started may have none of its node's keys yet.
+  const hasKeys = keys.some(({ key }) => key.startsWith('totem.'));
+  return hasKeys && !keys.some(({ key }) => key === 'runtime.satellite.services');
 }
