@@ -10,7 +10,7 @@ import { ExitCode } from './errors.js';
 /** A node that has quorum without a majority, as with `two_node`, may only have started before it heard the node that serves. */
 const SETTLED_MS = 10_000;
 
-/** What a node has to lose. It announces that with its service list. */
+/** A node's claim to stay, which it announces with its service list. */
 export const Standing = {
   NEW: 0,
   /** It has served with quorum since its start. */

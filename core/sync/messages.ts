@@ -83,7 +83,7 @@ export function decodeServiceIds(message: MessageView): Set<number> | undefined 
   return ids;
 }
 
-/** What follows the ids in a service build with valid ids. */
+/** The names, the feature level and the standing in a service build with valid ids. */
 export function decodeServiceTrailer(message: MessageView): Omit<ServiceList, 'ids'> {
   const namesAt = LIST_AT + 4 * message.u32(COUNT_AT);
   const length = message.u32(namesAt + 4);

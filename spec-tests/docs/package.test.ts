@@ -26,9 +26,7 @@ describe('the npm package', () => {
     }
     const run = (command: string, ...args: string[]): string =>
       execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
-    // The rest of prepack and prepare is the build.
-    const prepack = JSON.parse(run('npm', 'pkg', 'get', 'scripts.prepack')) as string;
-    run('sh', '-c', prepack.split(' && ').at(-1)!);
+    // The scripts would build it.
     run('npm', 'pkg', 'delete', 'scripts');
     const [listing] = JSON.parse(run('npm', 'pack', '--dry-run', '--json')) as [{ files: { path: string }[] }];
     files = listing.files.map(({ path }) => path);

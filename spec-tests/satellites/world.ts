@@ -71,6 +71,7 @@ export class World {
     });
     pulse.start(0);
     server.open();
+    order({ kind: 'keys', isFull: true, news: [] });
     server.order({ kind: 'times', times: TIMES });
     server.order({
       kind: 'status',
