@@ -34,6 +34,8 @@ export interface ReleaseCheckDependencies {
   /** Whether this node has quorum, and may have used it. */
   mayServe(): boolean;
   stopper(): NodeStopper | undefined;
+  /** Tells the other nodes that this one goes, and calls no service. */
+  leaveRing(): void;
 }
 
 /**
@@ -104,9 +106,11 @@ export class ReleaseCheck {
       log.log('error', `Refused to synchronize: ${reason}`);
       if (stays) stopper?.evict(node, reason);
     }
-    if (!stays) {
+    if (!stays && stopper !== undefined) {
+      // The others would otherwise wait for a timeout, unless they can see that this daemon has ended.
+      this.dependencies.leaveRing();
       const reason = `node ${nodeId} gives way to ${nodeList(refused)}, whose release is before 0.7.0`;
-      stopper?.exit(ExitCode.SERVICE_ENGINE, `${reason}: upgrade all nodes to 0.7.0 first, or stop them all`);
+      stopper.exit(ExitCode.SERVICE_ENGINE, `${reason}: upgrade all nodes to 0.7.0 first, or stop them all`);
     }
     return false;
   }

@@ -115,6 +115,7 @@ describe('a ring with a node of a release before 0.7.0', function () {
     await cluster.leave(3);
     await start({ 3: 'today' }, 60_000);
     expect([exits(), fenced]).to.deep.equal([['Node 3 exits with code 20'], []]);
+    expect(log.join('\n')).not.to.include('Failed to receive the leave message');
     expect(log.join('\n')).to.match(/node 3 gives way to nodes 1, 2.*upgrade all nodes to 0\.7\.0 first/);
     expectServing(1, 2);
   });
