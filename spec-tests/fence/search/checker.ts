@@ -83,15 +83,15 @@ export class Checker implements Observer {
     this.power.performing(action);
   }
 
-  attempting(victim: Host, by: Host, hadQuorum: boolean): void {
+  attempting(victim: Host, by: Host, quorateRing: readonly Host[] | undefined): void {
     const { setting, now } = this.world;
     const text = `n${by.id} begins to fence n${victim.id}`;
     for (const { daemon } of this.world.hosts) daemon?.acknowledged.delete(victim.id);
-    if (!hadQuorum) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
+    if (quorateRing === undefined) this.violate(Property.NO_HEALTHY_VICTIM, `${text} without quorum`);
     if (setting.rule !== 'majority' || setting.method === 'fabric') return;
     const isGoing = ({ daemon, switchedOff }: Host): boolean =>
       daemon === undefined ? switchedOff?.by === by : now < (this.attempts.get(daemon) ?? -Infinity);
-    const voters = by.ring.filter((host) => host === victim || !isGoing(host));
+    const voters = (quorateRing ?? by.ring).filter((host) => host === victim || !isGoing(host));
     if (2 * voters.length <= setting.size) this.violate(Property.OWN_QUORUM, text);
     const agents = this.world.fenceDevice.works(by, victim) ? switchesOf(setting).length : 1;
     if (victim.daemon) this.attempts.set(victim.daemon, now + agents * AGENT_MS);

@@ -17,15 +17,15 @@ const FABRIC_ACTIONS = '<action name="on" automatic="1"/>';
 
 /** The power switch or the fabric switch, with its agent. */
 export class FenceDevice {
-  /** The processes that a quorate daemon has requested. It can lose quorum before they run. */
-  private readonly withQuorum = new WeakSet<SimulatedProcess>();
+  /** The processes that a quorate daemon has requested, with its ring at that time. Both can change before they run. */
+  private readonly withQuorum = new WeakMap<SimulatedProcess, readonly Host[]>();
   /** The hosts that it has reported as on. */
   private readonly proven = new Set<Host>();
 
   constructor(private readonly world: World) {}
 
   requested(host: Host, process: SimulatedProcess): void {
-    if (host.isQuorate) this.withQuorum.add(process);
+    if (host.isQuorate) this.withQuorum.set(process, host.ring);
   }
 
   /** A port that is off, and has never been reported as on, may be that of another machine. Only the operator can tell. */
@@ -65,7 +65,7 @@ export class FenceDevice {
       });
     };
     if (target && ip === 'switch' && (action === 'off' || action === 'reboot'))
-      this.world.observer.attempting(target, host, this.withQuorum.has(agent));
+      this.world.observer.attempting(target, host, this.withQuorum.get(agent));
     if (action === 'metadata') after(1, () => this.describe(agent));
     else send(AGENT_MS, action === 'reboot' ? ['off', 'on'] : [action]);
   }

@@ -18,8 +18,8 @@ export interface Observer {
   unfenced(host: Host): void;
   /** A step is about to be performed. */
   performing(action: Action): void;
-  /** The first agent of a method starts. */
-  attempting(victim: Host, by: Host, hadQuorum: boolean): void;
+  /** The first agent of a method starts. `quorateRing` is the ring on which it was requested, if that had quorum. */
+  attempting(victim: Host, by: Host, quorateRing: readonly Host[] | undefined): void;
   // These come just before their effect.
   fencing(victim: Host, by: Host): void;
   switchingOn(victim: Host, by: Host): void;
