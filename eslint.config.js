@@ -32,9 +32,8 @@ const ringAndHost = {
 };
 
 const buildingBlocks = {
-  replication: ['base', 'sync', 'host', 'protocol'],
+  replication: ['base', 'sync', 'host', 'protocol', 'migrations'],
   supervision: ['base'],
-  'migrations/files': ['base'],
   services: ['base', 'sync', 'host', 'protocol', 'replication'],
 };
 
@@ -42,7 +41,7 @@ const level1 = Object.keys(foundations);
 const upToLevel2 = [...level1, ...Object.keys(ringAndHost)];
 
 const processParts = {
-  state: ['base', 'platform', 'replication'],
+  state: ['base', 'platform', 'replication', 'migrations'],
   // Services validate their own configuration sections.
   config: ['base', 'platform', 'services'],
   log: ['base', 'platform', 'config', 'protocol'],
@@ -51,7 +50,7 @@ const processParts = {
   command: level1,
 };
 
-const upToLevel4 = [...upToLevel2, ...Object.keys({ ...buildingBlocks, ...processParts })];
+const upToLevel4 = [...upToLevel2, ...Object.keys({ ...buildingBlocks, ...processParts }), 'migrations'];
 
 /** Level 5. Each feature, and what its engine may import of other features. */
 const features = {
@@ -78,7 +77,7 @@ function featureLayers([name, ofOthers]) {
   return [
     [protocol, level1],
     [client, [...level1, protocol]],
-    ...engines.map((engine) => [engine, [...belowEngines, ...ringOf(engine), ...engines]]),
+    ...engines.map((engine) => [engine, [...belowEngines, 'migrations', ...ringOf(engine), ...engines]]),
     [daemon, [...upToLevel4, protocol, ...engines]],
     // "chorale init" and "join" write a node's files before it has a daemon.
     [
@@ -95,12 +94,26 @@ const cli = [
 
 /** Levels 6 and 7, and the exceptions. A later entry replaces that of its folder. */
 const programs = {
+  // A migration knows the stored forms of the code that calls it.
+  migrations: ['base', 'protocol', 'replication', ...featureEngines, ...ofAllFeatures('protocol')],
   roles: [...upToLevel4, ...ofAllFeatures('daemon')],
   journal: [...level1, 'recorder', 'log', 'roles/replay'],
   doctor: [...level1, 'net', 'knet', 'config', 'daemon', 'roles'],
   notify: [...level1, 'log'],
   sim: [...upToLevel2, 'replication', 'services', ...featureEngines, 'coordination/client', 'coordination/protocol'],
-  sdk: [...level1, 'sync', 'host', 'node', ...Object.keys(buildingBlocks), 'config', 'command', 'cli'],
+  sdk: [
+    ...level1,
+    'migrations',
+    'sync',
+    'host',
+    'node',
+    'replication',
+    'supervision',
+    'services',
+    'config',
+    'command',
+    'cli',
+  ],
   'sdk/index.ts': [...level1, 'host', 'node', 'sdk', 'coordination/defined', 'coordination/protocol'],
   cli,
   'cli/commands/families.ts': [...cli, ...ofAllFeatures('cli')],
@@ -186,9 +199,6 @@ const pluginClientsAndCommands = [
 const mayNamePlugins = [
   // Some convert the files of the bundled plugins.
   'core/migrations/files/**',
-  // The warnings of released daemons, whose plugins declare no codes.
-  'core/protocol/released-texts.ts',
-
   // The demo configures an application, as an operator would.
   'core/cli/demo/application.ts',
   // The one list of bundled plugins and service ids.
@@ -313,7 +323,10 @@ export default tseslint.config(
   ...foldersOf('plugins').map((name) => mayImport(`plugins/${name}`, [`plugins/${name}`, 'chorale/sdk'])),
   // The quorum disk's process reads the daemon's configuration as any client does.
   mayImport('plugins/cman/qdisk/cli/settings.ts', ['plugins/cman', 'chorale/sdk', 'chorale/cmap']),
-  { files: [...pureLayers, 'sdk/engine'].map((path) => `core/${path}/**`), rules: pure },
+  {
+    files: [...pureLayers, 'sdk/engine', 'migrations/{log-rules,snapshots}'].map((path) => `core/${path}/**`),
+    rules: pure,
+  },
   { files: ['plugins/*/**'], ignores: pluginClientsAndCommands, rules: pure },
   {
     files: ['core/**/*.{ts,js}'],

@@ -38,7 +38,7 @@ export interface KeyReport {
 
 const KEY_REPORT_SIZE = 40;
 
-/** Body of CRYPTO RECONFIGURE. Corosync and earlier versions of Chorale read the phase alone. */
+/** Body of CRYPTO RECONFIGURE. Corosync reads the phase alone. */
 export function keyPhaseBody(phase: KeyPhase, { wanted, sending }: KeyReport): Uint8Array {
   return ringMessage(KEY_REPORT_SIZE)
     .u32(16, phase)

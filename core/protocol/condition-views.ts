@@ -1,6 +1,5 @@
 import { isSeverity, printedConditions, withWarnings, type Condition } from '../base/conditions.js';
 import type { PluginView, RingsView } from './control.proto.js';
-import { releasedCondition } from './released-texts.js';
 
 type ConditionFields = Pick<PluginView, 'warnings' | 'conditions'>;
 
@@ -10,10 +9,12 @@ export function conditionFields(found: readonly Condition[]): ConditionFields {
   return { warnings, ...(active.length > 0 && { conditions: { active } }) };
 }
 
-/** The conditions in a view from a daemon of any release. A severity of a later release counts as `warning`. */
-export function conditionsIn({ warnings, conditions }: ConditionFields): Condition[] {
-  if (conditions === undefined) return warnings.map(releasedCondition);
-  return conditions.active.map((one) => ({ ...one, severity: isSeverity(one.severity) ? one.severity : 'warning' }));
+/** The conditions in a view from a daemon. A severity of a later release counts as `warning`. */
+export function conditionsIn({ conditions }: ConditionFields): Condition[] {
+  return (conditions?.active ?? []).map((one) => ({
+    ...one,
+    severity: isSeverity(one.severity) ? one.severity : 'warning',
+  }));
 }
 
 /** The view of the rings in a command's JSON. */

@@ -8,6 +8,6 @@ export interface MaintenanceRequest {
 export interface MaintenanceReply {
   /** Missing when the request has succeeded. */
   readonly waiting?: string;
-  /** The node runs Corosync or an earlier release, so its workloads were not moved. */
+  /** The node runs Corosync, so its workloads were not moved. */
   readonly keepsWorkloads?: boolean;
 }

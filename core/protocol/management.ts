@@ -35,15 +35,14 @@ export interface PushDifference {
 export interface PushReply {
   readonly version: number;
   readonly notes: readonly string[];
-  /** Missing from earlier daemons. */
   readonly differences?: readonly PushDifference[];
   /** After a dry run: why the push would be refused. */
   readonly refusal?: string;
-  /** The code of that refusal. Missing from daemons up to 0.5.0. */
+  /** The code of that refusal. */
   readonly refusalCode?: string;
 }
 
-/** The first line of a failed push's error. Commands up to 0.5.0 take their exit code from it. */
+/** The first line of a failed push's error. */
 export const PUSH_FAILURES = {
   refused: 'no node was changed:',
   reverted: 'the push was rolled back, and all nodes keep the previous file:',

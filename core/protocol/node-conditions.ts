@@ -161,9 +161,7 @@ export const NODE = defineConditions({
   'service-id-shared': {
     severity: 'critical',
     text: 'service {name} has id {id} on node {nodeId}, like {others}; they share no calls and no state, and no node can run both: {remedy}',
-    notes:
-      'See [two services with one id](service-ids.md#two-services-with-one-id). The line `name not ' +
-      'compared` with `(earlier release)` is no warning.',
+    notes: 'See [two services with one id](service-ids.md#two-services-with-one-id).',
   },
   'service-id-differs': {
     severity: 'critical',
@@ -222,7 +220,7 @@ export const NODE = defineConditions({
     severity: 'warning',
     text: 'service {name} does not use the state of service {other}, which {which}: follow "Renaming a service" in the manual, or load {other} with an id of its own, or move {path} elsewhere',
     notes:
-      'The other service `had its id`. A state from a backup or an earlier release has no known id, and is named ' +
+      'The other service `had its id`. A state without a known id, such as one from a backup, is named ' +
       'if it `is not loaded` and this service is empty. See ' +
       '[renaming](service-ids.md#renaming-a-service).',
   },

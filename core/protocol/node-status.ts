@@ -25,7 +25,7 @@ export interface NodeStatus {
   readonly members: readonly number[];
   /** Smoothed time between two tokens in milliseconds; 0 before the first. */
   readonly rotationMs: number;
-  /** The ring's windows in use, as agreed by its members or as configured. Missing from older daemons. */
+  /** The ring's windows in use, as agreed by its members or as configured. */
   readonly tuning?: RingTuning & { readonly agreed: boolean };
   /** The reason why the ring makes no progress, with the remedy; missing if it does. */
   readonly trouble?: string;

@@ -11,7 +11,7 @@ export interface RankedBranch {
   /** The branch's most recent ring was quorate. */
   readonly quorate: boolean;
   readonly since?: number | undefined;
-  /** The last ring on which it was quorate. Undefined: none, or a member runs a release that does not track it. */
+  /** The last ring on which it was quorate. Undefined: none. */
   readonly lastQuorate?: QuorateRing | undefined;
 }
 

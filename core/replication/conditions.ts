@@ -46,11 +46,6 @@ export const REPLICATION = defineConditions({
     text: 'two partitions can be active at once under this quorum rule: run service coordination on all nodes, or configure fencing',
     notes: 'The manager of the workloads has [only the quorum flag](../concepts/guarantees.md#quorum-rules).',
   },
-  'durable-upgrade-unfinished': {
-    severity: 'warning',
-    text: 'service {name} can lose changes in a partition under this quorum rule: finish the rolling upgrade',
-    notes: 'See [earlier releases](cluster/mixed-releases.md#beside-earlier-releases).',
-  },
   'durable-state-damaged': {
     severity: 'warning',
     text: 'the stored state of service {name} on node {nodeId} is damaged: {damage}; check the disk',
@@ -110,12 +105,8 @@ export const REPLICATION = defineConditions({
   },
   'budget-awaits-upgrade': {
     severity: 'info',
-    text: '{setting} has no effect until all nodes have a release after 0.5.0',
-    notes: 'The [earlier limits](cluster/mixed-releases.md#from-050) apply meanwhile.',
-  },
-  'limit-awaits-upgrade': {
-    severity: 'info',
-    text: '{setting} is {values}; {value} applies until {nodes} has a release after 0.4.0',
-    notes: 'Finish the [rolling upgrade](../guides/operators/upgrade.md).',
+    text: '{setting} has no effect until each listed node has joined the ring since its upgrade',
+    notes:
+      'The log remembers an absent node that knew no [budget](data/budgets.md), so fixed limits apply. Start it, or remove it.',
   },
 });

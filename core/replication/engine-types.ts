@@ -50,7 +50,7 @@ export interface Activation {
   readonly minRevision?: number;
   /** In a durable engine: the nodes whose disks decide about a commit, including absent ones. */
   readonly voters?: readonly number[];
-  /** @internal In a durable engine: the voters, and the other nodes of the nodelist unless a member runs release 0.4.0. */
+  /** @internal In a durable engine: the voters, and the other nodes of the nodelist. */
   readonly listed?: readonly number[];
 }
 

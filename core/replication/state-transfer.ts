@@ -103,8 +103,8 @@ export class StateTransfer<S> {
     const result = this.current!.result();
     const { ringId, members, rejoined } = result;
     const hellos = [...result.hellos.values()];
-    // All members must compute the same time, so they take it from the hellos. Release 0.1 sends 0.
-    const quorateFrom = this.wasQuorate ? earliest(hellos.map(({ now }) => now || undefined)) : undefined;
+    // All members must compute the same time, so they take it from the hellos.
+    const quorateFrom = this.wasQuorate ? earliest(hellos.map(({ now }) => now)) : undefined;
     if (rejoined?.nodes.includes(this.context.nodeId) === true) this.setAside = this.provenance;
     this.provenance = {
       lineage: formatRingId(ringId),
@@ -152,7 +152,7 @@ export class StateTransfer<S> {
     return this.context.quorum.wasQuorate ?? this.context.quorum.quorate;
   }
 
-  /** See `QuorumView.isProvisional`. The hello carries only the result, so members of all releases rank the branches alike. */
+  /** See `QuorumView.isProvisional`. The hello carries only the result, so members rank the branches alike. */
   private get ranksAsQuorate(): boolean {
     if (this.source.quorum?.mayRankAsQuorate === false) return false;
     return this.wasQuorate && (this.provenance.lastQuorate !== undefined || this.context.quorum.isProvisional !== true);

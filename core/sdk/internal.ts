@@ -25,7 +25,7 @@ export { withCallerStack } from '../client/ais/library.js';
 export { stays } from '../host/departure.js';
 export { MISREAD_FILE, SharedFlagsImport, UpgradedFile, wasAbsentWithoutRecord } from '../migrations/files/plugins.js';
 export type { Spelling } from '../migrations/files/plugins.js';
-export { isReleasedFailure } from '../protocol/released-texts.js';
+export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';
 export { MARGIN, NOTICE_MS, holderLeaseMs } from '../replication/durable/epoch-lease.js';

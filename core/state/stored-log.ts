@@ -1,10 +1,11 @@
 import { basename } from 'node:path';
 import { u32At } from '../base/bytes.js';
 import type { DiskResult, ServiceDisk } from '../base/service-disk.js';
+import { SnapshotContent, migratedHeader } from '../migrations/snapshots/header.js';
 import { DirectoryDisk } from '../platform/directory-disk.js';
 import { Metadata, SnapshotHeader, type Voters } from '../replication/durable/messages.proto.js';
 import { promisedEpochOf, restoredMetadata } from '../replication/durable/metadata.js';
-import { SnapshotUse, isUse } from '../replication/durable/usage.js';
+import { isUse } from '../replication/durable/usage.js';
 import { EntryField, EntryKind, startOf } from '../replication/durable/wire.js';
 import { Kind, ORIGIN, encodeRecord } from '../replication/storage/format.js';
 import { Recovery } from '../replication/storage/recovery.js';
@@ -35,16 +36,16 @@ export async function perform<T>(disk: ServiceDisk, steps: Steps<T>): Promise<T>
 export async function inspectLog(directory: string): Promise<StoredLog> {
   const log = new Recovery(promisedEpochOf);
   const service = basename(directory).replace(/\.node\d+\.durable$/, '');
-  const use = new SnapshotUse(service);
+  const content = new SnapshotContent(service);
   let header: SnapshotHeader | undefined;
   await perform(
     new DirectoryDisk(directory),
-    log.run((record) => (header === undefined ? (header = SnapshotHeader.decode(record)) : use.add(record))),
+    log.run((record) => (header === undefined ? (header = SnapshotHeader.decode(record)) : content.add(record))),
   );
   const { problem, entries } = log;
   if (problem !== undefined) return { directory, isUsed: true, isRestored: false, voters: [], problem };
   const isRestored = Metadata.decode(log.metadata).restored;
-  let isUsed = isRestored || (header !== undefined && use.isUsed(header));
+  let isUsed = isRestored || (header !== undefined && migratedHeader(header, content).used);
   let voters = header?.start?.voters === undefined ? [] : [header.start.voters];
   for (let index = log.snapshot.index + 1; index <= entries.lastIndex; index++) {
     const entry = entries.bytesAt(index);

@@ -10,7 +10,7 @@ import {
 import { elect } from '../../core/replication/durable/election.js';
 import * as proto from '../../core/replication/durable/messages.proto.js';
 import { equalVoters, votersOf } from '../../core/replication/durable/voters.js';
-import { ELECTION_VERSION, type Report } from '../../core/replication/durable/wire.js';
+import { type Report } from '../../core/replication/durable/wire.js';
 
 function report(node: number, fields: Partial<Report>): Report {
   return {
@@ -61,30 +61,21 @@ describe('an election', () => {
     expect(elect('s', [1, 2], [restarted, survivor(6)])).to.include({ source: 2 });
   });
 
-  it('applies no later rule beside a node of release 0.4.0', () => {
+  it('goes on among the quorate members, and has a majority store a founding and a last epoch', () => {
     const voters = [withTieRule(equalVoters([1], true), { by: 'node' })];
-    const outcomes = (first: Partial<Report>, second = first) =>
-      [0, ELECTION_VERSION]
-        .map((electionVersion) =>
-          elect(
-            's',
-            [1, 2],
-            [
-              report(1, { tieRule: TieRule.node, electionVersion: ELECTION_VERSION, ...first }),
-              report(2, { tieRule: TieRule.node, electionVersion, ...second }),
-            ],
-          ),
-        )
-        .map((outcome) => ('epoch' in outcome ? outcome.start.voters.unanimous : outcome.reason));
-    expect(outcomes({ voters }, { voters, quorate: false })).to.deep.equal(['no-quorum', true]);
-    expect(outcomes({ voters, stopping: true, resigns: true })).to.deep.equal([true, false]);
-    expect(outcomes({ voters: [] })).to.deep.equal([true, false]);
+    const isUnanimous = (first: Partial<Report>, second = first): boolean | string | undefined => {
+      const reports = [first, second].map((fields, at) => report(at + 1, { tieRule: TieRule.node, ...fields }));
+      const outcome = elect('s', [1, 2], reports);
+      return 'epoch' in outcome ? outcome.start.voters.unanimous : outcome.reason;
+    };
+    expect(isUnanimous({ voters }, { voters, quorate: false })).to.equal(true);
+    expect(isUnanimous({ voters, stopping: true, resigns: true })).to.equal(false);
+    expect(isUnanimous({ voters: [] })).to.equal(false);
   });
 
   it('serves no unused state beside a member without quorum that has a used one', () => {
     const alone = (node: number, fields: Partial<Report>): Report =>
       report(node, {
-        electionVersion: ELECTION_VERSION,
         voters: [equalVoters([node], false)],
         history: { id: node, replaces: [] },
         ...fields,
@@ -94,11 +85,9 @@ describe('an election', () => {
     });
   });
 
-  it('records no tie rule beside a node of release 9951e65b, which writes the same entry', () => {
+  it('gives a tie rule to the successors of stored voters without one', () => {
     const voters = [equalVoters([1, 2], true)];
     const upgraded = (node: number): Report => report(node, { voters, tieRule: TieRule.device });
-    const mixed = elect('s', [1, 2], [upgraded(1), report(2, { voters })]);
-    expect(mixed).to.have.deep.nested.property('start.voters', voters[0]);
     expect(elect('s', [1, 2], [upgraded(1), upgraded(2)])).to.have.nested.property(
       'start.voters.tieRule',
       TieRule.device,

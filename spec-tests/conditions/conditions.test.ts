@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { PLACEHOLDER, defineConditions, withWarnings, type Condition } from '../../core/base/conditions.js';
+import { defineConditions, withWarnings, type Condition } from '../../core/base/conditions.js';
 import { statusData } from '../../core/cli/commands/status/status-text.js';
 import { NODE_METRICS } from '../../core/monitoring/http/metrics/node-metrics.js';
 import { pluginViews } from '../../core/monitoring/overview/plugin-views.js';
@@ -7,9 +7,7 @@ import { ConditionEvents, type Threshold } from '../../core/notify/condition-eve
 import { PluginView } from '../../core/protocol/control.proto.js';
 import { MEMBERSHIP } from '../../core/protocol/node-conditions.js';
 import { conditionsOf } from '../../core/protocol/node-warnings.js';
-import { RELEASED_WARNINGS, releasedCondition } from '../../core/protocol/released-texts.js';
 import { overview } from '../cli/overviews.js';
-import { ROWS } from './tables.js';
 
 const SHOP = defineConditions({
   'shop-closed': { severity: 'critical', text: 'the shop is closed', remedy: 'open it' },
@@ -102,27 +100,5 @@ describe('notifications of conditions', () => {
     const all = [closed, low('tea'), counting, MEMBERSHIP.raise('node-absent', { nodes: 2 })];
     const counts = (['none', 'critical', 'warning', 'info'] as const).map((one) => eventsOf(one, [3, all]).length);
     expect(counts).to.deep.equal([0, 1, 2, 3]);
-  });
-});
-
-describe('the warnings of released daemons', () => {
-  /** For the rows whose values decide. */
-  const SAMPLES: Readonly<Record<string, string>> = {
-    'durable-awaits-absent-node':
-      'service a is unavailable: waiting for node 2; to go on with the latest state on this ring and lose any later changes, run on any member',
-    'durable-states-conflict':
-      'service a is unavailable: node 1 and node 2 have states of different clusters or backups',
-    'defined-version-missing': 'the state of service a needs version 2, which no member runs',
-    'defined-migration-failed': 'the migration of service a from version 1 has failed with x',
-    'defined-timer-handler-missing': 'version 2 lacks the handler a.b of 1 timer',
-    'rings-peer-refused': 'node 4 at 10.0.0.4 of ring "b" is refused: x',
-  };
-
-  it("get today's codes and severities, and have kept their texts", () => {
-    for (const code of [...Object.values(RELEASED_WARNINGS).flatMap(Object.keys), 'plugin-warning']) {
-      const row = ROWS.find((one) => one.code === code);
-      const text = SAMPLES[code] ?? row?.text.replace(PLACEHOLDER, '7') ?? '';
-      expect(releasedCondition(text)).to.deep.equal({ code, severity: row?.severity, text });
-    }
   });
 });

@@ -3,24 +3,12 @@ import { expect } from 'chai';
 import { execute } from '../../core/coordination/daemon/http/thread/execute.js';
 import { DefinedOperations, NOT_HERE } from '../../core/coordination/protocol/defined.js';
 import { ClusterError } from '../../core/protocol/cluster-error.js';
-import { PUSH_FAILURES } from '../../core/protocol/management.js';
-import { recordedOperation, releasedRefusal, releasedUnavailability } from '../../core/protocol/released-texts.js';
+import { recordedOperation } from '../../core/migrations/log-rules/recorded-texts.js';
 import { unknownOperation } from '../../core/replication/sessions/client-end.js';
 import { lastErrorOf } from '../../plugins/rgmanager/model/reasons.js';
 
-describe('decisions beside released daemons', () => {
-  it('know the result of a push, whatever its cause says', () => {
-    const codes = Object.values(PUSH_FAILURES).map((line) => releasedRefusal(`${line}\nn1: ${PUSH_FAILURES.reverted}`));
-    expect(codes).to.deep.equal(['request-failed', 'change-reverted', 'change-unconfirmed']);
-  });
-
-  it('let no recovery begin with an empty state', () => {
-    const cause =
-      'the members are empty, and are waiting for node 3; to begin with an empty state, run on any member: chorale accept-loss a';
-    expect(releasedUnavailability(cause)).to.equal('durable-unavailable');
-  });
-
-  it('tell a node without idempotency keys from a service without the operation', async () => {
+describe('decisions by recorded texts', () => {
+  it('tell which operation a service lacks', async () => {
     const command = {
       kind: 'call',
       service: 'a',
@@ -32,7 +20,6 @@ describe('decisions beside released daemons', () => {
         call: (_service, operation: unknown) =>
           Promise.reject(operation === DefinedOperations.read ? new ClusterError(NOT_HERE, 'it is a change') : error),
       });
-    await rejects(call(unknownOperation(40)), { code: 'NOT_SUPPORTED', message: /release after 0.4.0/ });
     await rejects(call(new ClusterError('NOT_SUPPORTED', 'service a has no operation "b"')), {
       code: 'NO_SUCH_OPERATION',
     });

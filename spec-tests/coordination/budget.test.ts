@@ -6,10 +6,8 @@ import { defineService, type PluginContext } from 'chorale/sdk';
 import { SimulatedCluster } from 'chorale/testing';
 import { BUDGET_BYTES } from '../../core/base/budget-settings.js';
 import { AgreedBudget } from '../../core/coordination/budget/agreed-budget.js';
-import { mayDifferFromFixed } from '../../core/coordination/budget/downgrade.js';
 import { BudgetAnnouncement } from '../../core/coordination/budget/announcement.proto.js';
 import {
-  FIXED_LIMITS,
   refusalOf,
   sessionKeyBytes,
   timerBytes,
@@ -19,9 +17,8 @@ import {
 import { storedSize } from '../../core/coordination/engine/map/entry.js';
 import { invocationOf } from '../../core/coordination/protocol/defined.js';
 import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
-import { Metadata } from '../../core/replication/durable/messages.proto.js';
-import type { Replica } from '../../core/replication/durable/replica.js';
-import { clientOf, idempotencyOf, setKey } from '../http/keyed-calls.js';
+import { FIXED_LIMITS } from '../../core/migrations/log-rules/fixed-limits.js';
+import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
 import { runBudget } from './budget-run.js';
 import { runHeap } from './heap-run.js';
 import { seeds } from '../support/effort.js';
@@ -63,49 +60,12 @@ describe('a budget', () => {
     );
   });
 
-  it('gives way to the fixed limits while a member or an absent node has an earlier release', () => {
+  it('gives way to the fixed limits in an epoch whose member or absent node knew no budget', () => {
     const outdated = (...nodes: number[]) => ({ outdated: { nodes } });
     expect(refusal(agreed({}, { heapBytes: 0 }), 100_001, 'k', 1)).to.contain('100,000 keys');
     expect(agreed({}, outdated(3)).isFixed).to.equal(true);
     expect(agreed(outdated(3), outdated()).isFixed).to.equal(false);
     expect(agreed(outdated(3), outdated(3), {}).isFixed).to.equal(false);
-  });
-
-  it('may differ from the fixed limits before the state reaches any of them', () => {
-    const state = { ...EMPTY, results: 0, resultBytes: 0 };
-    expect(mayDifferFromFixed(agreed({}), state, state)).to.equal(false);
-    for (const [name, limit] of Object.entries(FIXED_LIMITS)) {
-      const near = { ...state, [name]: 0.95 * limit };
-      expect(mayDifferFromFixed(agreed({}), near, near), name).to.equal(true);
-    }
-  });
-
-  it('keeps an earlier release from replaying its changes, until a snapshot has replaced them', async () => {
-    let bytes: number | undefined = MIB;
-    const get = (key: string) => (key === 'budget.map' ? bytes : undefined);
-    const configuration = () => ({ get, keys: () => [], follow: () => undefined });
-    const cluster = new SimulatedCluster({ nodes: [1], capabilities: () => ({ configuration }) });
-    const replica = () => cluster.node(1).host.service('coordination')!.durability as Replica<unknown>;
-    const markAfterRun = async (stopsCleanly: boolean, key?: string): Promise<string> => {
-      cluster.start();
-      await cluster.settled(connect(cluster.program(1)).then(({ map }) => map.set('key', 1)));
-      if (key !== undefined)
-        await cluster.settled(clientOf(cluster, 1, 'coordination').then((one) => setKey(one, idempotencyOf({ key }))));
-      if (stopsCleanly) await cluster.settled(new Promise<void>((done) => replica().checkpoint(done)));
-      const { stopped } = Metadata.decode(replica()['copy'].log.metadata);
-      cluster.crash(1);
-      return stopped;
-    };
-    try {
-      expect(await markAfterRun(true)).to.include('upgrade Chorale again');
-      bytes = undefined;
-      for (let run = 0; run < 2; run++) expect(await markAfterRun(false)).to.include('upgrade Chorale again');
-      expect([await markAfterRun(true), await markAfterRun(false)]).to.deep.equal(['', '']);
-      expect(await markAfterRun(false, 'first')).to.include('upgrade Chorale again');
-      expect(await markAfterRun(true, 'second')).to.equal('');
-    } finally {
-      cluster.close();
-    }
   });
 
   it('leaves room for a producer whose consumer keeps the result of each removal', async () => {

@@ -204,7 +204,7 @@ describe("the map's state", () => {
       expires: () => false,
     });
 
-  it('holds 100,000 keys and 256 MiB beside an earlier release, and accepts writes that take no more room', () => {
+  it('holds 100,000 keys and 256 MiB under the fixed limits, and accepts writes that take no more room', () => {
     const [small, large] = [encodeValue(''), encodeValue(new Uint8Array(MIB))];
     const state = new MapState();
     const shared = new Entry('', large, 1);

@@ -8,11 +8,9 @@ import { connect, type Cluster } from 'chorale';
 import { CHORALE, run } from '../cli/processes.js';
 import careless, { type Mistake } from '../defined/careless.js';
 import { Lab, needsLab, type Client, type Daemon } from '../interop/lab.js';
-import { commitOf } from '../released/releases.js';
 import { spawnSync } from '../support/commands.js';
 import { range } from '../support/effort.js';
 import { eventually } from '../support/wait.js';
-import { releasedDaemon } from '../released/builds.js';
 
 const BUILT = new URL('../../dist/spec-tests/defined/careless.js', import.meta.url);
 const SOURCE = readFileSync(BUILT, 'utf8');
@@ -237,28 +235,5 @@ describe("a fatal error of V8 in a service's handler @alone", function () {
     const options = { encoding: 'utf8', timeout: 120_000 } as const;
     const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program], options);
     expect(stdout, stderr).to.equal('HANDLER_FAILED\nSTOP_FAILED');
-  });
-});
-
-describe('a defined service beside release 0.4.0 @alone', function () {
-  needsLab(this);
-  after(close);
-
-  it('keeps the old node from repeating a loop, and has it store a failed timer', async () => {
-    await start('handler_timeout: 3000', (daemons) => {
-      daemons[1]!.program = releasedDaemon(commitOf('0.4.0'));
-      writeFileSync(lab.file('careless.mjs'), SOURCE.replace(/limits: .*/, ''));
-    });
-    const ring = await lab.oneRing();
-    await rejects(service(2).change('loop'), FAILS);
-    await service(2).start('throw');
-    const failed = (node: number) => clients[node - 1]!.failedTimers('careless').list();
-    await eventually('its failure', async () => (await failed(1)).length > 0);
-    expect(await lab.oneRing()).to.equal(ring);
-    const [upgraded, old] = lab.daemons as [Daemon, Daemon];
-    await old.stop();
-    old.program = upgraded.program;
-    old.start();
-    expect(await failed(2)).to.deep.equal(await failed(1));
   });
 });

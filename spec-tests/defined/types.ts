@@ -66,7 +66,7 @@ export function calls(): Promise<number>[] {
   return [client.hold('a'), client.hold('a', 2), client.whole('a'), client.size('abc'), client.number(1)];
 }
 
-// Generic code that compiled with release 0.4.0.
+// Generic code that has to compile.
 export function register<T>(initial: T, schema: Schema<T>): Promise<T>[] {
   const service = defineService({
     name,

@@ -2,7 +2,6 @@ import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { Operations } from '../../core/coordination/deployment/operations.js';
-import { membersLacking } from '../../core/daemon/members-lacking.js';
 import { currentIndices } from '../../core/daemon/durable-state.js';
 import { DEPLOYMENTS } from '../../core/protocol/deployment.js';
 import { DURABLE } from '../../core/replication/durable/mode.js';
@@ -50,14 +49,13 @@ describe('the deployment service', () => {
     expect(await settled(rig.add(3, 'confdb'))).to.include({ count: 1 });
   });
 
-  it("keeps the rules of an earlier release while that release's node is down", async () => {
+  it('keeps the rules of a logged epoch without bundles while its node is down', async () => {
     await start();
     await settled(rig.deploy(1, FIRST));
     await settled(rig.add(3, 'a'));
     const engine = (node: number) => rig.sim.node(node).host.service('a')!.engine as DefinedEngine;
     const namesCode = (): boolean => engine(1).current.header.bundles !== undefined;
     const { replica } = engine(3)[DURABLE]!;
-    expect(replica['copy'].downgrade.isMarked).to.equal(true);
     const { service } = replica['copy'];
     for (const reported of [service, service.operations.own]) Object.assign(reported, { generation: 0 });
     replica.requestRound();
@@ -122,18 +120,6 @@ describe('the deployment service', () => {
     expect(await settled(rig.deploy(2, { ...FIRST, version: 2, mark: 'second' }))).to.deep.include({ nodes: NODES });
     expect(await settled(rig.add(1, 'a'))).to.include({ count: 3, mark: 'second' });
     expect(rig.engine(1).loader.definedEngine('a')!.local.bundles).to.have.length(1);
-  });
-
-  it('takes no member for outdated while a ring forms', async () => {
-    await start();
-    const { sim } = rig;
-    const node = sim.node(1);
-    rig.engine(1).context.synchronizeAgain!();
-    for (const end = sim.now + 5000; node.host.featureLevelOf(2) !== undefined && sim.now < end;) await sim.run(0.1);
-    expect(node.host.featureLevelOf(2)).to.equal(undefined);
-    const lacking = membersLacking(node, 'effects', new AbortController().signal);
-    await sim.formed(...NODES);
-    expect(await lacking).to.deep.equal([]);
   });
 
   it('fails a read that a node without the code has passed on with UNAVAILABLE', async () => {

@@ -7,7 +7,7 @@ import { releasesFrom } from '../released/releases.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
-/** From 0.6.0 on, a daemon moves this code to a process. */
+/** A daemon moves this code to a process. */
 const SIGNAL = "process.kill(process.pid, 'SIGCONT');";
 
 function install(from: string, to: string): void {
@@ -18,7 +18,7 @@ function install(from: string, to: string): void {
   symlinkSync(join(CHECKOUT, 'node_modules'), join(to, 'node_modules'));
 }
 
-for (const { commit } of releasesFrom('0.5.0'))
+for (const { commit } of releasesFrom('0.7.0'))
   describe(`a running daemon of ${commit} whose package is upgraded`, function () {
     this.timeout(300_000);
     let rig: ManagedDaemons;

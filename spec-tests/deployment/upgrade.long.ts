@@ -2,17 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
-import { PREVIOUS_RELEASE, RELEASES } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { range } from '../support/effort.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const NODES = [1, 2, 3];
 const CALL_INTERVAL_MS = 50;
-/** The last release that restarts a service for each deployment. */
-const RESTARTING_RELEASE = RELEASES.findLast(({ version }) => version === '0.5.0')!;
 
-for (const { version, commit } of new Set([RESTARTING_RELEASE, PREVIOUS_RELEASE]))
-  describe(`deployed services in a rolling upgrade from release ${version}`, () => testUpgrade(commit));
+describe(`deployed services in a rolling upgrade from release ${PREVIOUS_RELEASE.version}`, () =>
+  testUpgrade(PREVIOUS_RELEASE.commit));
 
 function testUpgrade(commit: string): void {
   let rig: ManagedDaemons;

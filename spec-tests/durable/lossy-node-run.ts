@@ -68,7 +68,7 @@ class LossyNodeRun extends ClusterRun {
       this.violate(PROPERTY, `a write took ${Math.round(this.longestWriteMs)} ms`);
   }
 
-  /** Corosync does not wait for a full-size frame, nor does an earlier release that has missed the others' JOINs. */
+  /** Corosync does not wait for a full-size frame. */
   private returnAtOnce(): void {
     const { excluded } = this.cluster.node(this.lossy)['ring']['phases'];
     Object.defineProperty(excluded, 'hasReceiveFailure', { get: () => false, set: () => undefined });

@@ -3,9 +3,9 @@ import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
 import { DeploymentState } from '../../core/coordination/deployment/state.js';
 import { MapPart } from '../../core/coordination/engine/map/part.js';
+import { SnapshotContent, migratedHeader } from '../../core/migrations/snapshots/header.js';
 import { SnapshotHeader } from '../../core/replication/durable/messages.proto.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
-import { SnapshotUse } from '../../core/replication/durable/usage.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { defineService } from '../../core/sdk/index.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
@@ -14,9 +14,9 @@ import { JournalCluster } from './journal-cluster.js';
 
 /** Judges the records as those of a release that sets the flag after any stop, and stores no hash of the replies. */
 function isUsedInEarlierRelease(service: string, records: Iterable<Uint8Array>): boolean {
-  const use = new SnapshotUse(service);
-  for (const record of records) use.add(record);
-  return use.isUsed({ ...SnapshotHeader.decode(new Uint8Array(0)), used: true });
+  const content = new SnapshotContent(service);
+  for (const record of records) content.add(record);
+  return migratedHeader({ ...SnapshotHeader.decode(new Uint8Array(0)), used: true }, content).used;
 }
 
 describe('bookkeeping', () => {

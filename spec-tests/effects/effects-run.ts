@@ -1,7 +1,6 @@
 import { connect, type Cluster } from 'chorale';
 import { defineEffect, defineService } from 'chorale/sdk';
 import { SimulatedCluster, type SimulatedEffect } from 'chorale/testing';
-import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { Random } from '../../core/sim/random.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
 
@@ -34,16 +33,6 @@ const SERVICE = defineService({
   reads: { all: ({ state }) => state.list() },
 });
 
-/** Each node takes the others for release 0.6.0, beside which the runs end with a change of the executor. */
-const UNSHARED: typeof SERVICE = {
-  ...SERVICE,
-  create(context) {
-    const engine = SERVICE.create!(context) as DefinedEngine;
-    Object.assign(engine.effectRuns, { announcement: new Uint8Array(0) });
-    return engine;
-  },
-};
-
 /** Clients start and replace effects that are slow, fail and hang: first on a healthy cluster, and then under faults. */
 export function runEffects(seed: number): Promise<ServiceRunResult> {
   return new EffectsRun(seed).play('effects: each runs at least once');
@@ -67,7 +56,7 @@ class EffectsRun extends ClusterRun {
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,
-      plugins: () => [seed % 4 === 3 ? UNSHARED : SERVICE],
+      plugins: () => [SERVICE],
       effects: { shop: { work: this.work } },
       settings: { shop: { stripe_key: SECRET } },
       log: (line) => /7f3a/.test(line) && this.violate('effects: no secret is shown', line),

@@ -1,11 +1,8 @@
 // @minutes 1
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { releasedDaemon } from '../released/builds.js';
-import { RELEASES } from '../released/releases.js';
 import { eventually } from '../support/wait.js';
-import { ApiCluster, TICKETS } from './api-cluster.js';
+import { ApiCluster } from './api-cluster.js';
 
 const NODES = [1, 2, 3];
 const BUDGETS = 'budget {\nmap: 64 KiB\nservices {\ntickets: 64 KiB\n}\n}\n';
@@ -15,25 +12,15 @@ describe('budgets on real daemons', function () {
   let api: ApiCluster;
   after(() => api.cluster.close());
 
-  it('apply when the last node of 0.5.0 is upgraded, and follow a reload', async () => {
+  it('apply, and follow a reload', async () => {
     api = await ApiCluster.make(3);
     const { cluster } = api;
     const edit = (from: string, to: string): void => {
       for (const file of NODES.map((node) => cluster.configFile(node)))
         writeFileSync(file, readFileSync(file, 'utf8').replaceAll(from, to));
     };
-    // Outside of the checkout, each daemon gives the service its own SDK.
-    const service = join(cluster.directory, 'tickets.mjs');
-    copyFileSync(TICKETS, service);
-    edit(TICKETS, service);
     for (const node of NODES) appendFileSync(cluster.configFile(node), BUDGETS);
-    const old = cluster.start(
-      1,
-      [],
-      {},
-      releasedDaemon(RELEASES.findLast(({ version }) => version === '0.5.0')!.commit),
-    );
-    await Promise.all([cluster.start(2), cluster.start(3)].map((daemon) => daemon.isWith(cluster, NODES)));
+    await Promise.all(NODES.map((node) => cluster.start(node).isWith(cluster, NODES)));
     const send = (line: string, body: unknown, key: string, node = 2) => api.persist(line, body, { key }, [node]);
     const grow = async (kib: number, node = 2): Promise<string> => {
       const value = 'x'.repeat(1024 * kib);
@@ -41,17 +28,12 @@ describe('budgets on real daemons', function () {
       return `${map.status} ${(await send('POST /v1/services/tickets/take', [value], `${kib}`, node)).status}`;
     };
     const sold = async (): Promise<number> => (await send('POST /v1/services/tickets/sold', [], 'read')).body.result;
-    expect([await grow(70), await grow(70, 1), await sold()]).to.deep.equal(['200 200', '200 200', 1]);
-
-    old.child.kill('SIGTERM');
-    await old.ended();
-    expect((await send('PUT /v1/map/shop/b', 1, 'absent')).status).to.equal(200);
-    await cluster.start(1).isWith(cluster, NODES);
-    expect([await grow(70, 1), await grow(80, 1)]).to.deep.equal(['200 200', '507 507']);
+    expect([await grow(55), await grow(55, 1), await sold()]).to.deep.equal(['200 200', '200 200', 1]);
+    expect(await grow(80, 1)).to.equal('507 507');
     const { stdout } = await cluster.command(1, 'status');
     expect(stdout)
-      .to.match(/the map uses 11\d % of its budget of 64 KiB/)
-      .and.match(/service tickets uses 11\d %/);
+      .to.match(/the map uses 8\d % of its budget of 64 KiB/)
+      .and.match(/service tickets uses 8\d %/);
 
     edit('64 KiB', '1M');
     expect((await cluster.command(1, 'cfg', 'reload')).code).to.equal(0);

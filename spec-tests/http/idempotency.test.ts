@@ -4,11 +4,11 @@ import type { SessionClient } from '../../core/client/session/session-client.js'
 import type { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { execute } from '../../core/coordination/daemon/http/thread/execute.js';
 import { parseRequest } from '../../core/coordination/daemon/http/thread/parse.js';
-import { FIXED_LIMITS } from '../../core/coordination/budget/budget.js';
 import { KeyedMapPart } from '../../core/coordination/idempotency/map-part.js';
 import { once } from '../../core/coordination/idempotency/results.js';
-import { CHOOSE_SPELLING } from '../../core/coordination/protocol/idempotency.js';
-import { ClusterError } from '../../core/protocol/sessions.js';
+import type { Keyed } from '../../core/coordination/protocol/idempotency.js';
+import { FIXED_LIMITS } from '../../core/migrations/log-rules/fixed-limits.js';
+import { KEPT_WITHOUT_QUOTES } from '../../core/migrations/log-rules/quoted-keys.js';
 import { BaseLayer } from '../../core/coordination/store/layer.js';
 import type { SessionEngine } from '../../core/replication/sessions/session-engine.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
@@ -62,14 +62,15 @@ describe('changes with an idempotency key', () => {
     ] as const) {
       it(`find the result that 0.5.0 or 0.6.0 has kept for a key in quotes: ${method}`, async () => {
         const command = parseRequest({ method, url, contentType: 'application/json', body: Buffer.from('[]') });
-        const send = (written: { key: string; quoted?: string }, hasOldParent = false): Promise<object> =>
+        const send = (written: { key: string; quoted?: string }, failure?: string): Promise<object> =>
           cluster.settled(
             execute(command, {
               key: { ...written, file: '/etc/shop', token: 'shop', retentionMs: 60_000 },
-              call: (service, operation, request) =>
-                hasOldParent && operation.id === CHOOSE_SPELLING.id
-                  ? Promise.reject(new ClusterError('NOT_SUPPORTED', 'no such call'))
-                  : (service === 'tally' ? tally : map).call(operation, request),
+              call: (service, operation, request) => {
+                if (failure !== undefined)
+                  Object.assign((request as Partial<Keyed<object>>).idempotency ?? {}, { failure });
+                return (service === 'tally' ? tally : map).call(operation, request);
+              },
             }),
           );
         const first = [await send({ key: '"a"' }), await send({ key: 'b' }), await send({ key: 'c', quoted: '"c"' })];
@@ -77,11 +78,10 @@ describe('changes with an idempotency key', () => {
         const again = [{ key: 'a', quoted: '"a"' }, { key: 'b', quoted: '"b"' }, { key: 'c' }];
         for (const [at, written] of again.entries()) expect(await send(written)).to.deep.equal(first[at]);
 
-        for (const [at, written] of again.entries()) expect(await send(written, true)).to.deep.equal(first[at]);
-        const quoted = { key: 'd', quoted: '"d"' };
-        const bySatellite = await send(quoted, true);
-        for (const hasOldParent of [true, false]) expect(await send(quoted, hasOldParent)).to.deep.equal(bySatellite);
-        expect(await send({ key: '"d"' }).catch(String)).to.include('without the quotes');
+        // As a satellite has kept them whose parent ran 0.5.0.
+        expect(await send({ key: '"d"' }, KEPT_WITHOUT_QUOTES).catch(String)).to.include('without the quotes');
+        const bySatellite = await send({ key: 'd' });
+        expect(await send({ key: 'd', quoted: '"d"' })).to.deep.equal(bySatellite);
       });
     }
 
@@ -114,7 +114,7 @@ describe('changes with an idempotency key', () => {
     });
   });
 
-  it('refuse new keys at either limit of an earlier release, and forget no old one', () => {
+  it('refuse new keys at either fixed limit, and forget no old one', () => {
     for (const [bytes, room] of [
       [0, FIXED_LIMITS.results],
       [1024 * 1024, 64],

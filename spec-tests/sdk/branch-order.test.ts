@@ -27,7 +27,7 @@ const CASES: Record<string, [RankedBranch, RankedBranch]> = {
     side([2, 3], true, 4, [2, 3], 2),
     side([1], false, 100, [1, 2, 3]),
   ],
-  'the side whose last ring was quorate, where older releases take part': [
+  'the side whose last ring was quorate, if no ring is recorded': [
     { nodes: [3], quorate: true },
     { nodes: [1, 2], quorate: false },
   ],

@@ -13,8 +13,8 @@ const BIG = 'x'.repeat(100_000);
 const BIG_KEYS = 10;
 const SMALL = 'y'.repeat(100);
 const SMALL_KEYS = 1000;
-const WITHOUT_FETCH = { fetches: false };
-const WITHOUT_CATCH_UP = { ...WITHOUT_FETCH, catchesUp: false };
+/** A holder with messages to repeat rules out a join. */
+const RESENDS = { resends: true };
 
 /** A cluster whose toy service holds a megabyte, and that counts the bytes of state that are sent. */
 class LargeState {
@@ -22,9 +22,9 @@ class LargeState {
   readonly cluster: SimulatedCluster;
   readonly sent = { inSync: 0, afterSync: 0 };
 
-  /** `release`: what node 3's hello lacks, as that of an earlier release. */
-  constructor(nodes: readonly number[], seed = 1, release: Partial<Hello> = {}) {
-    const plugins = (nodeId: number): Plugin[] => [this.plugin(nodeId === 3 ? release : {})];
+  /** `hello`: fields that replace those of node 1's hello. */
+  constructor(nodes: readonly number[], seed = 1, hello: Partial<Hello> = {}) {
+    const plugins = (nodeId: number): Plugin[] => [this.plugin(nodeId === 1 ? hello : {})];
     this.cluster = new MinimalCluster({ nodes, plugins, seed });
   }
 
@@ -61,7 +61,7 @@ class LargeState {
     return new Map(first);
   }
 
-  private plugin(release: Partial<Hello>): Plugin {
+  private plugin(hello: Partial<Hello>): Plugin {
     const plugin = registerPlugin((nodeId, engine) => this.engines.set(nodeId, engine));
     return {
       ...plugin,
@@ -75,7 +75,7 @@ class LargeState {
         };
         const unicast: ServiceRing['unicast'] = (node, fn, body) => ring.unicast!(node, fn, body) && count(body);
         const multicast: ServiceRing['multicast'] = (fn, parts, guarantee) => {
-          if (fn === Fn.HELLO) parts = [Hello.encode({ ...Hello.decode(parts[0]!), ...release })];
+          if (fn === Fn.HELLO) parts = [Hello.encode({ ...Hello.decode(parts[0]!), ...hello })];
           return ring.multicast(fn, parts, guarantee) && (fn !== Fn.CHUNK || count(parts[0]!));
         };
         return plugin.create!({
@@ -96,8 +96,8 @@ describe('the transfer of a large replicated state', () => {
     expect(all.sent).to.deep.equal({ inSync: 0, afterSync: 0 });
   });
 
-  it('sends one batch within synchronization after a death in the middle, beside release 0.4.0', async () => {
-    const all = new LargeState([1, 2, 3, 4], 1, WITHOUT_FETCH);
+  it('sends one batch within synchronization after a death in the middle of a catch-up', async () => {
+    const all = new LargeState([1, 2, 3, 4], 1, RESENDS);
     await all.start(1, 2, 3);
     all.cluster.start(4);
     await all.catchingUp();
@@ -167,14 +167,6 @@ describe('the transfer of a large replicated state', () => {
     }
   });
 
-  it('stays within synchronization beside a node of an older release', async () => {
-    const all = new LargeState([1, 2, 3], 1, WITHOUT_CATCH_UP);
-    await all.start(1, 2);
-    all.cluster.start(3);
-    expect(await all.agreed(1, 2, 3)).to.have.length(BIG_KEYS);
-    expect(all.sent.afterSync).to.equal(0);
-  });
-
   for (const [fate, end] of Object.entries({
     'is killed': (all: LargeState, node: number) => all.cluster.crash(node),
     'unloads the service': (all: LargeState, node: number) => all.cluster.node(node).host.unload('register'),
@@ -195,7 +187,7 @@ describe('the transfer of a large replicated state', () => {
 
   for (const seed of seeds(64)) {
     it(`does each operation once and in its client's order while catch-ups are interrupted (seed ${seed})`, async () => {
-      const all = new LargeState([1, 2, 3], seed, seed % 2 === 0 ? WITHOUT_FETCH : {});
+      const all = new LargeState([1, 2, 3], seed, seed % 2 === 0 ? RESENDS : {});
       const { cluster } = all;
       const random = new Random(seed, 'interruptions');
       const register = await all.start(1, 2);

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, rejects, throws } from 'node:assert/strict';
-import type { Plugin, PluginContext } from 'chorale/sdk';
+import type { Plugin } from 'chorale/sdk';
 import { keepingStates, statesToKeep } from '../../core/host/restart-state.js';
 import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
@@ -39,12 +39,6 @@ class ExceptionsRun extends ClusterRun {
     const problem = observer.problem.bind(observer);
     observer.problem = (property, text) =>
       void (/a bug in|'trim'|failed while it sent/.test(text) || problem(property, text));
-  }
-
-  /** As on release 0.6.0, any exception isolates it. */
-  get earlier(): Plugin {
-    const create = (context: PluginContext) => this.corrected.create!({ ...context, reportBug: undefined as never });
-    return { ...this.corrected, create };
   }
 
   get failed(): number[] {
@@ -135,25 +129,6 @@ export const EXCEPTIONS: Readonly<Record<string, (run: ExceptionsRun) => Promise
     await cluster.run(5000);
     if (!cluster.node(2).host.service('tags')!.running) await run.restart([2]);
     await run.expectTags(['a', 'b'], [1, 2]);
-  },
-
-  async 'beside an earlier release a bad request isolates only its engines, which get the state back'(run) {
-    await run.restart([2, 3], run.earlier);
-    await rejects(run.cluster.settled((await run.open(1)).perform(Tags.add, {})), /ERR_FAILED_OPERATION/);
-    await run.cluster.run(3000);
-    deepEqual(run.failed, [2, 3]);
-    await run.restart([3], undefined, false);
-    await run.expectTags(['a'], [1, 3]);
-  },
-
-  async 'a node whose handler has thrown is isolated if that of an earlier release has not'(run) {
-    await run.restart([2, 3], run.earlier);
-    run.fails = (hook) => hook === 'add';
-    await rejects(run.add(1, 'b'), /ERR_LIBRARY/);
-    await run.cluster.run(3000);
-    deepEqual(run.failed, [1]);
-    await run.restart([1]);
-    await run.expectTags(['a', 'b']);
   },
 
   async 'restarts after a failure on all nodes keep the state and its deadlines, and revive nothing'(run) {

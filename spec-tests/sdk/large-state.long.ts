@@ -11,7 +11,7 @@ import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.
 import { Lab, needsLab, type Daemon } from '../interop/lab.js';
 import { eventually } from '../support/wait.js';
 import { LARGE_STATES } from './large-state/states.js';
-import { RELEASES } from '../released/releases.js';
+import { PREVIOUS_RELEASE } from '../released/releases.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 
 const PROBE = new URL('../../dist/spec-tests/support/turn-probe.js', import.meta.url);
@@ -154,7 +154,7 @@ async function measure(lab: Lab, what: string, change: Change): Promise<Cost> {
 
 describe('membership changes with a large state, on encrypted knet', function () {
   needsLab(this);
-  needsReleases(...RELEASES.map(({ commit }) => commit));
+  needsReleases(PREVIOUS_RELEASE.commit);
   let lab: Lab;
   afterEach(() => lab.close());
 
@@ -211,37 +211,34 @@ describe('membership changes with a large state, on encrypted knet', function ()
     });
   }
 
-  for (const { commit: release } of RELEASES) {
-    it(`exchange it with a node of ${release}, at a join and at a merge`, async () => {
-      // The first release has no knet.
-      lab = new Lab({ nodes: 3, transport: 'udpu', services: ['chorale/ckpt'], clientsOutside: true });
-      const [one, two] = lab.start('chorale', 'chorale') as [Daemon, Daemon];
-      await lab.oneRing();
-      const ours = await openCheckpoint(one);
-      await ours.create('before');
-      const old = lab.daemon(3, 'chorale');
-      old.program = releasedDaemon(release);
-      old.start();
-      await lab.oneRing();
-      const theirs = await openCheckpoint(old);
-      await theirs.expect('before');
-      lab.split([1, 2], [3]);
-      await Promise.all([one.on([1, 2]), old.on([3])]);
-      await ours.create('apart');
-      lab.heal();
-      await lab.oneRing();
-      await theirs.expect('before', 'apart');
-      // The released node alone has the state now.
-      await ours.finalize();
-      await Promise.all([one.kill(), two.kill()]);
-      await old.on([3]);
-      one.start();
-      await lab.oneRing();
-      const again = await openCheckpoint(one);
-      await again.expect('before', 'apart');
-      await Promise.all([again.finalize(), theirs.finalize()]);
-    });
-  }
+  it(`exchange it with a node of ${PREVIOUS_RELEASE.version}, at a join and at a merge`, async () => {
+    lab = new Lab({ nodes: 3, transport: 'udpu', services: ['chorale/ckpt'], clientsOutside: true });
+    const [one, two] = lab.start('chorale', 'chorale') as [Daemon, Daemon];
+    await lab.oneRing();
+    const ours = await openCheckpoint(one);
+    await ours.create('before');
+    const old = lab.daemon(3, 'chorale');
+    old.program = releasedDaemon(PREVIOUS_RELEASE.commit);
+    old.start();
+    await lab.oneRing();
+    const theirs = await openCheckpoint(old);
+    await theirs.expect('before');
+    lab.split([1, 2], [3]);
+    await Promise.all([one.on([1, 2]), old.on([3])]);
+    await ours.create('apart');
+    lab.heal();
+    await lab.oneRing();
+    await theirs.expect('before', 'apart');
+    // The released node alone has the state now.
+    await ours.finalize();
+    await Promise.all([one.kill(), two.kill()]);
+    await old.on([3]);
+    one.start();
+    await lab.oneRing();
+    const again = await openCheckpoint(one);
+    await again.expect('before', 'apart');
+    await Promise.all([again.finalize(), theirs.finalize()]);
+  });
 });
 
 /** A checkpoint whose sections are filled with their ids. */

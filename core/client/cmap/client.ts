@@ -124,7 +124,7 @@ export class CmapClient extends ServiceClient<CmapChange> {
     await this.call(keyed(RequestId.ADJUST, 288, key).u32(280, step).bytes, `adjust ${key}`);
   }
 
-  /** @internal Like `adjust`, with the new value. Corosync and releases up to 0.6.0 do not send that, so it is then read separately. */
+  /** @internal Like `adjust`, with the new value. Corosync does not send that, so it is then read separately. */
   async adjustAndGet(key: string, step: number): Promise<CmapEntry | undefined> {
     const answer = await this.call(
       keyed(RequestId.ADJUST, ADJUST_AND_GET_BYTES, key).u32(280, step).bytes,

@@ -123,16 +123,12 @@ export class ConfdbClient implements Disposable, AsyncDisposable {
 
 /** An object of the tree, identified by its path. It holds no resources, and stays valid if the object is destroyed and recreated. */
 export class ConfdbObject {
-  private readonly store: ObjectStore;
-
-  /** @internal Programs of releases up to 0.4.0 pass a CmapClient. */
+  /** @internal */
   constructor(
-    source: CmapClient | ObjectStore,
+    private readonly store: ObjectStore,
     /** The dotted path from the root; empty for the root. Later siblings of one name are numbered, as in `clusternode[2]`. */
     readonly path: string,
-  ) {
-    this.store = 'children' in source ? source : new CmapStore(source);
-  }
+  ) {}
 
   /** @internal The prefix of this object's cmap keys. */
   get prefix(): string {
@@ -212,7 +208,7 @@ export class ConfdbObject {
   }
 
   /**
-   * Adds one and returns the new value, atomically (confdb_key_increment). With Corosync 3 or a daemon up to release 0.6.0, the value
+   * Adds one and returns the new value, atomically (confdb_key_increment). With Corosync 3, the value
    * is read separately, and may include concurrent changes.
    */
   async keyIncrement(key: string): Promise<number | bigint> {

@@ -7,7 +7,7 @@ import type { ObjectStore, StoreEvent } from './store.js';
 const RELOADING = 'config.totemconfig_reload_in_progress';
 const RELOAD_STATUS = 'config.reload_status';
 
-/** The prefixes of cmap's keys as objects, for a daemon without the confdb service: Corosync 3, or a release up to 0.6.0. */
+/** The prefixes of cmap's keys as objects, for a daemon without the confdb service, such as Corosync 3. */
 export class CmapStore implements ObjectStore {
   constructor(private readonly cmap: CmapClient) {}
 

@@ -28,7 +28,7 @@ export type { CmapEntry, CmapInput, CmapTypeName, CmapTypes } from '../cmap/clie
 export type { EventStream } from '../event-stream.js';
 export type { CallOptions } from '../service-client.js';
 
-/** The errors with which Corosync 3 and releases up to 0.6.0 refuse the service. */
+/** The errors with which Corosync 3 refuses the service. */
 const WITHOUT_SERVICE: readonly number[] = [
   CsErrorCode.ERR_LIBRARY,
   CsErrorCode.ERR_NOT_SUPPORTED,

@@ -182,8 +182,7 @@ function missingService(service: string): CsError {
 function notForwarded(service: string): CsError {
   return new CsError(
     'ERR_NOT_SUPPORTED',
-    `this satellite gets no service "${service}" from its parent: the parent must run it, the service must allow ` +
-      'satellites, and for EVS or your own plugin both nodes need a release after 0.6.0',
+    `this satellite gets no service "${service}" from its parent: the parent must run it, and the service must allow satellites`,
   );
 }
 

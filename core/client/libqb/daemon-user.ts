@@ -37,8 +37,8 @@ export function isAbsentDaemon(thrown: unknown): boolean {
 
 export function otherNamespace(what: 'network namespace' | '/dev/shm', daemon: string): CsError {
   const text =
-    `the daemon runs, but this process has another ${what}: for connect(), mount ${dirname(streamPath(daemon))}, ` +
-    `which releases up to 0.4.0 lack; all other clients need the daemon's ${what}`;
+    `the daemon runs, but this process has another ${what}: for connect(), mount ${dirname(streamPath(daemon))}; ` +
+    `all other clients need the daemon's ${what}`;
   return Object.assign(new CsError('ERR_LIBRARY', text), { isElsewhere: true });
 }
 

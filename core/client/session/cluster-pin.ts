@@ -21,7 +21,7 @@ export class ClusterPin {
     const local = satellite || nodeId;
     if (this.nodeId === undefined) return undefined;
     let isSame: boolean;
-    // Releases up to 0.4.0 tell only the id of their node.
+    // A host need not label its cluster. Its node then tells only its id.
     if (cluster === undefined || last === undefined) isSame = !this.staysOnHost || local === this.nodeId;
     else if (cluster.configuration === last.configuration) isSame = true;
     else if (states.size > 0) isSame = statesOf(cluster).some((state) => states.has(state));

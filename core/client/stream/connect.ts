@@ -53,8 +53,7 @@ function connectError(path: string, error: unknown): CsError {
   switch ((error as NodeJS.ErrnoException).code) {
     case 'ENOENT':
       return absentDaemon(
-        `no daemon listens at ${path}: start choraled, or "chorale dev" for development; in a container, mount that directory; ` +
-          'a daemon of release 0.4.0 or earlier has no stream socket, and must be upgraded',
+        `no daemon listens at ${path}: start choraled, or "chorale dev" for development; in a container, mount that directory`,
       );
     case 'ECONNREFUSED':
       return absentDaemon(`no daemon listens at ${path}: start choraled, or "chorale dev" for development`);

@@ -85,7 +85,7 @@ export class AgreedBudget {
   private agree(isKnown: boolean): Budget {
     const { announced, host } = this;
     const participants = host.participants();
-    // An absent node of an earlier release applies the end of this epoch when it returns. One member that has seen it upgraded suffices.
+    // Release 0.7.0 also waits for an absent node that knew no budget. One member that has seen it upgraded suffices.
     const lists = announced.flatMap(({ outdated }) => outdated ?? []);
     const isAwaited = (node: number): boolean =>
       !participants.has(node) && lists.every(({ nodes }) => nodes.includes(node));

@@ -1,17 +1,13 @@
 import { sizeText } from '../../base/ais-limits.js';
+import { FIXED_RULES } from '../../migrations/log-rules/fixed-limits.js';
 import { ClusterError } from '../../protocol/cluster-error.js';
-
-/** The limits of 0.4.0 and 0.5.0: on keys with timers, on their values, and on the results of idempotency keys. */
-export const FIXED_LIMITS = {
-  size: 100_000,
-  bytes: 256 * 2 ** 20,
-  results: 100_000,
-  resultBytes: 64 * 2 ** 20,
-} as const;
 
 /** The heap that a timer, and a key's place in its session, are assumed to take besides the key. All members must use the same values. */
 export const TIMER_BYTES = 512;
 const SESSION_KEY_BYTES = 128;
+
+/** Any heap takes this many keys with timers, and as many results. */
+export const ON_ANY_HEAP = 100_000;
 
 /** The status warns from this share on. */
 export const NEARLY_FULL = 0.8;
@@ -23,7 +19,7 @@ export interface Budget {
   readonly bytes: number;
   /** The part of those that the smallest heap of any member can hold. */
   readonly heapBytes: number;
-  /** A node knows no budget, so `FIXED_LIMITS` apply instead. */
+  /** The epoch has fixed limits instead: see `limitRulesOf`. */
   readonly isFixed: boolean;
   /** Only for a defined service. */
   readonly shared?: SharedHeap | undefined;
@@ -42,7 +38,7 @@ export interface SharedHeap {
 
 /** The size of a state. */
 export interface Usage {
-  /** For `FIXED_LIMITS`: the number of keys, and the size of their values. */
+  /** The number of keys, and the size of their values. */
   readonly size: number;
   readonly bytes: number;
   /** The size of all entries in a snapshot. */
@@ -76,7 +72,20 @@ interface Bound {
   text(budget: Budget): string;
 }
 
-const UNTIL_UPGRADE = 'which applies until all nodes have a release after 0.5.0: delete keys, or finish the upgrade';
+/** The ways in which the room of a state is decided. Each epoch of a log has one such value. */
+export interface LimitRules {
+  readonly bounds: readonly Bound[];
+  /** The results of idempotency keys count against the budget, and each is charged to its grant. */
+  readonly chargesResults: boolean;
+  /** The map keeps a refusal for want of room as the result of an idempotency key. */
+  readonly keepsRefusals: boolean;
+  /** The size beyond which the map takes no write through cmap. */
+  readonly mapCeiling?: Pick<Usage, 'size' | 'bytes'>;
+  /** Why the map refuses a transaction, before the bounds are asked. */
+  mapRefusal?(before: Usage, after: Usage): string | undefined;
+  /** Throws if the service takes no further idempotency key, before the change is computed. */
+  checkResults?(kept: { readonly results: number; readonly resultBytes: number }): void;
+}
 
 const SHARED: Bound = {
   used: ({ heapBytes }, { shared }) => heapBytes + (shared?.others ?? 0),
@@ -87,16 +96,6 @@ const SHARED: Bound = {
     `${sizeText(shared!.others)}: use fewer, or raise --max-old-space-size in NODE_OPTIONS`,
 };
 
-const FIXED: readonly Bound[] = [
-  { used: ({ size }) => size, limit: () => FIXED_LIMITS.size, text: () => `limit of 100,000 keys, ${UNTIL_UPGRADE}` },
-  {
-    used: ({ bytes }) => bytes,
-    limit: () => FIXED_LIMITS.bytes,
-    text: () => `limit of 256 MiB of values, ${UNTIL_UPGRADE}`,
-  },
-  SHARED,
-];
-
 const AGREED: readonly Bound[] = [
   {
     used: usedBytes,
@@ -105,14 +104,19 @@ const AGREED: readonly Bound[] = [
   },
   {
     used: ({ heapBytes }) => heapBytes,
-    // Earlier releases accept so many timers on any heap.
-    limit: ({ heapBytes }, { size }) => (size > FIXED_LIMITS.size ? heapBytes : Infinity),
+    limit: ({ heapBytes }, { size }) => (size > ON_ANY_HEAP ? heapBytes : Infinity),
     text: ({ heapBytes }) =>
       `share of the smallest heap, ${sizeText(heapBytes)}, for timers and keys that expire: use fewer, or raise ` +
       '--max-old-space-size in NODE_OPTIONS',
   },
-  SHARED,
 ];
+
+const BUDGET_RULES: LimitRules = { bounds: [...AGREED, SHARED], chargesResults: true, keepsRefusals: false };
+const WITHOUT_BUDGET: LimitRules = { ...FIXED_RULES, bounds: [...FIXED_RULES.bounds, SHARED] };
+
+export function limitRulesOf({ isFixed }: Budget): LimitRules {
+  return isFixed ? WITHOUT_BUDGET : BUDGET_RULES;
+}
 
 /** For the status, and for a migration, which cannot take its room in several steps. */
 export function withAllFreeHeap(budget: Budget): Budget {
@@ -121,7 +125,7 @@ export function withAllFreeHeap(budget: Budget): Budget {
 
 /** Refuses a change that takes the state beyond the budget. One that takes no more room is always allowed. */
 export function refusalOf(subject: string, budget: Budget, before: Usage, after: Usage): StateFull | undefined {
-  for (const bound of budget.isFixed ? FIXED : AGREED) {
+  for (const bound of limitRulesOf(budget).bounds) {
     if (bound.used(after, budget) > Math.max(bound.used(before, budget), bound.limit(budget, after)))
       return new StateFull(`${subject} is full, and has reached its ${bound.text(budget)}`);
   }
@@ -131,8 +135,8 @@ export function refusalOf(subject: string, budget: Budget, before: Usage, after:
 /** The bound that the state is closest to. */
 export function fullnessOf(budget: Budget, usage: Usage): { share: number; limit: string } {
   const whole = withAllFreeHeap(budget);
-  const { share, bound } = (budget.isFixed ? FIXED : AGREED)
-    .map((bound) => ({ share: bound.used(usage, whole) / bound.limit(whole, usage), bound }))
+  const { share, bound } = limitRulesOf(budget)
+    .bounds.map((bound) => ({ share: bound.used(usage, whole) / bound.limit(whole, usage), bound }))
     .reduce((a, b) => (b.share > a.share ? b : a));
   return { share, limit: bound.text(budget) };
 }

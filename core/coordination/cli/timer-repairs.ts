@@ -9,7 +9,6 @@ import { selectTimers, stateOf, withSelection, type Selection } from './timer-se
 import { withDefinedService } from './with-service.js';
 
 const SELECTION = 'Give a key, or select with --prefix and --state as in "chorale service timers".';
-const OLD_EXECUTOR = 'a node of release 0.6.0 or earlier, which removes only timers that have failed';
 const REPAIRS = [
   [
     'retry',
@@ -47,8 +46,7 @@ export function addRepairs(service: Command, { io, daemon }: CommandContext): vo
           // Unlike the list of all timers, this needs no visit to the pending ones.
           if (prefix === undefined && String(state) === 'failed') return cluster.failedTimers(name)[action]('all');
           const { changed, missed } = await repairSelected(cluster, name, { prefix, state }, drops);
-          if (drops && missed > 0)
-            io.err(`${missed} more have ended meanwhile, or the service runs on ${OLD_EXECUTOR}.`);
+          if (drops && missed > 0) io.err(`${missed} more have ended meanwhile.`);
           return changed;
         });
         done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });
@@ -60,7 +58,7 @@ export function addRepairs(service: Command, { io, daemon }: CommandContext): vo
 
 async function repairOne(cluster: Cluster, service: string, key: string, drops: boolean): Promise<number> {
   if ((await repairTimers(cluster, service, [{ key, drops, includesPending: true }])) > 0) return 1;
-  const cause = drops ? `has no timer "${key}", or runs on ${OLD_EXECUTOR}` : `has no failed timer "${key}"`;
+  const cause = drops ? `has no timer "${key}"` : `has no failed timer "${key}"`;
   throw failed(printable(`service ${service} ${cause}: see "chorale service timers ${service}"`), 'NOT_FOUND');
 }
 

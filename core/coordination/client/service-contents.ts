@@ -1,4 +1,3 @@
-import { ClusterError } from '../../protocol/sessions.js';
 import { DefinedOperations, decodeOptional } from '../protocol/defined.js';
 import type { ContentsPage, ContentsRange, TimerRepair } from '../protocol/defined.proto.js';
 import { LINKS, type Cluster } from './cluster.js';
@@ -22,11 +21,7 @@ export async function* contentsOf(
 ): AsyncGenerator<ContentsPage> {
   const link = LINKS.get(cluster)!.clientOf(service);
   for (let { after, limit } = range; ;) {
-    const page = await link.call(DefinedOperations.inspect, { ...range, after, limit }).catch((error: unknown) => {
-      if (!(error instanceof ClusterError) || error.code !== 'NOT_SUPPORTED' || !link.isAvailable) throw error;
-      const text = `node ${link.nodeId} runs release 0.4.0, which cannot list the keys or timers of a service`;
-      throw new ClusterError('NOT_SUPPORTED', `${text}: upgrade it, or ask a node that is upgraded`);
-    });
+    const page = await link.call(DefinedOperations.inspect, { ...range, after, limit });
     yield page;
     if (!page.more || page.entries.length === limit) return;
     if (limit > 0) limit -= page.entries.length;

@@ -8,7 +8,7 @@ import type { WatchProgress } from '../protocol/defined.proto.js';
 import { MAX_UNREAD_BYTES, TopicNotices, Topics } from '../protocol/topics.js';
 import type { Progress } from '../protocol/topics.proto.js';
 
-/** Precedes all positions. A node of release 0.6.0 reports none. */
+/** Precedes all positions. */
 export const NO_POSITION = -1;
 /** The longest time for which a slow watch holds a message. The manual promises 50 ms, which leaves room for a late timer. */
 export const MAX_HOLD_MS = 40;
@@ -283,7 +283,7 @@ export class WatchOrder implements MessageGate {
         resolve();
       };
       this.unanswered.add(done);
-      // The call fails only with its connection, or on a node that reports no positions. No message waits in either case.
+      // The call fails only with its connection, and then no message waits.
       link.call(Topics.progress, { services: [...this.services.keys()] }, { ...QUESTION, arrived }).then(done, done);
     });
   }

@@ -1,4 +1,5 @@
 import { concat, sameBytes } from '../../base/bytes.js';
+import { logsBundles } from '../../migrations/log-rules/epoch-rules.js';
 import { Nothing, ordered } from '../../protocol/operations.js';
 import { Raw } from '../../protocol/sessions.js';
 import { DURABLE } from '../../replication/durable/mode.js';
@@ -8,7 +9,6 @@ import type { DefinedEngine } from './engine.js';
 import { LocalCode, nodeCodeOf } from './local-code.js';
 import { MigrationAttempts } from './migration-attempts.js';
 import { adoptOffer, setOffers } from './bundle-switch.js';
-import { SINCE } from './rules.js';
 import type { Code } from './thread.js';
 
 /** A member's announcement, when its deployed code changes within an epoch. */
@@ -86,9 +86,7 @@ export class CodeAgreement {
     const announced = Array.from(participants.values(), ({ announcement }) => CodeOffer.decode(announcement));
     const offers = announced.flatMap(({ offer }) => offer ?? []);
     const expected = announced.some(({ lacksCharter }) => lacksCharter) ? listed : [];
-    // An absent node counts too, because it may have to apply this epoch's entries when it returns.
-    const isKnownToAll = this.replica.nodesBefore(SINCE.loggedBundles, expected)?.length === 0;
-    setOffers(this.host.current, isKnownToAll ? offers : []);
+    setOffers(this.host.current, logsBundles(this.replica, expected) ? offers : []);
     // The outcome of a deployment is final, because the next one drops the bundle that does not serve.
     if (header.bundles === undefined) header.failure = '';
     header.version ||= this.host.current.agreedVersion;
@@ -144,9 +142,8 @@ export class CodeAgreement {
         ? includes(NodeCode, voters, local.nodeCode(nodeId, version))
         : includes(Offer, bundles.offers, local.offer(nodeId));
     if (isLogged) return;
-    // Release 0.5.0 learns of a member's code only from the first entry of an epoch.
-    if (bundles === undefined || this.host[DURABLE]!.operations.refusal('operations', OFFER.id) !== undefined)
-      return this.replica.requestRound();
+    // Where the versions decide, only the first entry of an epoch announces them.
+    if (bundles === undefined) return this.replica.requestRound();
     this.isOffering = true;
     this.send(this.announcement());
   }

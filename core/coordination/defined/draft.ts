@@ -43,7 +43,7 @@ export class Draft {
     this.split(concat([writes, Effects.encode({ writes: [], time: this.time, results: [], ...more })]), true, origin);
   }
 
-  /** An empty piece. The owner's node counts it as progress, also with release 0.4.0. Returns its id. */
+  /** An empty piece. The owner's node counts it as progress. Returns its id. */
   proposeHeartbeat(owner: string): number {
     this.add(NO_BYTES, false, { owner });
     return this.head;

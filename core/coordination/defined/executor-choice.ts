@@ -79,11 +79,11 @@ export class ExecutorChoice {
 
   /** The thread of a new member may still be getting the keys of a large state. */
   private get preferred(): readonly number[] {
-    const { isLarge, rules, candidates } = this.host;
-    return isLarge && rules.has('lastingExecutor') ? [...this.runs.keys()] : candidates;
+    const { isLarge, candidates } = this.host;
+    return isLarge ? [...this.runs.keys()] : candidates;
   }
 
-  /** A successor would repeat a slow call or a migration, and beside release 0.6.0 also effects. */
+  /** A successor would repeat a slow call or a migration, and would hold up the due effects with a survey. */
   private get isBusy(): boolean {
     const { current, isMigrating } = this.host;
     return isMigrating || current.header.pieces.length > 0 || current.dueEffects.size > 0;

@@ -156,14 +156,11 @@ export class Executor {
 
   private get hasDueEffects(): boolean {
     const { host } = this;
-    return host.effectRuns.needsExecutor && host.isInCharge && !host.isMigrating && !host.effectRuns.substitute;
+    return host.effectRuns.needsExecutor && host.isInCharge && !host.isMigrating;
   }
 
   /** Only the author starts effects, so that their limits hold for the cluster. The first heartbeat makes this node the author. */
   private runEffects(): void {
-    const { substitute } = this.host.effectRuns;
-    if (substitute !== undefined && (this.host.author === this.host.context.nodeId || !this.host.isInCharge))
-      for (const submission of this.inbox) if (this.inbox.delete(submission)) this.host.passOn(submission, substitute);
     if (!this.hasDueEffects) return;
     if (this.host.author === this.host.context.nodeId) this.host.effectRuns.scheduler.startDue();
     if (!this.heartbeat.running) this.heartbeat.start(HEARTBEAT_MS);

@@ -58,8 +58,8 @@ export class Interpreter {
   /** The writes of a migration that the engine has yet to fetch. */
   private migrated: Iterator<Entry, undefined> | undefined;
   private job!: Job;
-  /** A daemon of 0.5.0 sends none, and starts this thread once its package is upgraded. */
-  private budget: Budget = { setting: '', bytes: 0, heapBytes: 0, isFixed: true };
+  /** The first job has it, and a later one if it has changed. */
+  private budget!: Budget;
   /** The writes of the present group. */
   private writes = new Map<string, Entry>();
   private task = 0;

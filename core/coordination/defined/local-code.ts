@@ -57,7 +57,7 @@ export class LocalCode {
     return failure !== '' || voters.some((voter) => voter.version === 0) ? false : undefined;
   }
 
-  /** Version 0 keeps members of release 0.5.0 from choosing a node without code as their executor. */
+  /** Where the versions decide, version 0 keeps the members from choosing a node without code as their executor. */
   nodeCode(node: number, stateVersion: number): NodeCode {
     const { earlier, latest } = this;
     const previous = (earlier.find(({ code }) => code.version === stateVersion) ?? earlier[0])?.code.version ?? 0;

@@ -10,8 +10,8 @@ import { MIGRATION_KEY } from './timers.js';
 const MAX_FINGERPRINTS = 32;
 
 /**
- * Keeps a migration that has cost a thread from running again with the same code. The header cannot do that, because nodes of release
- * 0.4.0 clear its failure at each epoch. So the failure is also stored like a failed timer, and the executor commits it again.
+ * Keeps a migration that has cost a thread from running again with the same code. The header cannot do that, because a new epoch
+ * can clear its failure. So the failure is also stored like a failed timer, and the executor commits it again.
  */
 export class MigrationAttempts {
   /** Why this node's last attempt has failed, until that is committed. */

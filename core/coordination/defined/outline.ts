@@ -15,7 +15,7 @@ export function outlineOf(code: Definition): Outline {
     reads: names(reads),
     timers: names(timers),
     ...(effects && { effects }),
-    // Effects need a thread of their own, and no service of release 0.4.0 has any.
+    // Effects need a thread of their own.
     ...(id !== SHARED_SERVICE_ID && !effects && { hasOneThread: true }),
   };
 }

@@ -16,7 +16,7 @@ export interface Outline extends Pick<Definition, 'name' | 'id' | 'version' | 'l
   readonly timers?: Names;
   /** Each has its `EffectLimits`. */
   readonly effects?: Readonly<Record<string, object>>;
-  /** Its reads run in the thread of its changes, because release 0.4.0 had one instance of the module on a node. */
+  /** Its reads run in the thread of its changes, because the manual promises a definition with an `id` one instance of its module. */
   readonly hasOneThread?: true;
 }
 

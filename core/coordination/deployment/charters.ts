@@ -33,7 +33,7 @@ export class Charters {
     this.byName = new Map(charters);
   }
 
-  /** No member is of a release without charters. */
+  /** See `LogRules.hasCharters`. */
   get areInForce(): boolean {
     return this.founders !== undefined;
   }
@@ -78,7 +78,7 @@ export class Charters {
     this.byName.delete(name);
   }
 
-  /** @param founders undefined beside a member that keeps no charters, whose state this one has to equal */
+  /** @param founders undefined in a stored epoch without charters */
   beginEpoch(founders: Founders | undefined): void {
     this.founders = founders;
     if (founders === undefined) return this.byName.clear();

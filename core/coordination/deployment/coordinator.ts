@@ -77,9 +77,7 @@ export class Coordinator {
     const { standing, isCurrent } = this.engine;
     const isOrdering = ({ step }: Job): boolean => step !== 'queued' && step !== 'switching';
     for (const job of this.jobs.values()) {
-      // Members of release 0.5.0 load this service only when they see it on this node.
-      if (standing.reason === 'too-few-members') job.progress.waiting = 'the other members to load service deployments';
-      else if (standing.state === 'unavailable') this.fail(job, standing.text);
+      if (standing.state === 'unavailable') this.fail(job, standing.text);
       else if (!isCurrent) job.progress.waiting = `the stored deployments (${standing.text || 'the ring is forming'})`;
       else if (job.step === 'switching') this.followSwitch(job);
       else if (job.step === 'trying') this.followTrial(job);
@@ -152,7 +150,7 @@ export class Coordinator {
     }
     const trying = engine.members.filter((node) => trialOf(node) === undefined);
     if (trying.length > 0) return void (progress.waiting = `${nodeList(trying)} to try the bundle`);
-    // Members that run a file or release 0.5.0 restart the service, and its timers would lose the time since its last entry.
+    // Members that run a file restart the service, and its timers would lose the time since its last entry.
     const hosted = engine.node.host().service(job.service);
     if (hosted?.ready) hosted.runCallback('a deployment', () => hosted.durability!.barrier(() => undefined));
     job.step = 'committing';

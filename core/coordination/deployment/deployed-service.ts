@@ -1,6 +1,7 @@
-import { SERVICE_IDS, SHARED_SERVICE_ID } from '../../base/service-table.js';
+import { SHARED_SERVICE_ID } from '../../base/service-table.js';
 import type { HostedService } from '../../host/hosted-service.js';
 import type { Plugin } from '../../host/plugin.js';
+import { yieldsToDeployment } from '../../migrations/log-rules/deployed-names.js';
 import { describeBundle, type DeployedBundle } from '../../protocol/deployment.js';
 import { DEFINITION } from '../../protocol/sessions.js';
 import type { LocalCharter } from '../../replication/durable/charter.js';
@@ -94,8 +95,7 @@ export class DeployedService {
         return engine?.current.services.get(name)?.revision;
       },
     } as const;
-    // Up to release 0.6.0, a service could be deployed under the name "confdb", and it keeps that name.
-    const replacesBuiltIn = host.service(name)?.id === SERVICE_IDS.confdb;
+    const replacesBuiltIn = yieldsToDeployment(host.service(name)?.id);
     host.exchange(replacesFile || replacesBuiltIn ? [name] : [], [request], 'is being upgraded');
     if (replacesFile) {
       const remedy = 'remove its "service" section, if it has one';
@@ -215,7 +215,7 @@ export class DeployedService {
     deployments.order(Operations.founded, { service: name, history: 0, isNew: false });
   }
 
-  /** A service that an earlier release has deployed gets its charter here, so that it does not begin empty again either. */
+  /** A service that was deployed without a charter gets one here, so that it does not begin empty again either. */
   private endFounding(): void {
     const { deployments, name } = this;
     const now = deployments.context.clock.now();

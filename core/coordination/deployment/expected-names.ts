@@ -7,10 +7,7 @@ const NAMES_KEY = 'names';
 
 /** Makes clients wait for a service that may be deployed, instead of being told that there is none. */
 export class ExpectedNames {
-  /**
-   * The names of the last current state. Clients of release 0.5.0 wait only at a service's own socket, which cannot wait for the log
-   * to be read.
-   */
+  /** The names of the last current state, so that the sockets of these services exist while the log is being read. */
   private stored: readonly string[] | undefined;
 
   constructor(private readonly engine: DeploymentEngine) {}

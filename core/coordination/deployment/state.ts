@@ -31,7 +31,6 @@ export interface Proposal {
 }
 
 type StateRecord =
-  /** Release 0.5.0 would not skip a record of another kind. */
   | ({ readonly listed: readonly number[] } & ChartersRecord)
   | { readonly deployment: Deployment }
   | { readonly proposal: Proposal; readonly node: number }
@@ -66,12 +65,6 @@ export class DeploymentState {
 
   isStored(bundle: DeployedBundle): boolean {
     return this.chunksOf(bundle).reduce((bytes, { length }) => bytes + length, 0) === bundle.bytes;
-  }
-
-  /** A name is used again before all nodes have deleted its earlier state. Release 0.5.0 would refuse that in a replay. */
-  get reusesName(): boolean {
-    const proposed = Array.from(this.proposals.values(), ({ release: bundle }) => bundle.outline.name);
-    return [...this.removals.keys()].some((name) => this.services.has(name) || proposed.includes(name));
   }
 
   refusalOf({ release: bundle, base, mayFound }: Proposal): string | undefined {

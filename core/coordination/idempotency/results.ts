@@ -1,6 +1,6 @@
 import { ClusterError } from '../../protocol/sessions.js';
 import type { Result } from '../../replication/sessions/messages.proto.js';
-import type { Budget, Usage } from '../budget/budget.js';
+import { limitRulesOf, type Budget, type Usage } from '../budget/budget.js';
 import { Entry } from '../engine/map/entry.js';
 import { HANDLER_FAILED, invocationOf } from '../protocol/defined.js';
 import { Invocation } from '../protocol/defined.proto.js';
@@ -8,9 +8,9 @@ import { HASH_LENGTHS, KEY_REUSED, RESULT_PREFIX } from '../protocol/idempotency
 import type { Idempotency } from '../protocol/idempotency.proto.js';
 import { invalid } from '../protocol/values.js';
 import type { Layer } from '../store/layer.js';
-import { checkFixedRoom, checkRoom } from './room.js';
+import { checkRoom } from './room.js';
 
-/** A kept result has the form of a timer, so that release 0.4.0 stores and expires it like any other. */
+/** A kept result has the form of a timer, so a defined service stores and expires it like any other. */
 const TIMER = invocationOf('(idempotency key)', []);
 /** The size of a kept result without its body. */
 const RESULT_BYTES = 64;
@@ -45,14 +45,15 @@ export function once(store: ResultStore, idempotency: Idempotency, prepare: () =
   if (kept !== undefined) return firstResult(kept, fingerprint);
   const { keys, budget, used: before } = store;
   const stored = RESULT_PREFIX + key + grant + token;
-  if (budget.isFixed) checkFixedRoom(keys);
+  const rules = limitRulesOf(budget);
+  rules.checkResults?.(keys);
   const change =
     failure === undefined ? prepare() : failedChange(store, { error: HANDLER_FAILED, body: encoder.encode(failure) });
   const cost = keys.resultCost(stored, RESULT_BYTES + change.bodyBytes);
   checkRoom(keys, budget, { before, after: change.after }, owner, cost);
   const result = change.apply();
   const args = [fingerprint, encoder.encode(result.error), result.body];
-  const value = Invocation.encode({ ...TIMER, args, delayMs: retentionMs, known: budget.isFixed ? 0 : owner });
+  const value = Invocation.encode({ ...TIMER, args, delayMs: retentionMs, known: rules.chargesResults ? owner : 0 });
   store.keep(new Entry(stored, value, 0));
   return result;
 }

@@ -1,10 +1,11 @@
 import { ClusterError } from '../../protocol/cluster-error.js';
 import {
-  FIXED_LIMITS,
   NEARLY_FULL,
+  ON_ANY_HEAP,
   StateFull,
   TIMER_BYTES,
   fullnessOf,
+  limitRulesOf,
   usedBytes,
   type Budget,
   type Growth,
@@ -18,12 +19,6 @@ const RESERVED_SHARE = 1 / 64;
 const FULL = 0.95;
 const REMEDY = 'wait until some expire, and lower system.http_idempotency_timeout for later ones';
 
-export function checkFixedRoom({ results, resultBytes }: Layer): void {
-  if (results < FIXED_LIMITS.results && resultBytes < FIXED_LIMITS.resultBytes) return;
-  const text = 'the service keeps the results of 100,000 idempotency keys or 64 MiB, and takes no further key';
-  throw new ClusterError(TOO_MANY_KEYS, `${text}: ${REMEDY}`);
-}
-
 /** A grant's results must leave as much room free as they take, so the grant that has the most is always refused first. */
 export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth, owner: number, cost: number): void {
   const own = keys.keptBytesOf(owner) + cost;
@@ -33,13 +28,14 @@ export function checkRoom(keys: Layer, budget: Budget, { before, after }: Growth
   const reserved = Math.max(RESERVED_SHARE, isEmptying ? (1 - ofOthers) / 2 : 0);
   const fits = (limit: number, used: number, ofAllGrants: number): boolean =>
     own <= limit - used - cost || (own <= reserved * limit && ofAllGrants < limit);
-  const { shared, isFixed } = budget;
+  const { shared } = budget;
   const heapBytes = Math.min(
-    keys.results < FIXED_LIMITS.results ? Infinity : budget.heapBytes,
+    keys.results < ON_ANY_HEAP ? Infinity : budget.heapBytes,
     shared === undefined ? Infinity : Math.max(shared.reserved, shared.bytes - shared.others),
   );
   const fitsHeap = fits(heapBytes, after.heapBytes, keys.results * TIMER_BYTES);
-  if (fitsHeap && (isFixed || fits(budget.bytes, usedBytes(after), keys.keptBytes))) return;
+  if (fitsHeap && (!limitRulesOf(budget).chargesResults || fits(budget.bytes, usedBytes(after), keys.keptBytes)))
+    return;
   const { share, limit } = fullnessOf(budget, after);
   if (share >= NEARLY_FULL)
     throw new StateFull(

@@ -38,13 +38,13 @@ export interface Thrown {
   readonly code: string | number | undefined;
   /** The file, line and column. */
   readonly at: string | undefined;
-  /** Whether the arguments were refused, or the handler has failed. Earlier releases do not send it. */
+  /** Whether the arguments were refused, or the handler has failed. A kept result may lack it. */
   readonly origin?: 'arguments' | 'handler';
-  /** The error's other own properties that are JSON values. Release 0.4.0 does not send them. */
+  /** The error's other own properties that are JSON values. */
   readonly fields?: Readonly<Record<string, unknown>>;
 }
 
-/** A failed timer is one that is due in a century, so that a node of release 0.4.0 keeps it like any other. */
+/** A failed timer is one that is due in a century, so it is stored like any other. */
 export const FAILED_MS = 100 * 365 * 86_400_000;
 
 export function hasFailed({ attempts, delayMs }: Invocation): boolean {

@@ -28,12 +28,12 @@ export type Checked<Changes, Reads, Timers, Migrate, Validators, Id> = {
   >
 >;
 
-/** @internal Release 0.4.0 required an `id` and made none of these checks, so a definition with one is exempt. */
+/** @internal The manual exempts a definition with an `id` from these checks. */
 export type UnlessId<Id, Check, Exempt> = unknown extends Id ? Check : Exempt;
 
 /**
- * Members that an object may lack, but that a reader need not test for. Tests for release 0.4.0 have fakes without them, and helper
- * functions for later releases use them, under the same type names.
+ * Members that an object may lack, but that a reader need not test for. Users' tests have fakes without them, and their helper
+ * functions use them, under the same type names.
  *
  * A mapped type that inherits a `?` adds no `undefined` to a member that mentions `void`, and this intersection has no values.
  *

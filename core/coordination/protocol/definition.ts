@@ -30,7 +30,7 @@ export interface ServiceCaller {
   /** The node or satellite on which the program runs. */
   readonly nodeId: number;
   readonly pid: number;
-  /** The user on that host. It is undefined for an HTTP token without a user, and while a node of release 0.4.0 takes part in the call. */
+  /** The user on that host. It is undefined for an HTTP token without a user. */
   readonly uid?: number | undefined;
 }
 
@@ -144,8 +144,8 @@ export interface ServiceDescription<
 > {
   readonly name: string;
   /**
-   * Needed only to share a ring with release 0.4.0: from 51 to 63, and unique in the cluster. As in that release, the compiler
-   * then checks less, and reads and changes share the variables of the module. A deployment ignores the number.
+   * A new service needs none. It is from 51 to 63, and unique in the cluster. With one, the compiler
+   * checks less, and reads and changes share the variables of the module. A deployment ignores the number.
    */
   readonly id?: number;
   /** Each call is a transaction: if the handler throws, nothing changes. */

@@ -25,11 +25,7 @@ export const KeyedOperations = {
 /** Asks the map or a defined service under which spelling a key in quotes has its result. */
 export const CHOOSE_SPELLING = read(24, KeySpellings, SpellingChoice);
 
-/** A satellite whose parent lacks that read keeps this failure under the quoted spelling. A node of 0.5.0 shows it to the caller. */
-export const KEPT_WITHOUT_QUOTES =
-  'an upgraded satellite has received this request before: repeat it without the quotes of its Idempotency-Key';
-
-/** The operation has an id of its own, because release 0.4.0 would ignore the additional fields. */
+/** The request is that of the plain operation, followed by the key. */
 function keyed<Q, R>(id: number, plain: SessionOperation<Q, R, 'change'>): SessionOperation<Keyed<Q>, R, 'change'> {
   const encode = (request: Keyed<Q>): Uint8Array =>
     concat([plain.request.encode(request), Idempotency.encode(request.idempotency)]);

@@ -1,10 +1,7 @@
 import { decodeOptional } from './defined.js';
 import type { Invocation } from './defined.proto.js';
 
-/**
- * An effect's timer has this before its name, and the id as its first argument. Releases up to 0.5.0 keep both when they write a timer
- * again, whereas they would drop a field of its own.
- */
+/** An effect's timer has this before its name, and the id as its first argument. */
 export const EFFECT_PREFIX = 'effects.';
 const UUID = /^[0-9a-f-]{36}$/;
 

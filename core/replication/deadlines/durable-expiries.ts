@@ -1,4 +1,6 @@
 import { finishSteps, type Steps } from '../../base/turns.js';
+import { importedDeadlines } from '../../migrations/log-rules/timers.js';
+import { withOrigin } from '../../migrations/snapshots/deadlines.js';
 import { DeadlineTable } from '../deadline-table.js';
 import { Expiries, type Deadline, type ExpiriesOptions, type Origin } from '../expiries.js';
 import { DeadlineRecord } from '../messages.proto.js';
@@ -42,7 +44,7 @@ export class StagedDeadlines {
   length = 0;
   readonly table = new DeadlineTable();
   readonly undated: Origin[] = [];
-  /** From a snapshot of release 0.4.0. */
+  /** See `withOrigin`. */
   readonly withoutOrigin: Deadline[] = [];
 
   push(deadline: Deadline): void {
@@ -156,10 +158,8 @@ export class DurableExpiries extends Expiries {
         this.alignedOffset = Math.max(this.alignedOffset, origin.at - origin.time);
       }
     }
-    for (const bytes of mark.imported) {
-      const record = DeadlineRecord.decode(bytes);
+    for (const record of importedDeadlines(mark))
       if (this.isSooner(record)) this.start(record.key, record.remaining, record.stamp);
-    }
     const outage = wall === undefined ? undefined : this.outages.add({ node, wall, time }, this.members);
     if (outage !== undefined && outage.lengthMs > TOLERANCE_MS) this.delayOwner?.outageMeasured(outage);
   }
@@ -209,7 +209,7 @@ export class DurableExpiries extends Expiries {
     return { key, stamp, due, at: due, delayMs: delay, origin };
   }
 
-  /** Replaces everything with a snapshot's. One of release 0.4.0 has an empty header, and deadlines without an origin. */
+  /** Replaces everything with a snapshot's. */
   install(header: Uint8Array, deadlines: StagedDeadlines, members: readonly number[]): void {
     const record = TimeRecord.decode(header);
     this.host.settle();
@@ -222,8 +222,7 @@ export class DurableExpiries extends Expiries {
     this.table = deadlines.table;
     this.undated = deadlines.undated.sort((a, b) => a.index - b.index);
     const now = this.clock.now();
-    for (const deadline of deadlines.withoutOrigin)
-      this.add({ ...deadline, origin: this.originAt(now), delayMs: deadline.due - now });
+    for (const deadline of deadlines.withoutOrigin) this.add(withOrigin(deadline, this.originAt(now), now));
     this.arm();
   }
 

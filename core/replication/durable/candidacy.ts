@@ -1,5 +1,5 @@
 import type { RingContact } from '../../base/ring.js';
-import { dependsOn, isUnsucceeded, trustsQuorum } from './authority.js';
+import { dependsOn, isUnsucceeded } from './authority.js';
 import { foreignState, type Availability } from './availability.js';
 import { Continuity } from './continuity.js';
 import type { Divergence } from './divergence.js';
@@ -79,11 +79,10 @@ export class Candidacy<S> {
       },
       skipped: service.failures.skipped,
       applied: standing.hasDiverged ? 0 : this.copy.machine.completed,
-      unbroken:
-        this.continuity.report(standing.resigns) && (this.epochLease.isUncontested || this.hasOnlyLostEndedVoters),
+      unbroken: this.continuity.report(standing.resigns) && this.epochLease.isUncontested,
       tieVote: this.reportedVote,
       electionVersion: ELECTION_VERSION,
-      // The direct path of release 0.6.0 has no stamps, so beside it only the ring keeps the causal order.
+      // Beside Corosync only the ring keeps the causal order.
       ...(context.ring.orderLog !== undefined && context.ring.supports?.('causalOrder') && { direct: true }),
       quorumVotes: (standing.stopping ? restartQuorumVotes : quorumVotes) ?? 0,
       generation: service.generation,
@@ -139,12 +138,5 @@ export class Candidacy<S> {
     this.accepted = undefined;
     if (this.reported !== undefined) this.reported.acceptsLoss = false;
     accepted?.(error);
-  }
-
-  /** A node of release 0.3 does not resign before it stops, so its exit has to do. */
-  private get hasOnlyLostEndedVoters(): boolean {
-    const voters = this.copy.machine.start?.voters;
-    const absent = voters?.nodes.filter((node) => !this.sources.rounds.ringMembers.includes(node)) ?? [];
-    return absent.length > 0 && trustsQuorum(voters!) && absent.every((node) => this.sources.contact.hasEnded(node));
   }
 }

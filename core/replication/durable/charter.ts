@@ -2,7 +2,7 @@ import type { Charter, History } from './messages.proto.js';
 import { among, isQuorum } from './voters.js';
 import type { Report } from './wire.js';
 
-/* The election's rules for a service that another service's log has founded. All members must know them. */
+/* The election's rules for a service that another service's log has founded. */
 
 /** A charter as it applies to one node. */
 export interface LocalCharter extends Charter {
@@ -19,7 +19,6 @@ export function isAbandoned(charter: Charter | undefined, history: number | unde
 
 /** A member that has yet to delete a removed service of the same name counts as one that has not read its disk. */
 export function withoutRemovedStates(reports: Report[]): Report[] {
-  if (!knowCharters(reports)) return reports;
   const incarnationOf = ({ charter }: Report): number => charter?.incarnation ?? 0;
   const latest = Math.max(...reports.map(incarnationOf));
   return reports.map((report) =>
@@ -30,7 +29,7 @@ export function withoutRemovedStates(reports: Report[]): Report[] {
 /** The history that these empty members begin, `wait` while too few have its charter, or undefined if none has one. */
 export function charteredHistory(reports: readonly Report[]): History | 'wait' | undefined {
   const charters = reports.flatMap(({ charter }) => (charter?.voters === undefined ? [] : charter));
-  if (charters.length === 0 || !knowCharters(reports)) return undefined;
+  if (charters.length === 0) return undefined;
   const isBacked = ({ voters, history }: Charter): boolean =>
     !charters.some((other) => isAbandoned(other, history?.id)) &&
     isQuorum(voters!, among(reports.filter(({ charter }) => charter?.history?.id === history?.id)));
@@ -42,8 +41,4 @@ export function mayFoundWithoutLoading(all: readonly Report[]): boolean {
   const isEmpty = ({ history, damaged, acceptsLoss }: Report): boolean => !history && !damaged && !acceptsLoss;
   if (!all.every((report) => (report.loading ? report.abstains : isEmpty(report)))) return false;
   return typeof charteredHistory(all.filter(({ loading }) => !loading)) === 'object';
-}
-
-function knowCharters(reports: readonly Report[]): boolean {
-  return reports.every(({ knowsCharters }) => knowsCharters);
 }

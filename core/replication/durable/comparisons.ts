@@ -19,7 +19,7 @@ export interface ComparisonsOptions<S> {
 
 /** Compares the states of an epoch's members. A request's place in the total order defines the entry at which all take a digest. */
 export class Comparisons<S> {
-  /** By node. Release 0.3 reports no code, and takes no part. */
+  /** By node. */
   private readonly codes: Map<number, string>;
   private number = 0;
   /** Set while a comparison runs. */
@@ -28,7 +28,7 @@ export class Comparisons<S> {
   private dueAt: number;
 
   constructor(private readonly options: ComparisonsOptions<S>) {
-    this.codes = new Map(options.members.flatMap(({ node, code }) => (code ? [[node, codeName(code)] as const] : [])));
+    this.codes = new Map(options.members.map(({ node, code }) => [node, codeName(code!)]));
     this.dueAt = options.copy.context.clock.now() + MIN_INTERVAL_MS;
   }
 

@@ -3,7 +3,7 @@ import type { Voters } from './messages.proto.js';
 
 /**
  * Tracks whether this node has been quorate without a break since it became one of the unanimous voters. That proves no authority.
- * It stands in for a proof with `two_node`, which relies on fencing, and beside nodes of release 0.3, which know no other rule.
+ * It stands in for a proof with `two_node`, which relies on fencing.
  */
 export class Continuity {
   private unbroken = false;

@@ -162,8 +162,6 @@ export class Departures {
     if (this.isCatchingUp(node)) return `node ${node} is catching up`;
     if (report.stopping) return `node ${node} is shutting down`;
     if (report.lagging) return `the disk of node ${node} is slow`;
-    // Release 0.4.0 gives no cause.
-    if (report.resigns) return `node ${node} is shutting down or has a slow disk`;
     return report.member.run === STOPPED_RUN ? `node ${node} has diverged` : undefined;
   }
 }

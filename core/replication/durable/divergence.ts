@@ -201,9 +201,8 @@ export class Divergence<S> {
   }
 
   private fetch(): void {
-    const { epoch, source: elected } = this.plan!;
-    // A node of release 0.3 answers only if its log was adopted.
-    const serving = this.others.filter(({ node, run, code }) => run !== STOPPED_RUN && (code ?? node === elected));
+    const { epoch } = this.plan!;
+    const serving = this.others.filter(({ run }) => run !== STOPPED_RUN);
     const disputed = this.others.filter(({ node }) => this.disputes.isDisputed(node));
     const nodes = [...serving, ...disputed].map(({ node }) => node);
     const isAmbiguous = (this.dispute !== undefined || serving.length === 0) && nodes.length > 1;

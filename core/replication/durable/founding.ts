@@ -48,10 +48,7 @@ export class Founding {
     }
   }
 
-  /**
-   * The fields for this node's report. Release 0.3 knows only `damaged`, whose one effect on an election is that empty members
-   * found no cluster.
-   */
+  /** The fields for this node's report. An objection also sets `damaged`, which keeps empty members from founding a cluster. */
   report(): Objection & { damaged?: true } {
     const objection = this.objection();
     this.reported = JSON.stringify(objection);
@@ -107,7 +104,7 @@ export class Founding {
     return this.reporters !== undefined && this.reporters.seq === this.rounds.current?.seq;
   }
 
-  /** A member that has not loaded the service may still store its state. Corosync and releases before 0.5.0 cannot be asked. */
+  /** A member that has not loaded the service may still store its state. Corosync cannot be asked. */
   private takesPart(node: number): boolean {
     if (!this.rounds.ringMembers.includes(node)) return false;
     const { context, service } = this.copy;

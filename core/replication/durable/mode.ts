@@ -272,7 +272,6 @@ export class DurableMode<S> implements ReplicationMode {
         // Skipping it would make this node's state differ from the others' for good.
         if (kind !== EntryKind.OPERATION || engine.guaranteeOf(operationOf(body)) === undefined)
           throw new Error(`revision ${revision} has an operation that this version does not know; upgrade this node`);
-        operations.applied(operationOf(body));
         engine.onOperation(body, node, revision);
       },
       skip: (kind, body, revision) => {

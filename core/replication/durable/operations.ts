@@ -1,4 +1,5 @@
 import { nodeList } from '../../base/node-list.js';
+import { hasNodelists } from '../../migrations/log-rules/epoch-rules.js';
 import type { Code, Member } from './messages.proto.js';
 import type { EpochStart } from './wire.js';
 
@@ -7,9 +8,9 @@ function listedNodes({ members, voters }: EpochStart): number[] {
   return [...new Set([...voters.nodes, ...members.flatMap(({ nodelist }) => nodelist?.nodes ?? [])])];
 }
 
-/** The same for a replicated rule. A member of release 0.4.0 knows only the voters. */
+/** The same for a replicated rule. */
 export function agreedNodes(start: EpochStart): number[] {
-  return start.members.every(({ nodelist }) => nodelist !== undefined) ? listedNodes(start) : start.voters.nodes;
+  return hasNodelists(start) ? listedNodes(start) : start.voters.nodes;
 }
 
 /** The listed nodes that are not members of an epoch, as they were last seen. */
@@ -32,12 +33,9 @@ export interface AgreedOperations {
 /** Keeps an operation out of the log while a node that would have to apply it lacks it. */
 export class Operations implements AgreedOperations {
   readonly own: Code;
-  /** The operations that this node has applied under a generation before its own. */
-  private readonly earlier = new Set<number>();
-  /** The nodes that lack some operation, or that do not say which they have. */
+  /** The nodes that are known to lack some operation. */
   private others: readonly Member[] = [];
   private nodes: readonly Member[] = [];
-  private isAhead = false;
 
   constructor(
     private readonly service: string,
@@ -46,13 +44,11 @@ export class Operations implements AgreedOperations {
     this.own = { version: '', generation, operations: [], calls: [], marksTime: true, keepsOrder: true };
   }
 
-  epochBegan(nodes: readonly Member[], generation: number): void {
+  epochBegan(nodes: readonly Member[]): void {
     const hasAll = ({ operations, calls }: Code): boolean =>
       this.own.operations.every((id) => operations.includes(id)) && this.own.calls.every((id) => calls.includes(id));
     this.nodes = nodes;
-    this.others = nodes.filter(({ code }) => code === undefined || !hasAll(code));
-    // The ordered operations of a SessionEngine are the same in all releases.
-    this.isAhead = generation < this.own.generation && this.own.calls.length === 0;
+    this.others = nodes.filter(({ code }) => code !== undefined && !hasAll(code));
   }
 
   isOnlyOn(node: number, call: number): boolean {
@@ -71,22 +67,15 @@ export class Operations implements AgreedOperations {
     return [...this.nodes.flatMap(({ node, code }) => ((code?.generation ?? 0) < generation ? node : [])), ...unseen];
   }
 
-  applied(id: number): void {
-    if (this.isAhead) this.earlier.add(id);
-  }
-
   refusal(kind: 'operations' | 'calls', id: number): string | undefined {
     return this.others.length > 0 && this.own[kind].includes(id) ? this.explain(kind, id) : undefined;
   }
 
   private explain(kind: 'operations' | 'calls', id: number): string | undefined {
-    // Release 0.3 reports only its generation, so the log has to show that an operation is not new.
-    const mayBeNew = this.isAhead && !this.earlier.has(id);
-    const lacking = this.others.filter(({ code }) => (code === undefined ? mayBeNew : !code[kind].includes(id)));
+    const lacking = this.others.filter(({ code }) => !code![kind].includes(id));
     if (lacking.length === 0) return undefined;
     const nodes = nodeList(lacking.map(({ node }) => node).sort((a, b) => a - b));
-    const verb = lacking.every(({ code }) => code !== undefined) ? 'is' : 'may be';
-    return `operation ${id} of service ${this.service} ${verb} missing on ${nodes}: upgrade the plugin there`;
+    return `operation ${id} of service ${this.service} is missing on ${nodes}: upgrade the plugin there`;
   }
 }
 

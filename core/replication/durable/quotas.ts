@@ -2,7 +2,7 @@ import { QUOTA_UNIT_BYTES } from '../storage/disk-space.js';
 import { informsElections } from './voters.js';
 import { PAIR_BYTES, type EpochStart } from './wire.js';
 
-/** An acknowledgement ends with its sender's quota as a u16, which release 0.3 neither sends nor reads. 0 is no limit. */
+/** An acknowledgement ends with its sender's quota as a u16. 0 is no limit. */
 const QUOTA = PAIR_BYTES + 1;
 
 /** The sizes up to which the disks of an epoch's members let the state grow. */

@@ -2,13 +2,7 @@ import type { History } from './messages.proto.js';
 import { among } from './voters.js';
 import type { Report } from './wire.js';
 
-/* The election's rules for unused logs that an earlier cluster has left. All members must know them. */
-
-const SINCE_VERSION = 2;
-
-function knowRules(reports: readonly Report[]): boolean {
-  return reports.every(({ electionVersion }) => electionVersion >= SINCE_VERSION);
-}
+/* The election's rules for unused logs that an earlier cluster has left. */
 
 /**
  * Whether the members may begin a new history although voters have lost their disks. A member may have missed all changes, so its
@@ -20,12 +14,11 @@ export function haveNothingToLose(reports: readonly Report[]): boolean {
     !used && !damaged && metadata.seenHistory === undefined && charter === undefined;
   const missesNobody = ({ configured, voters }: Report): boolean =>
     [configured, ...voters].every(({ nodes }) => nodes.every(present));
-  return knowRules(reports) && reports.every((report) => isBlank(report) && missesNobody(report));
+  return reports.every((report) => isBlank(report) && missesNobody(report));
 }
 
 /** A host from another cluster may have a voter's id, but has none of that voter's changes. It counts as one that has lost its disk. */
-export function asMembersOf(history: History, reports: readonly Report[], all: readonly Report[]): readonly Report[] {
-  if (!knowRules(all)) return reports;
+export function asMembersOf(history: History, reports: readonly Report[]): readonly Report[] {
   const related = [history.id, ...history.replaces];
   return reports.map((report) => {
     // A founding that was never committed is part of this cluster's past.

@@ -86,7 +86,7 @@ export class StateMachine<S> implements CurrentEntry {
   breakpoint: { readonly index: number; reached(): void } | undefined;
   private header: SnapshotHeader = SnapshotHeader.decode(new Uint8Array(0));
   private holds = 0;
-  /** The log has an entry that an earlier release would apply differently: a skipped one, or a reordering. */
+  /** The log has an entry that other code may replay differently: a skipped one, or a reordering, which release 0.7.0 lacks. */
   private replaysDifferently = false;
   private replaced = false;
   private copying: Copying | undefined;
@@ -226,17 +226,17 @@ export class StateMachine<S> implements CurrentEntry {
   }
 
   /** Replaces the state with a snapshot at `index`. Those who wait for a snapshot get one of the new state. */
-  install({ header, state, deadlines, use }: StagedSnapshot<S>, index: number): void {
+  install({ header, state, deadlines }: StagedSnapshot<S>, index: number): void {
     const waiting = this.copying?.waiting ?? [];
     this.unfinished.clear();
     this.copying = undefined;
     const { stopped, ...rest } = header!;
-    this.header = { ...rest, used: use.isUsed(header!) };
+    this.header = rest;
     this.stopped ??= stopped;
     this.start = header!.start && checkedStart(header!.start);
     this.applied = this.committed = index;
     this.replaced = true;
-    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes, this.start.generation);
+    if (this.start !== undefined) this.service.operations.epochBegan(this.nodes);
     this.service.expiries.install(header!.time, deadlines, this.start?.members.map(({ node }) => node) ?? []);
     this.reportPosition(() => this.service.replace(state, this.start));
     for (const done of waiting) this.capture(done);
@@ -384,7 +384,7 @@ export class StateMachine<S> implements CurrentEntry {
     header.absent = absentNodes(start, this.nodes);
     if (start.first && this.start !== undefined) header.origin = this.origin;
     this.start = start;
-    this.service.operations.epochBegan(this.nodes, start.generation);
+    this.service.operations.epochBegan(this.nodes);
     this.replaced = false;
     header.revisionOffset = Math.max(header.revisionOffset, start.minRevision - this.applied);
     header.generation = Math.max(header.generation, start.generation);

@@ -15,7 +15,6 @@ export interface StatusSources<S> {
   readonly availability: Availability;
   /** Some member's state has had a change. */
   readonly isUsed: boolean;
-  readonly isTwoNode: boolean;
   /** Empty if the other members count. */
   readonly faultsOfOthers: string;
   readonly counters: DirectCounters;
@@ -37,7 +36,7 @@ export function statusOf<S>(
   divergence: Divergence<S>,
   sources: StatusSources<S>,
 ): DurabilityStatus {
-  const { epoch, availability, isUsed, isTwoNode, faultsOfOthers } = sources;
+  const { epoch, availability, isUsed, faultsOfOthers } = sources;
   const { name } = copy.service;
   const { nodeId } = copy.context;
   const { log, machine, damage } = copy;
@@ -57,8 +56,6 @@ export function statusOf<S>(
     warnings.push(REPLICATION.raise(code!, { name, cause: availability.text }));
   else if (epoch?.canCommit === false && isUsed)
     warnings.push(REPLICATION.raise('durable-refuses-changes', { name, cause: DISKS_FAIL }));
-  if (isUsed && !isTwoNode && availability.state === 'serving' && voters?.unanimous && voters.tieRule === undefined)
-    warnings.push(REPLICATION.raise('durable-upgrade-unfinished', { name }));
   if (damage !== undefined) warnings.push(REPLICATION.raise('durable-state-damaged', { name, nodeId, damage }));
   if (health.state !== 'ok') {
     const problem = health.problem === undefined ? '' : ` (${health.problem})`;

@@ -1,9 +1,8 @@
 import { u32At } from '../../base/bytes.js';
 import { attempt } from '../../base/errors.js';
-import { DEPLOYMENTS } from '../../protocol/deployment.js';
 import { OPERATION_BYTES, operationOf } from '../engine-wire.js';
-import { Command, Counters } from '../sessions/messages.proto.js';
-import { ImportOutline, type SnapshotHeader } from './messages.proto.js';
+import { Command } from '../sessions/messages.proto.js';
+import { ImportOutline } from './messages.proto.js';
 import { ENTRY_HEADER_BYTES, EntryField, EntryKind } from './wire.js';
 
 /*
@@ -14,13 +13,6 @@ import { ENTRY_HEADER_BYTES, EntryField, EntryKind } from './wire.js';
 const COORDINATION = 'coordination';
 /** The operation with which a session engine logs its own commands, and the map's command that imports `cluster.` keys. */
 const [COMMAND, IMPORT] = [19, 22];
-
-/** By service: a test for each record of a state in which nothing is stored. Any other service has no record then. */
-const EMPTY_STATES = new Map<string, readonly ((record: Uint8Array) => boolean)[]>([
-  // Each session that has ended has started a timer. The second record is the head of the map.
-  [COORDINATION, [(record) => attempt(() => Counters.decode(record.subarray(1)))?.timers === 0, () => true]],
-  [DEPLOYMENTS, [(record) => new TextDecoder().decode(record).startsWith('{"listed":')]],
-]);
 
 /** Whether this entry makes the log of a service used. Every membership change logs a START, and every graceful stop a GONE. */
 export function isUse(service: string, entry: Uint8Array): boolean {
@@ -39,21 +31,4 @@ function isEmptyImport(operation: Uint8Array): boolean {
   const command = attempt(() => Command.view(operation.subarray(OPERATION_BYTES)));
   const outline = command?.operation === IMPORT ? attempt(() => ImportOutline.view(command.body)) : undefined;
   return outline?.keys.length === 0 && outline.marker === 0;
-}
-
-/** Whether a snapshot is used. Releases up to 0.6.0 have set that flag for bookkeeping too, so their records decide. */
-export class SnapshotUse {
-  private records = 0;
-  private hasData = false;
-
-  constructor(private readonly service: string) {}
-
-  /** Takes each record after the header. */
-  add(record: Uint8Array): void {
-    this.hasData ||= EMPTY_STATES.get(this.service)?.[this.records++]?.(record) !== true;
-  }
-
-  isUsed({ used, ignoresBookkeeping, replies, deadlines }: SnapshotHeader): boolean {
-    return used && (ignoresBookkeeping === true || this.hasData || replies !== 0 || deadlines > 0);
-  }
 }

@@ -33,16 +33,16 @@ export const Fn = {
   COPY: 15,
 } as const;
 
-/** Release 0.3 ignores the barriers of other nodes, whereas it would warn of a new function. */
+/** In place of the number of a `BARRIER`. */
 export const COMPARISON = -1;
 /** All members must compute the same election, so a new rule applies only when each of them reports its version. */
 export const ELECTION_VERSION = 2;
-/** An `ACK` with this epoch says that its sender's catch-up has progressed. Release 0.4.0 ignores it, like any of another epoch. */
+/** An `ACK` with this epoch says that its sender's catch-up has progressed. */
 export const NO_EPOCH = 0;
-/** A member that has diverged reports this run, which no engine has. All releases then release what its clients own. */
+/** A member that has diverged reports this run, which no engine has. The others then release what its clients own. */
 export const STOPPED_RUN = 0;
 
-/** Whether the sender's disk works. The last two are those of commit-collector.ts, and no earlier release is on a ring with unicasts. */
+/** Whether the sender's disk works. The last two are those of commit-collector.ts. */
 export const AckKind = { WORKING: 0, FAILING: 1, REPORT: 2, COMMIT: 3 } as const;
 
 /** No log has this position, so the answer to a Fetch is a snapshot. */

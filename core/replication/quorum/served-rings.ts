@@ -53,7 +53,7 @@ export function nodesWithLaterState(hellos: ReadonlyMap<number, Hello>, members:
   const served = lastServed(hellos);
   const witnessed = latest(all.map(({ history }) => history?.witnessed));
   if (witnessed === undefined || witnessed.seq <= (served?.seq ?? 0)) return [];
-  // An earlier release does not say how recent its state is.
+  // An engine without `requireQuorum` does not say how recent its state is.
   if (all.some(({ run, history, lineage }) => witnessed.runs.includes(run) || (!history && lineage !== ''))) return [];
   // A later ring would have needed one of these nodes, so the record is from an earlier cluster.
   const knowsNoLater = (node: number): boolean => {

@@ -59,7 +59,7 @@ export function withoutChanges(version: SenderVersion): SenderVersion {
   return { ...version, ...NO_CHANGE };
 }
 
-/** Stands for the changes in a state that came from an earlier release, which does not count them. */
+/** Stands for the changes in a state that came from an engine without `requireQuorum`, which does not count them. */
 export function unknownChanges(representative: number, ringSeq: number): SenderVersion {
   return { node: representative, run: 0, applied: ringSeq, changed: ringSeq, answered: ringSeq, ringSeq };
 }

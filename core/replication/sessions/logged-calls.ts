@@ -1,5 +1,5 @@
 import { rethrowViolation } from '../../base/invariant.js';
-import { recordedOperation } from '../../protocol/released-texts.js';
+import { recordedOperation } from '../../migrations/log-rules/recorded-texts.js';
 import { ClusterError, FIRST_PART_ID } from '../../protocol/sessions.js';
 import type { Call } from '../../protocol/sessions.proto.js';
 import { CallFailure } from '../durable/call-failure.js';

@@ -1,5 +1,6 @@
 import { invariant } from '../../base/invariant.js';
 import type { DiskFile, DiskResult } from '../../base/service-disk.js';
+import { latestGeneration } from '../../migrations/files/log-numbers.js';
 import { BLOCK_HEADER_BYTES, checkedBody, decodeHeader, isTornTail } from './blocks.js';
 import { Entries, slabOf, type Slab } from './entries.js';
 import {
@@ -90,27 +91,18 @@ export class Recovery {
       const snapshot = this.names.find((name) => parseSnapshotName(name) !== undefined);
       return snapshot && `the log that belongs to ${snapshot} is missing`;
     }
-    return yield* this.readGeneration(all, yield* this.latestGeneration(all));
+    return yield* this.readGeneration(all, yield* this.chooseGeneration(all));
   }
 
-  /**
-   * That is the one with the highest number, unless an earlier release failed to list the directory: it then began its numbers again,
-   * and left the old files in place.
-   */
-  private *latestGeneration(all: readonly SegmentFile[]): Steps<number> {
+  private *chooseGeneration(all: readonly SegmentFile[]): Steps<number> {
+    const { rankOf } = this;
     const generations = [...new Set(all.map(({ generation }) => generation))].sort((a, b) => b - a);
-    let latest = generations[0]!;
-    if (generations.length === 1 || this.rankOf === undefined) return latest;
-    let highestRank = -Infinity;
-    for (const generation of generations) {
+    if (generations.length === 1 || rankOf === undefined) return generations[0]!;
+    return yield* latestGeneration(generations, function* (generation) {
       const found = new Recovery();
       const problem = yield* found.readGeneration(all, generation);
-      // Damage may hide a higher rank, and must not bring back the files that were being replaced.
-      if (problem !== undefined && generation === latest) break;
-      const rank = this.rankOf(found.metadata);
-      if (rank > highestRank) [latest, highestRank] = [generation, rank];
-    }
-    return latest;
+      return { rank: rankOf(found.metadata), isDamaged: problem !== undefined };
+    });
   }
 
   private *readGeneration(all: readonly SegmentFile[], generation: number): Steps<string | undefined> {

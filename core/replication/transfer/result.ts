@@ -20,10 +20,10 @@ export interface Branch<S> {
   /**
    * When the state first belonged to a quorate ring, in milliseconds since 1970. All sides of a partition have the same value. Nodes
    * that restarted while no holder of the state was reachable have a later value than those holders. Undefined if the state was never
-   * quorate, or if not all members know this rule.
+   * quorate.
    */
   readonly since?: number | undefined;
-  /** The runs of the engines of `nodes`. Undefined: not all members know the rules that need it. */
+  /** The runs of the engines of `nodes`. */
   readonly runs?: ReadonlyMap<number, number>;
   readonly state: S;
 }

@@ -50,8 +50,7 @@ export class Deployments implements DeploymentNode {
     const { node } = this.daemon;
     const services = node.host.servicesOf(member);
     if (services === undefined || member === node.nodeId) return undefined;
-    // Releases up to 0.4.0 lack this service.
-    if (!services.has(SERVICE_IDS.maintenance)) return 'it runs Corosync or an earlier release of Chorale: upgrade it';
+    if (!services.has(SERVICE_IDS.maintenance)) return 'it runs Corosync: upgrade it';
     if (services.has(SERVICE_IDS.management)) return undefined;
     return 'it is an embedded node, or was started without "system.manage_config: yes": stop it, or restart it with that';
   }

@@ -51,7 +51,7 @@ function partOf(daemon: Composition, mode: Deployments['mode']): DeploymentPart 
     start: async () => {
       const { node, config } = daemon;
       const hasFiles = existsSync(join(config.system.stateDir, diskDirectoryOf(DEPLOYMENTS, node.nodeId)));
-      // A plugin for an earlier release may have the name.
+      // A user's plugin may have the name.
       if (
         (hasFiles || config.system.manageConfig || mode.awaited.length > 0) &&
         node.host.service(DEPLOYMENTS) === undefined

@@ -2,11 +2,9 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CORE_SERVICE_NAMES } from '../../../base/core-services.js';
 import { messageOf } from '../../../base/errors.js';
-import { nodeList } from '../../../base/node-list.js';
 import { printable } from '../../../base/printable.js';
 import { SERVICE_IDS } from '../../../base/service-table.js';
 import type { ControlCaller } from '../../../daemon/control-service.js';
-import { membersLacking } from '../../../daemon/members-lacking.js';
 import { CONTROL_SERVICE, RINGS_SERVICE } from '../../../protocol/control.js';
 import {
   CHUNK_BYTES,
@@ -117,7 +115,7 @@ export class Requests {
     const { deployments } = this;
     let change: Change;
     try {
-      change = request.kind === 'deploy' ? await this.prepare(request.hash, chunks, progress, closed) : request;
+      change = request.kind === 'deploy' ? await this.prepare(request.hash, chunks, progress) : request;
       if (change.kind !== 'deploy' && deployments.hosted === undefined) throw new Error(notDeployed(change.service));
       closed.throwIfAborted();
       deployments.load();
@@ -142,12 +140,7 @@ export class Requests {
   }
 
   /** Refuses what it can before the cluster stores anything. */
-  private async prepare(
-    hash: string,
-    chunks: readonly Uint8Array[],
-    progress: Progress,
-    closed: AbortSignal,
-  ): Promise<Change> {
+  private async prepare(hash: string, chunks: readonly Uint8Array[], progress: Progress): Promise<Change> {
     const { deployments } = this;
     for (const member of deployments.daemon.node.members) {
       const refusal = deployments.refusalOf(member);
@@ -160,10 +153,6 @@ export class Requests {
     });
     if (RESERVED_NAMES.includes(outline.name) && !deployments.host().isDeployed(outline.name))
       throw new Error(`Chorale has a service "${outline.name}": choose another name`);
-    progress.waiting = 'the ring to form';
-    const outdated = outline.effects ? await membersLacking(deployments.daemon.node, 'effects', closed) : [];
-    if (outdated.length > 0)
-      throw new Error(`releases up to 0.5.0 cannot run effects: upgrade ${nodeList(outdated)} first`);
     if (JSON.stringify(outline).length > MAX_OUTLINE_LENGTH)
       throw new Error(`the names of the handlers exceed ${MAX_OUTLINE_LENGTH} characters: use fewer`);
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);

@@ -28,8 +28,6 @@ export interface ThreadData {
   /** The source of a deployed service, in shared memory. */
   readonly bundle?: Uint8Array;
   readonly progress: Int32Array;
-  /** The daemon acts on `needs-process`. One of 0.5.0 does not, and starts this thread once its package is upgraded. */
-  readonly offersProcess?: true;
 }
 
 /** A service's process reads this from its standard input. */

@@ -31,9 +31,9 @@ export function connectToParent(): Parent {
 }
 
 function parentOfThread(): Parent {
-  const { progress, offersProcess, ...module } = threads.workerData as ThreadData;
+  const { progress, ...module } = threads.workerData as ThreadData;
   attempt(() => loadNative().guardHeap(new Uint8Array(progress.buffer, 4 * Field.HEAP, 1)));
-  if (offersProcess) protectDaemon();
+  protectDaemon();
   const logsConsole = threads.getEnvironmentData(CONSOLE_TO_LOG) === true;
   return { module, progress, logsConsole, port: threads.parentPort!, stepped: () => undefined };
 }

@@ -45,7 +45,8 @@ export function fullHeap(heapMb: number): string {
 }
 
 export function startThread(data: ThreadData, heapMb: number, listener: RuntimeListener): Runtime {
-  const workerData: ThreadData = { ...data, offersProcess: true };
+  // The thread of release 0.7.0 reads this field after a downgrade of the package.
+  const workerData = { ...data, offersProcess: true };
   const resourceLimits = { maxOldGenerationSizeMb: heapMb };
   const create = (): Worker => new Worker(packageFolder() + MAIN, { workerData, resourceLimits, name: 'service' });
   const worker = atOrdinaryPriority(optionalNative(), () => withLargerNewSpace(create));

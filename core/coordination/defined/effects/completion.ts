@@ -1,3 +1,4 @@
+import { endsWithoutHistory } from '../../../migrations/log-rules/timers.js';
 import { Entry } from '../../engine/map/entry.js';
 import { hasFailed, own } from '../../protocol/defined.js';
 import { Invocation, type EffectHistory } from '../../protocol/defined.proto.js';
@@ -7,9 +8,8 @@ import type { EffectEnd } from '../jobs.proto.js';
 import type { Outline } from '../thread.js';
 import { afterFailure, hasHandler } from '../timers.js';
 
-/** Release 0.6.0 counts only the attempts. */
-export function historyOf({ history, attempts = 0 }: Invocation): EffectHistory {
-  return history ?? { ends: attempts, failedOn: [], runsAlone: false, hasReturned: false };
+export function historyOf(timer: Invocation): EffectHistory {
+  return timer.history ?? { ends: endsWithoutHistory(timer), failedOn: [], runsAlone: false, hasReturned: false };
 }
 
 /** The timer with the outcome of a run. Whatever then becomes of `done`, a run that has returned is not repeated. */

@@ -1,5 +1,6 @@
 import { sameBytes } from '../../../base/bytes.js';
 import { FROM_FILE } from '../../../base/passwords.js';
+import { predatesSettingsRecord } from '../../../migrations/log-rules/timers.js';
 import { DURABLE } from '../../../replication/durable/mode.js';
 import { Entry } from '../../engine/map/entry.js';
 import { FAILED_MS, NO_BYTES, decodeOptional, invocationOf } from '../../protocol/defined.js';
@@ -9,7 +10,7 @@ import type { DefinedEngine } from '../engine.js';
 import { environmentOf } from '../environment.js';
 import type { Ability } from './messages.proto.js';
 
-/** Every release hides the results of idempotency keys from handlers and operators, and none has an empty key. */
+/** The results of idempotency keys are hidden from handlers and operators, and none has an empty key. */
 const RECORD_KEY = RESULT_PREFIX;
 
 /**
@@ -50,10 +51,10 @@ export class NeededSettings {
     return hasFewer && record !== undefined ? undefined : new Entry(RECORD_KEY, value, 0);
   }
 
-  /** Release 0.6.0 kept no record, so only a run can show whether an effect from its backup needs settings. */
-  areUnknownFor({ startedAt }: Invocation): boolean {
+  /** If a backup has no record, only a run can show whether its effect needs settings. */
+  areUnknownFor(timer: Invocation): boolean {
     const { origin } = this.host[DURABLE]!.replica.currentEntry;
-    return startedAt === undefined && origin !== this.history && this.names.length === 0;
+    return predatesSettingsRecord(timer) && origin !== this.history && this.names.length === 0;
   }
 
   missed(name: string, key: string): void {

@@ -18,7 +18,7 @@ export class EffectRuns {
   readonly member: EffectMember;
   readonly handover: Handover;
   readonly settings: NeededSettings;
-  /** This node, and the other members that answer surveys. */
+  /** This node, and the other members. */
   nodes: readonly number[];
   private readonly nodeId: number;
   private readonly peerReports = new Map<number, Report>();
@@ -62,15 +62,6 @@ export class EffectRuns {
     return effects.size > 0 || (unhandled.size > 0 && this.places.size > 0);
   }
 
-  /** A member of release 0.6.0 runs effects only as the executor, so it has to become that if no other node can run them. */
-  get substitute(): number | undefined {
-    const { candidates, hasCaughtUp } = this.host;
-    const node = this.needsExecutor && candidates.find((one) => !this.nodes.includes(one) && hasCaughtUp(one));
-    if (!node) return undefined;
-    const isOfUse = ({ ability, runs }: Report): boolean => runs.length > 0 || Boolean(ability?.effects.length);
-    return [...this.reports.values()].some(isOfUse) ? undefined : node;
-  }
-
   /** Whether another node's last report has announced its stop. That still holds when it has left. */
   hasAnnouncedStop(node: number): boolean {
     return this.peerReports.get(node)?.ability?.isStopping === true;
@@ -97,21 +88,14 @@ export class EffectRuns {
   }
 
   /** The members, the code or the state have changed, so any message may be lost. */
-  restart(participants: ReadonlyMap<number, { readonly announcement: Uint8Array }>): void {
-    const peers = [...participants].filter(
-      ([node, { announcement }]) =>
-        node !== this.nodeId && this.host.isMember(node) && EffectSupport.decode(announcement).sharesRuns,
-    );
-    this.nodes = [this.nodeId, ...peers.map(([node]) => node)];
+  restart(participants: readonly number[]): void {
+    this.nodes = [this.nodeId, ...participants.filter((node) => node !== this.nodeId && this.host.isMember(node))];
     this.scheduler.forgetSurvey();
     this.member.reportAgain();
   }
 
   pieceApplied(author: number): void {
-    if (author === this.nodeId) return;
-    this.scheduler.forgetSurvey();
-    // An executor of release 0.6.0 starts all due effects itself.
-    if (!this.nodes.includes(author)) this.member.suspend();
+    if (author !== this.nodeId) this.scheduler.forgetSurvey();
   }
 
   timerWritten(key: string): void {

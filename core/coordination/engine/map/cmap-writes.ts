@@ -8,7 +8,7 @@ import {
   type CmapValue,
   type ValueType,
 } from '../../../protocol/cmap.js';
-import { FIXED_LIMITS, type Budget } from '../../budget/budget.js';
+import { limitRulesOf, type Budget } from '../../budget/budget.js';
 import { MAX_CMAP_BYTES, MAX_CMAP_KEYS, CmapChangeKind, MapOperations, valueSize } from '../../protocol/map.js';
 import type { CmapChange, Import } from '../../protocol/map.proto.js';
 import { unavailable, type Availability } from '../../../replication/durable/availability.js';
@@ -96,13 +96,13 @@ export class CmapWrites {
   /** These keys have small limits of their own, so the budget does not apply: a full map must not stop the cluster's system programs. */
   private hasRoom(key: string, value: CmapValue, old: CmapValue | undefined): boolean {
     const { entries, bytes, cluster } = this.host.state;
-    const { isFixed } = this.budget();
-    if (old === undefined && (cluster.size >= MAX_CMAP_KEYS || (isFixed && entries.size >= FIXED_LIMITS.size)))
+    const { mapCeiling } = limitRulesOf(this.budget());
+    if (old === undefined && (cluster.size >= MAX_CMAP_KEYS || entries.size >= (mapCeiling?.size ?? Infinity)))
       return false;
     const growth = cmapSize(key, value) - cmapSize(key, old);
     if (growth <= 0) return true;
     const total = bytes + valueSize(fromCmap(value)) - valueSize(entries.info(key));
-    return cluster.bytes + growth <= MAX_CMAP_BYTES && (!isFixed || total <= FIXED_LIMITS.bytes);
+    return cluster.bytes + growth <= MAX_CMAP_BYTES && total <= (mapCeiling?.bytes ?? Infinity);
   }
 
   /** The imported changes were acknowledged already, so the limits do not apply to them. */

@@ -1,7 +1,7 @@
 import type { CmapValue } from '../../../protocol/cmap.js';
 import {
-  FIXED_LIMITS,
   StateFull,
+  limitRulesOf,
   refusalOf,
   sessionKeyBytes,
   timerBytes,
@@ -69,17 +69,8 @@ export function checkTransaction(state: MapState, steps: readonly Step[], room: 
 }
 
 function checkBudget(budget: Budget, before: Usage, after: Usage): void {
-  // The texts are those of the earlier releases, because the length of a kept error counts towards their limits.
-  if (budget.isFixed) {
-    const { size, bytes } = before;
-    checkLimit(size, after.size - size, FIXED_LIMITS.size, 'the map has reached its limit of 100,000 keys');
-    checkLimit(
-      bytes,
-      after.bytes - bytes,
-      FIXED_LIMITS.bytes,
-      'the values of the map would exceed its limit of 256 MiB',
-    );
-  }
+  const text = limitRulesOf(budget).mapRefusal?.(before, after);
+  if (text !== undefined) throw new StateFull(text);
   const refusal = refusalOf('the map', budget, before, after);
   if (refusal !== undefined) throw refusal;
 }

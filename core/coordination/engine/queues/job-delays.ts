@@ -38,7 +38,7 @@ export class JobDelays implements DelayOwner {
     this.timers.reset();
   }
 
-  /** A node of release 0.4.0 has got the deadline in a snapshot, and has announced it like any other. */
+  /** A stored log can have the expiry of a delay as an ordinary entry. */
   expired(id: string): void {
     const job = this.delayed(id);
     if (job !== undefined) this.start(id, 0, job.version);
@@ -46,7 +46,7 @@ export class JobDelays implements DelayOwner {
 
   announce(key: string, version: number): void {
     const id = key.slice(this.prefix.length);
-    // The snapshots of release 0.4.0 keep the deadlines of jobs that are gone.
+    // A stored snapshot can have the deadlines of jobs that are gone.
     if (this.delayed(id)?.version !== version) this.deadlines.stop(key);
     else if (this.timers.remaining(id) !== 0) this.timers.start(id, 0, version);
   }

@@ -2,7 +2,7 @@ import { first } from '../../../base/first.js';
 import { invariant } from '../../../base/invariant.js';
 import { sortInSteps } from '../../../base/sort-in-steps.js';
 import type { Steps } from '../../../base/turns.js';
-import { isWorkerFailure } from '../../../protocol/released-texts.js';
+import { isWorkerFailure } from '../../../migrations/log-rules/recorded-texts.js';
 import {
   MAX_BACKOFF_MS,
   MAX_ERROR_LENGTH,

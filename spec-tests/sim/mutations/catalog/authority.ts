@@ -107,8 +107,8 @@ export const authorityMutations: readonly Mutation[] = [
     'waits-for-an-inquorate-member',
     'a member without quorum holds up nobody',
     'election.ts',
-    'ring.isUpgraded && continued',
-    'false && continued',
+    'continued !== undefined && !hidesState',
+    'continued !== undefined && false',
   ),
   liveness(
     'loses-an-unused-tie-vote',

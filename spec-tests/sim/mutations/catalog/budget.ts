@@ -39,7 +39,7 @@ export const budgetMutations = [
     'keeps-the-refusal',
     'a change that has found the map full can be repeated',
     'idempotency/map-part.ts',
-    'StateFull && !budget.isFixed',
-    'StateFull && budget.isFixed',
+    '!limitRulesOf(budget).keepsRefusals',
+    'limitRulesOf(budget).keepsRefusals',
   ),
 ];

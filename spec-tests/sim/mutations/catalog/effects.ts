@@ -106,8 +106,8 @@ export const effectMutations: readonly Mutation[] = [
     'planned work repeats no run',
     'end-with-their-executor',
     'defined/effects/runs.ts',
-    'if (!this.nodes.includes(author)) this',
-    'this',
+    'if (author !== this.nodeId) this.scheduler.forgetSurvey();',
+    'if (author !== this.nodeId) { this.scheduler.forgetSurvey(); this.member.suspend(); }',
   ),
   inScenario(
     'only an able node runs them',

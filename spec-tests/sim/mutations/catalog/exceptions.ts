@@ -7,8 +7,6 @@ const breaking = (promise: string) => (id: string, file: string, find: string, r
 const ofCall = breaking('a bad request fails only its own call');
 const ofOne = breaking('a node whose handler alone has thrown is isolated before it answers');
 const ofRing = breaking('the states stay equal if the ring changes right after an exception');
-const ofMixed = breaking('beside an earlier release a bad request isolates only its engines, which get the state back');
-const ofOld = breaking('a node whose handler has thrown is isolated if that of an earlier release has not');
 const ofKept = breaking('restarts after a failure on all nodes keep the state and its deadlines, and revive nothing');
 const ofEmpty = breaking('a node that has started empty does not replace a kept state');
 const ofRefusal = breaking('a restart that would lose the latest state is refused');
@@ -21,13 +19,6 @@ export const exceptionMutations = [
   ofCall('always-isolate', AGREEMENT, 'comparesAfter = sequence', 'comparesAfter = Infinity'),
   ofOne('answer-at-once', AGREEMENT, 'this.engine.clients.suspend();', ''),
   ofRing('keep-the-lineage', AGREEMENT, 'return this.isPending ?', 'return false ?'),
-  ofMixed(
-    'fail-with-old-nodes',
-    AGREEMENT,
-    '!this.allReport) this.synchronizeAgain()',
-    '!this.allReport) return false',
-  ),
-  ofOld('trust-old-nodes', AGREEMENT, 'throw oldest.error', 'return'),
   ofKept('restart-empty', MODE, 'this.inherited = kept;', ''),
   ofKept('lose-deadlines', MODE, 'yield* expiries.mergeInSteps([deadlines]);', ''),
   ofKept('merge-an-old-copy', MODE, 'this.sequence = kept.sequence;', ''),
