@@ -3,7 +3,7 @@
  * the whole messages, each at a multiple of 8 bytes.
  *
  * A client that can send batches sets the u32 after the call number in its requests. The daemon offers them with an empty batch of
- * events, and sends its events in batches once the client has sent one. So a side without batches, such as a C library, never gets one.
+ * events, and sends its events in batches once the client has sent one. So a client that sends no batch never gets one.
  */
 import { setU32, u32At } from '../base/bytes.js';
 import { MalformedMessage } from '../base/message-view.js';

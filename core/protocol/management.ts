@@ -11,7 +11,7 @@ export type ManageRequest =
   | { readonly kind: 'revoke' };
 
 export interface PushRequest {
-  /** `check` is a dry run. It is not a flag, because an earlier daemon would ignore that and push. */
+  /** `check` is a dry run. */
   readonly kind: 'push' | 'rollback' | 'check';
   /** The file in base64; if missing, the daemon's own file is pushed. */
   readonly text?: string;
@@ -50,7 +50,7 @@ export const PUSH_FAILURES = {
 } as const;
 
 export interface ManageReplies {
-  /** The members of `PushReply` that every release sends. */
+  /** The members of `PushReply` that are always sent. */
   push: { readonly version: number; readonly notes: readonly string[] };
   rollback: PushReply;
   check: PushReply;

@@ -236,7 +236,7 @@ function detectionWarnings({ failover, groups, nodes, lastChange, nowMs }: Overv
   if (failover === undefined) return [];
   const hasLeases = failover.leaseMs > 0;
   const isSettled = lastChange !== undefined && nowMs - lastChange.timeMs >= RECENT_MS;
-  // Every release that announces its full version listens.
+  // Every member with a version number listens, unlike Corosync.
   const shouldListen = (id: number): boolean =>
     hasLeases ||
     (failover.hostTimeoutMs > 0 &&

@@ -474,7 +474,7 @@ function outcomeOf<R>(
   }
 }
 
-/** The service's error text, or a generic one if the service sent none, as older versions do. */
+/** The service's error text, or a generic one if the service sent none. */
 function adviceOf(error: number, cause: Uint8Array): string {
   if (cause.length > 0) return new TextDecoder().decode(cause);
   return ADVICE.get(error) ?? 'the service refused the request; see its reference page';

@@ -18,8 +18,8 @@ export interface RoundOutcome {
 }
 
 /**
- * Answers whether a durable service can go on without some nodes. It uses only the reports and the ordered acknowledgements, which
- * every release sends, so all members give the same answer.
+ * Answers whether a durable service can go on without some nodes. It uses only the reports and the ordered acknowledgements,
+ * so all members give the same answer.
  */
 export class Departures {
   private last: RoundOutcome = { ringMembers: [], reports: [], epoch: undefined, verdict: undefined };

@@ -7,7 +7,7 @@ import type { TransferResult } from '../state-transfer.js';
 
 /**
  * The local clients that may rely on a lock which has passed on. The invariant: this node multicasts no write of such a client, and
- * disconnects it at the first attempt. The other members take no part in that, so they may run any release.
+ * disconnects it at the first attempt. The other members take no part in that.
  */
 export class StaleClients<S> {
   /** Why each client is stale. An entry outlasts its client, whose operations may still have to be retransmitted. */

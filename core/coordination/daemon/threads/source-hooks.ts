@@ -39,7 +39,7 @@ export function resolve(
   context: ResolveHookContext,
   next: Next<ResolveHookContext, ResolveFnOutput>,
 ) {
-  // Another copy of Chorale beside the service may be of a release without threads.
+  // Another copy of Chorale beside the service need not fit this daemon's threads.
   if (specifier === 'chorale/sdk') return { url: data.sdk, format: 'module', shortCircuit: true };
   if (CHORALE.test(specifier)) return next(specifier, { ...context, parentURL: data.sdk });
   if (specifier === BUNDLE_URL) return { url: specifier, format: 'module', shortCircuit: true };

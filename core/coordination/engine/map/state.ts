@@ -82,7 +82,7 @@ export class MapState {
     if (cmapKey !== undefined) this.cluster.load(cmapKey);
   }
 
-  /** `load` of every release takes the value of a key's latest change from its entry. */
+  /** `load` takes the value of a key's latest change from its entry. */
   private withoutCurrentValue(change: Change): Item {
     const { key, length, revision } = change;
     return length >= MIN_SHARED_BYTES && this.entries.info(key)?.revision === revision
