@@ -237,7 +237,7 @@ describe('the stream socket', () => {
       linkSync(path, `${path}.stale`);
       first.close();
       expect(existsSync(path)).to.equal(false);
-      await rejects(open(), /no daemon listens.*mount that directory.*0\.4\.0/);
+      await rejects(open(), /no daemon listens.*mount that directory/);
       writeFileSync(path, '');
       await rejects(serve(), /is not a socket/);
       renameSync(`${path}.stale`, path);

@@ -1,6 +1,6 @@
 import type { Steps } from '../../replication/storage/steps.js';
 
-/** What the segments of one generation have, when they are read by themselves. */
+/** The result of reading the segments of one generation by themselves. */
 export interface RankedGeneration {
   /** A number in the owner's metadata that never falls. */
   readonly rank: number;
