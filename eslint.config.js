@@ -13,7 +13,6 @@ const foldersOf = (path) =>
 const foundations = {
   base: [],
   platform: ['base'],
-  migrations: ['base'],
   protocol: ['base', 'platform'],
   client: ['base', 'platform', 'protocol'],
 };
