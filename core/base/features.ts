@@ -15,9 +15,6 @@ export interface FeatureRow {
  * A node announces its level, because builds with the same version can differ. That of Corosync is 0, so it lacks every feature.
  */
 export const FEATURES = {
-  serviceNames: { level: 18 },
-  featureLevels: { level: 19 },
-  effects: { level: 21 },
   /** The level of 0.7.0, so it also stands for all else that only Corosync lacks. */
   causalOrder: {
     level: 23,

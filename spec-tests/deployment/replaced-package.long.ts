@@ -3,7 +3,7 @@ import { cpSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
-import { releasesFrom } from '../released/releases.js';
+import { SUPPORTED_RELEASES } from '../released/releases.js';
 import { ManagedDaemons, counterSource } from './managed-daemons.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
@@ -18,7 +18,7 @@ function install(from: string, to: string): void {
   symlinkSync(join(CHECKOUT, 'node_modules'), join(to, 'node_modules'));
 }
 
-for (const { commit } of releasesFrom('0.7.0'))
+for (const { commit } of SUPPORTED_RELEASES)
   describe(`a running daemon of ${commit} whose package is upgraded`, function () {
     this.timeout(300_000);
     let rig: ManagedDaemons;

@@ -2,7 +2,7 @@
 // @parts 2
 // @needs corosync-qdevice corosync-qnetd
 import { needsLab } from '../interop/lab.js';
-import { releasesFrom, type Release } from '../released/releases.js';
+import { SUPPORTED_RELEASES, type Release } from '../released/releases.js';
 import { upgradeUnderLoad } from '../released/rolling-upgrade.js';
 import { LoadedCluster, type LoadedSettings } from './daemons/loaded-cluster.js';
 import { needsReleases } from '../released/builds.js';
@@ -14,7 +14,7 @@ const RULES: Record<string, LoadedSettings> = {
   'two nodes and corosync-qdevice': { nodes: 2, device: 'ffsplit' },
 };
 
-for (const release of releasesFrom('0.7.0'))
+for (const release of SUPPORTED_RELEASES)
   describe(`a rolling upgrade from release ${release.version} under writes, with a lock and a queue`, function () {
     testUpgrade(this, release);
   });

@@ -79,20 +79,3 @@ export const PREVIOUS_RELEASE = RELEASES.at(-1)!;
 
 /** The newest release whose daemons are refused. */
 export const LAST_REFUSED_RELEASE = RELEASES.findLast(({ report }) => report === undefined)!;
-
-/** The commit of the first release with this version, for a test of what that release lacks. */
-export function commitOf(version: string): string {
-  const release = RELEASES.find((each) => each.version === version);
-  if (release === undefined) throw new Error(`RELEASES has no version ${version}`);
-  return release.commit;
-}
-
-/** The releases that an upgrade test begins with: the oldest that has its subject, and the last two. */
-export function upgradeSources(oldest: string): Release[] {
-  return RELEASES.filter(({ commit }, at) => commit === commitOf(oldest) || at >= RELEASES.length - 2);
-}
-
-/** The first release with this version, and all later ones. */
-export function releasesFrom(version: string): Release[] {
-  return RELEASES.slice(RELEASES.findIndex(({ commit }) => commit === commitOf(version)));
-}
