@@ -58,9 +58,10 @@ export async function recover(world: World, checker: Checker): Promise<void> {
 
 function acceptLosses({ setting, hosts }: World, { daemon, ring }: Host): void {
   daemon!.acceptLoss();
-  // With a quorum device, the absent node may have changed the stored applications alone. A majority always has the latest ones.
-  if (setting.rule === 'ffsplit' && ring.length < hosts.length && daemon!.mayStartWork)
-    daemon!.acceptLossOfApplications();
+  // With a quorum device, the absent node may have changed the stored applications alone. A majority has the latest ones, unless one
+  // of its disks is new.
+  const mayLackThem = setting.rule === 'ffsplit' || ring.some(({ hasNewDisk }) => hasNewDisk);
+  if (mayLackThem && ring.length < hosts.length && daemon!.mayStartWork) daemon!.acceptLossOfApplications();
 }
 
 function hasVictim({ daemon }: Host, { hosts }: World): boolean {
