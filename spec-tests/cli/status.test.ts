@@ -90,7 +90,11 @@ describe('cli: chorale status', () => {
       { name: 'shop', state: 'running on n2', outage: '', lastError: '', summary },
     ];
     const view = { service: 'amf', fields: [], commands: [], warnings: [outage] };
-    const seen = { ...withQuorum({ quorate: false }), plugins: [{ ...view, workloads: { shown, omitted: 0 } }] };
+    const conditions = { active: [{ code: 'workload-down', severity: 'critical', text: outage }] };
+    const seen = {
+      ...withQuorum({ quorate: false }),
+      plugins: [{ ...view, conditions, workloads: { shown, omitted: 0 } }],
+    };
     expect(warningsOf(seen)[0]).to.equal(outage);
     expect(statusText(seen, plainStyle))
       .to.match(/^ +shop +running on n2$/m)

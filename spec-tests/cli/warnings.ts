@@ -33,8 +33,9 @@ const healthy = {
   withoutProxy: [],
 };
 const withApplication = (changes: object): Overview => {
-  const { warnings = [] } = amfMonitoring.status!({ health: () => [{ ...healthy, ...changes }] } as never);
-  return overview({ plugins: [{ service: 'amf', fields: [], warnings: [...warnings], commands: [] }] });
+  const { conditions = [] } = amfMonitoring.status!({ health: () => [{ ...healthy, ...changes }] } as never);
+  const view = { service: 'amf', fields: [], warnings: [], commands: [], conditions: { active: [...conditions] } };
+  return overview({ plugins: [view] });
 };
 
 const missing = overview().nodes.map((node) => (node.nodeId === 3 ? { ...node, member: false } : node));

@@ -209,10 +209,11 @@ describe('loading a configuration', () => {
     ]);
   });
 
-  it('remarks on a file that is not UTF-8', async () => {
-    await writeFile(file, Buffer.concat([Buffer.from('# caf'), Buffer.from([0xe9, 10]), Buffer.from(text)]));
-    const { warnings } = await loadConfig(file, users);
-    expect(warnings.join()).to.contain('not UTF-8');
+  it('remarks on a line that is not UTF-8, unless it is a comment', async () => {
+    await writeFile(file, `# café\n${text}`, 'latin1');
+    expect((await loadConfig(file, users)).warnings).to.deep.equal([]);
+    await writeFile(file, `${text}\nlogging {\n  logfile: /tmp/café\n}\n`, 'latin1');
+    expect((await loadConfig(file, users)).warnings.join()).to.contain('not UTF-8');
   });
 
   it('takes a relative path from the working directory', async () => {

@@ -35,6 +35,22 @@ const SYNCHRONOUS: Readonly<Record<string, string>> = {
 /** Callbacks that get a further argument, which released implementations ignore. */
 const STILL_IMPLEMENTED = ['FaultRunOptions check?(2): WorkloadTools has to be given now'];
 
+/** Deprecated names and members, which no page or example of 0.7.0 shows, and the types that only they have used. */
+const DELETED = new RegExp(
+  [
+    '^(Answers|WorkloadOutage|outageWarning)( is gone|$)',
+    '^(Group|Witness|CipherOptions) (multicast|unicast|multicastAs|lastMessage|lengthen|ask|answers|watch|legacyKey)\\b',
+    '^\\w+ (promised|membersHeard|onMembersHeard|synchronizationSent|preparesStop|deploymentOf|isSated|accelerated)\\b',
+    '^(HostedService fenced|PluginHost reserve|NodeBindings (answers|fatal)|Packing (withdraw|group))\\b',
+    '^ServiceRing (multicastAs|withdraw|lastMessage|lengthen)\\b',
+    // Their types have named or included such members.
+    '^(ChoraleNode window|NodeStatus tuning|RingExtensions membershipHints|ServiceRingExtensions (proxySend|appendInPlace)):',
+  ].join('|'),
+);
+
+/** Only Chorale implements these, and they were optional only for the SDKs before 0.7.0. */
+const NOW_REQUIRED = /^(Durability (lease|prepareStop|failures|checkpoint|repair)|DurabilityStatus conditions)\b/;
+
 const isArgument = (part: string): boolean => /\(\d+\)$/.test(part);
 const mayBeMissing = (type: string): boolean => type.startsWith('?');
 
@@ -73,7 +89,9 @@ describe('what was released', () => {
         const lost = Object.entries(names).flatMap(([name, shape]) =>
           name in now ? missing(name, shape, now[name]!).map((part) => `${name} ${part}`) : [`${name} is gone`],
         );
-        expect(lost.filter((change) => !STILL_IMPLEMENTED.includes(change))).to.deep.equal([]);
+        const isAllowed = (change: string): boolean =>
+          STILL_IMPLEMENTED.includes(change) || DELETED.test(change) || NOW_REQUIRED.test(change);
+        expect(lost.filter((change) => !isAllowed(change))).to.deep.equal([]);
       });
     }
 
@@ -82,7 +100,7 @@ describe('what was released', () => {
       expect(exports).to.have.all.keys(Object.keys(released.interface));
       for (const [path, names] of Object.entries(exports)) {
         const now = today.exports[path]?.split(' ') ?? [];
-        const lost = names.split(' ').filter((name) => !now.includes(name));
+        const lost = names.split(' ').filter((name) => !now.includes(name) && !DELETED.test(name));
         expect(lost, path).to.deep.equal([]);
       }
     });
@@ -90,7 +108,7 @@ describe('what was released', () => {
     it(`${file}: constants have their values, and what existed at run time still does`, () => {
       const changed = Object.entries(released.values).flatMap(([path, values]) =>
         Object.entries(values)
-          .filter(([name, value]) => today.values[path]?.[name] !== value)
+          .filter(([name, value]) => today.values[path]?.[name] !== value && !DELETED.test(name))
           .map(([name, value]) => `${path} ${name}: ${value}, now ${today.values[path]?.[name] ?? 'gone'}`),
       );
       expect(changed).to.deep.equal([]);

@@ -31,6 +31,7 @@ export const SUBJECTS: Readonly<Record<string, string>> = {
   'core/knet': 'knet links mixed-ring encryption relay',
   'core/log': 'log blackbox choraled',
   'core/management': 'management join procedures whole',
+  'core/migrations': 'released cluster-map old-nodes',
   'core/monitoring': 'conditions page http json-fields',
   'core/net': 'net packets rdma chorale-ring',
   'core/node': 'sim host embedded',
