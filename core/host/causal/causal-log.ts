@@ -13,8 +13,11 @@ export interface LogOwner {
   readonly entryFunction: number;
   /** `current`: it lacks at most the latest changes. `returning`: it catches up after a start or an outage. */
   standing(): 'current' | 'returning' | 'unavailable';
-  /** `incomplete`: the copy from the disk is lost or damaged, or may lack changes that the node had applied before its start. */
-  storedCopy(): 'loading' | 'incomplete' | 'complete';
+  /**
+   * `incomplete`: the copy from the disk is lost or damaged, or may lack changes that the node had applied before its start. Missing in
+   * a plugin that brings the SDK of 0.7.0, whose copy counts as complete.
+   */
+  storedCopy?(): 'loading' | 'incomplete' | 'complete';
   /** The last entry that it could apply without a further message. */
   committed(): number;
   /** Whether the leader of the current epoch has sent this entry, and it has yet to arrive. */
@@ -73,7 +76,7 @@ export class CausalLog {
     private readonly isDeferring: () => boolean,
     readonly runsPluginHandlers: boolean,
   ) {
-    const isOutOfReach = (): boolean => owner.standing() === 'unavailable' && owner.storedCopy() !== 'loading';
+    const isOutOfReach = (): boolean => owner.standing() === 'unavailable' && owner.storedCopy?.() !== 'loading';
     this.missing = new MissingEntries(order.waits, isOutOfReach);
     order.unidentified.add(this);
   }
@@ -111,7 +114,7 @@ export class CausalLog {
     if (standing === 'current') this.claim();
     if (!this.isStarting || standing === 'returning') return;
     // A stale read must work without quorum, if the disk has all that it can show.
-    if (standing === 'current' || this.owner.storedCopy() === 'complete') this.missing.started();
+    if (standing === 'current' || (this.owner.storedCopy?.() ?? 'complete') === 'complete') this.missing.started();
   }
 
   /** Returns a function that has `attempt` repeated until it returns true. */
