@@ -1,5 +1,8 @@
 import { ignoreRejection, refuseAsync, refuseAsyncHooks } from '../base/synchronous.js';
+import { OLD_SDK, isOldSdk } from '../migrations/nodes/recognition.js';
+import { DURABILITY, durabilityOf } from './durability.js';
 import { PluginError } from './errors.js';
+import { inMemoryReplicaOf } from './in-memory-replica.js';
 import { describe, type Plugin } from './plugin.js';
 import { SUBCLASS_HOOKS, type ServiceEngine } from './service-engine.js';
 
@@ -42,6 +45,8 @@ export function checkEngine(
     throw noEngine('a promise', 'create the engine synchronously');
   }
   const engine = value as ServiceEngine;
+  if (DURABILITY in engine && isOldSdk(durabilityOf(engine), inMemoryReplicaOf(engine)))
+    throw refusal(`plugin ${plugin.name} ${OLD_SDK}.`);
   if (engine.name !== plugin.service.name) throw bad('name', engine.name, `the manifest's "${plugin.service.name}"`);
   if (engine.id !== plugin.service.id) throw bad('id', engine.id, `the manifest's ${plugin.service.id}`);
   if (!Number.isFinite(engine.priority)) throw bad('priority', engine.priority, 'a number');

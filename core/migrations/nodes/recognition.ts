@@ -1,4 +1,4 @@
-/** How nodes of releases before 0.7.0 are recognized, and what their operator is told. None of them says so in a way that all share. */
+/** How nodes and SDKs of releases before 0.7.0 are recognized, and what their operator is told. None of them says so in a way that all share. */
 import type { MessageView } from '../../base/message-view.js';
 import { SERVICE_IDS } from '../../base/service-table.js';
 
@@ -39,4 +39,12 @@ export function isOldParent(keys: readonly { readonly key: string }[]): boolean 
   // A server that has only just started may have none of its node's keys yet.
   const hasKeys = keys.some(({ key }) => key.startsWith('totem.'));
   return hasKeys && !keys.some(({ key }) => key === 'runtime.satellite.services');
+}
+
+export const OLD_SDK =
+  'brings its own copy of the SDK of a release before 0.7.0: update the package "chorale" in the plugin, and build it again';
+
+/** For the replica of a `ReplicatedEngine`, which is either durable or in memory. Up to 0.4.0, the SDK shows only a durable one. */
+export function isOldSdk(durable: object | undefined, inMemory: object | undefined): boolean {
+  return durable === undefined ? inMemory === undefined || !('keptState' in inMemory) : !('causal' in durable);
 }
