@@ -12,15 +12,17 @@ export interface ClusterConfParts {
   readonly more: string;
   /** The daemons run at their default priority. */
   readonly isRealTime?: boolean;
+  /** Two nodes with `two_node`, instead of three. */
+  readonly isPair?: boolean;
 }
 
-/** Replaces the files of three nodes by a cluster.conf that loads the fence service. */
+/** Replaces the nodes' files by a cluster.conf that loads the fence service. */
 export function writeClusterConf(
   cluster: TestCluster,
-  { version = 1, node, more, isRealTime }: ClusterConfParts,
+  { version = 1, node, more, isRealTime, isPair }: ClusterConfParts,
 ): void {
   const [, port] = /port(?:: |=")(\d{4,})/.exec(readFileSync(cluster.configFile(1), 'utf8'))!;
-  const ids = [1, 2, 3];
+  const ids = isPair ? [1, 2] : [1, 2, 3];
   const nodes = ids.map(
     (id) => `<clusternode name="n${id}" ring0_addr="127.0.0.${id}" nodeid="${id}">${node(id)}</clusternode>`,
   );
@@ -28,7 +30,7 @@ export function writeClusterConf(
     const directory = join(cluster.directory, `cman-${id}`);
     mkdirSync(directory, { recursive: true });
     const text = `<cluster name="shop" config_version="${version}">
-  <cman transport="udpu" port="${port}"/>
+  <cman transport="udpu" port="${port}"${isPair ? ' two_node="1" expected_votes="1"' : ''}/>
   <totem token="10000"/>
   <clusternodes>${nodes.join('\n')}</clusternodes>
   ${more}

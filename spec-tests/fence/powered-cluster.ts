@@ -36,14 +36,17 @@ case $(echo "$input" | sed -n 's/^action=//p') in
 esac
 `;
 
-/** Three real daemons on a power switch. AMF and the resource manager each run one resource, on node 1 or 2. */
+/** Two or three real daemons on a power switch. AMF and the resource manager each run one resource, on node 1 or 2. */
 export class PoweredCluster {
   private readonly daemons = new Map<number, TestDaemon>();
 
-  private constructor(private readonly cluster: TestCluster) {}
+  private constructor(
+    private readonly cluster: TestCluster,
+    private readonly nodes: readonly number[],
+  ) {}
 
-  static async make(): Promise<PoweredCluster> {
-    const made = new PoweredCluster(await TestCluster.make({ nodes: NODES.length }));
+  static async make(nodes = NODES): Promise<PoweredCluster> {
+    const made = new PoweredCluster(await TestCluster.make({ nodes: nodes.length }), nodes);
     made.writeFiles();
     return made;
   }
@@ -58,11 +61,12 @@ export class PoweredCluster {
   }
 
   /** @param program the daemon of a release, or undefined for today's */
-  start(node: number, program?: string): void {
+  start(node: number, program?: string): TestDaemon {
     const daemon = this.cluster.start(node, [], {}, program);
     this.daemons.set(node, daemon);
     writeFileSync(this.file(`pid-${node}`), `${daemon.child.pid}`);
     daemon.child.once('close', () => writeFileSync(this.file(`pid-${node}`), ''));
+    return daemon;
   }
 
   async stop(node: number): Promise<void> {
@@ -85,8 +89,8 @@ export class PoweredCluster {
 
   /** Waits until all members of the fence domain report these states, and are ready for work. */
   async agreesOn(stateOf: (node: number) => string): Promise<void> {
-    const states = NODES.map(stateOf).join();
-    for (const node of NODES.filter((each) => stateOf(each) === 'member')) {
+    const states = this.nodes.map(stateOf).join();
+    for (const node of this.nodes.filter((each) => stateOf(each) === 'member')) {
       await this.daemons.get(node)!.synchronized();
       const options = { path: join(this.cluster.runDirectory, `choraled-n${node}.sock`) };
       await using fence = await openFence(options);
@@ -128,6 +132,7 @@ export class PoweredCluster {
     const applications = { shop: { nodes: ['n1', 'n2'], components: { work } } };
     writeFileSync(this.file('amf.json'), JSON.stringify({ startupTimeout: WAIT_MS, applications }));
     writeClusterConf(cluster, {
+      isPair: this.nodes.length === 2,
       node: (id) => `<fence><method name="power"><device name="pdu" port="${id}"/></method></fence>`,
       more: `<fence_daemon post_join_delay="30"/>
         <fencedevices><fencedevice name="pdu" agent="${this.file('switch')}"/></fencedevices>
@@ -140,7 +145,7 @@ export class PoweredCluster {
           <service name="web" domain="pair" autostart="0"><ocf name="web" agent="ocf:test:work"/></service>
         </rm>`,
     });
-    for (const id of NODES) {
+    for (const id of this.nodes) {
       const text = readFileSync(cluster.configFile(id), 'utf8').replace(/flight_recorder="[^"]*"/, 'rehearsal="no"');
       writeFileSync(cluster.configFile(id), text.replace('RUN_DIR', this.file(`cman-${id}`)));
     }
