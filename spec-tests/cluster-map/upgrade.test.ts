@@ -50,13 +50,14 @@ describe('the cluster map, in an upgrade from 0.7.0', function () {
     for (const node of NODES) await cluster.settled(read(node));
   };
   /** Node 1 gets a forced quorum, and 0.7.0 then changes only its copy. */
-  const changeAlone = async (): Promise<void> => {
+  const changeAlone = async (more: Record<string, string> = {}): Promise<void> => {
     for (const node of [2, 3]) await cluster.leave(node);
     await cluster.formed(1);
     await forceQuorum();
     await set(1, 'changed', 'alone');
     await set(1, 'added', 'alone');
     await remove(1, 'deleted');
+    for (const [key, value] of Object.entries(more)) await set(1, key, value);
     await cluster.leave(1);
   };
   const forceQuorum = async (): Promise<void> => {
@@ -133,6 +134,24 @@ describe('the cluster map, in an upgrade from 0.7.0', function () {
         await remove(2, 'added');
         for (const node of NODES) await change(node, TODAY);
         await expectKeys({ changed: 'alone', kept: 'old' });
+      });
+    }
+
+    for (const faultMs of [undefined, 0, 5, 20]) {
+      const fault = faultMs === undefined ? '' : `, which fails ${faultMs} ms into the import`;
+      it(`imports all of many such writes beside a node of 0.7.0${fault}`, async () => {
+        const many = Object.fromEntries(Array.from({ length: 400 }, (_, at) => [`many.${at}`, 'x'.repeat(8000)]));
+        await changeAlone(many);
+        cluster.install(1, TODAY);
+        for (const node of NODES) cluster.start(node);
+        while (!log.some((line) => line.includes('importing'))) await cluster.run(1);
+        if (faultMs !== undefined) {
+          await cluster.run(faultMs);
+          cluster.crash(3);
+          await start([], [1, 2]);
+        }
+        await start(faultMs === undefined ? [] : [3]);
+        await expectKeys({ ...CHANGED_ALONE, ...many });
       });
     }
 

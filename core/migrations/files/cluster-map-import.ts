@@ -5,7 +5,7 @@ import type { Store } from '../../base/store.js';
 import { cmapKey, cmapSize, type DurableKeys } from '../../coordination/engine/map/cluster-keys.js';
 import type { CmapKey } from '../../coordination/protocol/map.proto.js';
 import type { ServiceRing } from '../../host/service-engine.js';
-import { sameValue } from '../../protocol/cmap.js';
+import { sameValue, type CmapValue } from '../../protocol/cmap.js';
 import { bodyOf } from '../../protocol/packet.js';
 import { ClusterMapFile, compareVersions, type Copy } from './cluster-map-file.js';
 import { Hello, type Version } from './cluster-map.proto.js';
@@ -37,6 +37,17 @@ interface Offer {
   readonly isInUse: boolean;
 }
 
+/** Changes that were sent together with their seal. */
+interface Attempt {
+  readonly copy: Copy;
+  /** The values that they replace in the durable map. */
+  readonly replaced: ReadonlyMap<string, CmapValue | undefined>;
+}
+
+function isSame(one: CmapValue | undefined, other: CmapValue | undefined): boolean {
+  return one === undefined || other === undefined ? one === other : sameValue(one, other);
+}
+
 /** Among equal versions, the one that leaves the least to do comes first. */
 const KINDS: readonly Offer['kind'][] = ['settled', 'running', 'pending'];
 
@@ -66,6 +77,7 @@ export class ClusterMapImport {
   private agreed: { readonly winner: Offer | undefined; readonly hasRunningCopy: boolean } | undefined;
   private isSynchronized = false;
   private inFlight = 0;
+  private attempt: Attempt | undefined;
   private readonly retry: Timer;
 
   /** @param wake asks for a call of `run`, and for a look at `isComplete` */
@@ -86,7 +98,7 @@ export class ClusterMapImport {
 
   /** No member's file waits for its import. */
   get isComplete(): boolean {
-    return this.agreed !== undefined && this.agreed.winner?.kind !== 'pending';
+    return this.agreed !== undefined && this.agreed.winner?.kind !== 'pending' && this.attempt === undefined;
   }
 
   /** A key of this node's file that the durable map lacks. */
@@ -126,7 +138,7 @@ export class ClusterMapImport {
 
   /** Takes the next step. The durable map must be serving. */
   run(): void {
-    if (!this.isSynchronized || this.inFlight > 0) return;
+    if (!this.isSynchronized || this.inFlight > 0 || this.repeatLostChanges()) return;
     const { winner, hasRunningCopy } = this.agreed!;
     const { count, confirmed, forgotten, shared } = this.durable.keys;
     const { pending } = this.file;
@@ -141,21 +153,46 @@ export class ClusterMapImport {
 
   /** Each step can be repeated after any failure. */
   private import(copy: Copy): void {
-    const { count, confirmed, lastImport } = this.durable.keys;
-    const { revision } = copy.version;
+    const { confirmed, lastImport } = this.durable.keys;
     const changes = this.changesOf(copy);
-    // A marker above the count makes every key newer than any copy, so that no other copy takes the import back.
-    const seal = (): void => this.send([], Math.max(count, revision) + changes.length + SEAL_MARGIN);
-    if (changes.length > 0) {
-      this.sendChanges(copy, changes);
-      // The seal would void a part that a membership change drops, so it comes later, unless a running copy would be faster.
-      if (this.agreed!.hasRunningCopy) seal();
-    } else if (lastImport > confirmed) seal();
+    // The seal would void a part that a membership change drops, so it comes later, unless a running copy would be faster.
+    if (changes.length > 0 && this.agreed!.hasRunningCopy) this.sendSealed(copy, changes, this.markerOf(copy));
+    else if (changes.length > 0) this.sendChanges(copy, changes, this.markerOf(copy));
+    else if (lastImport > confirmed) this.seal(copy, 0);
     else if (this.offer(copy.version, true)) this.file.settle(copy.version);
     else this.awaitCommit();
   }
 
-  private sendChanges(copy: Copy, changes: readonly string[]): void {
+  /**
+   * A running copy can take a part back before the seal is ordered, and a membership change can drop one. After the seal, the markers
+   * no longer show which keys those are, but their values do.
+   */
+  private repeatLostChanges(): boolean {
+    if (this.attempt === undefined) return false;
+    const { keys } = this.durable;
+    const { copy, replaced } = this.attempt;
+    const lost = [...replaced].flatMap(([key, value]) => (isSame(keys.get(key), value) ? key : []));
+    if (lost.length > 0) this.sendSealed(copy, lost, keys.count);
+    else if (keys.lastImport > keys.confirmed) this.seal(copy, 0);
+    else {
+      this.attempt = undefined;
+      this.wake();
+    }
+    return this.attempt !== undefined;
+  }
+
+  /** A marker above the count makes every key newer than any copy, so that no other copy takes the import back. */
+  private seal({ version }: Copy, changesInFlight: number): void {
+    this.send([], Math.max(this.durable.keys.count, version.revision) + changesInFlight + SEAL_MARGIN);
+  }
+
+  private sendSealed(copy: Copy, changes: readonly string[], marker: number): void {
+    this.attempt ??= { copy, replaced: new Map(changes.map((key) => [key, this.durable.keys.get(key)])) };
+    this.sendChanges(copy, changes, marker);
+    this.seal(copy, changes.length);
+  }
+
+  private sendChanges(copy: Copy, changes: readonly string[], marker: number): void {
     this.dependencies.logger.log('notice', `importing ${changes.length} stored "cluster." keys into the durable map`);
     const keys: CmapKey[] = [];
     let bytes = 0;
@@ -164,7 +201,7 @@ export class ClusterMapImport {
       keys.push(cmapKey(key, value));
       bytes += key.length + cmapSize('', value);
       if (bytes < MESSAGE_BYTES && key !== changes.at(-1)) continue;
-      this.send(keys.splice(0), this.markerOf(copy), copy.version.revision);
+      this.send(keys.splice(0), marker, copy.version.revision);
       bytes = 0;
     }
   }
@@ -175,11 +212,9 @@ export class ClusterMapImport {
     const marker = this.markerOf(copy);
     // The durable map is from a backup, which replaces the copy.
     if (marker > keys.count) return [];
-    return [...new Set([...copy.keys.keys(), ...keys.names()])].filter((key) => {
-      const [one, other] = [copy.keys.get(key), keys.get(key)];
-      const isSame = one === undefined || other === undefined ? one === other : sameValue(one, other);
-      return !isSame && !keys.isNewer(key, marker);
-    });
+    return [...new Set([...copy.keys.keys(), ...keys.names()])].filter(
+      (key) => !isSame(copy.keys.get(key), keys.get(key)) && !keys.isNewer(key, marker),
+    );
   }
 
   /** If no copy has met this durable map, the marker counts the changes of one that was lost. */
