@@ -21,7 +21,7 @@ export function clusterMapPlugins(
 ): Plugin[] {
   const plugin = clusterMapPlugin({
     clusterName: 'sim',
-    isConfigured: (key) => key === 'cluster.of-this-file',
+    isConfigured: (key) => key === 'cluster.of-this-file' || key === 'cluster.document',
     isDurable,
   });
   const log: Logger = { enabled: () => true, log: (_severity, text) => tell(text) };

@@ -9,6 +9,7 @@ import {
   Cursor,
   HandleRequest,
   PAGE_NAMES,
+  PathRequest,
   ROOT_HANDLE,
   readFields,
   writeFields,
@@ -72,6 +73,39 @@ describe('the confdb service', () => {
       await cluster.settled(run());
     });
   }
+
+  it("does not show the cluster's keys as missing before it has them, but shows the configuration", async () => {
+    const plugins = (node: number) => [
+      ...clusterMapPlugins(node, NODES, true),
+      cfgPlugin({} as CfgActions, {} as never),
+      confdbPlugin(() => ({ keys: {} })),
+    ];
+    cluster = new MinimalCluster({ nodes: NODES, plugins });
+    cluster.start(1);
+    await cluster.formed(1);
+    await cluster.run(5000);
+    const connection = await cluster.settled(root().connect('confdb'));
+    const errorOf = async (id: number, fields: Partial<Fields>): Promise<number> =>
+      MessageView.over(await cluster.settled(connection.request(writeFields(id, fields)))).i32(16);
+    const find = async (): Promise<number> => {
+      const cursor = { object: ROOT_HANDLE, number: Cursor.FIND };
+      await errorOf(HandleRequest.CURSOR_START, cursor);
+      return errorOf(HandleRequest.CURSOR_NEXT, { ...cursor, name: 'cluster' });
+    };
+    const key = { name: 'cluster.app.', key: 'size' };
+    for (const name of ['EXISTS', 'CHILDREN', 'KEYS', 'GET', 'REPLACE', 'DESTROY'] as const)
+      expect(await errorOf(PathRequest[name], key), name).to.equal(CsErrorCode.ERR_TRY_AGAIN);
+    expect(await find()).to.equal(CsErrorCode.ERR_TRY_AGAIN);
+    expect(await errorOf(PathRequest.DELETE, key)).to.equal(CsErrorCode.ERR_FAILED_OPERATION);
+    expect(await errorOf(PathRequest.TRACK, { name: key.name })).to.equal(OK);
+    expect(await errorOf(PathRequest.GET, { name: 'app.', key: 'size' })).to.equal(OK);
+
+    file = documentOf('a');
+    load();
+    await cluster.run(100);
+    expect(await find()).to.equal(OK);
+    expect(await errorOf(PathRequest.EXISTS, { name: 'cluster.fence_daemon.' })).to.equal(OK);
+  });
 
   /** The requests of libconfdb. */
   async function byHandle(program = root()) {

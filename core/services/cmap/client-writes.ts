@@ -47,14 +47,17 @@ export class ClientWrites {
     throw new CsError('ERR_TRY_AGAIN', 'this node lacks a change of the map, and cannot fetch it; see chorale status');
   }
 
-  /**
-   * Also refuses the read of a key that only seems not to exist. That is not for confdb, whose programs look for their configuration
-   * under the same prefix before the node has quorum.
-   */
+  /** Also refuses the read of a key that only seems not to exist. */
   awaitShown(key: string): void {
     this.awaitShared(key);
     if (this.shared?.isHidden === true && this.shared.owns(key))
       throw new CsError('ERR_TRY_AGAIN', "this node does not have the cluster's keys yet; see chorale status");
+  }
+
+  /** Whether the replicated keys are hidden, and this node has keys of its own under the prefix. */
+  showsOnlyLocal(prefix: string): boolean {
+    const { shared } = this;
+    return shared?.isHidden === true && [...this.icmap.keys(prefix)].some((key) => !shared.owns(key));
   }
 
   permits(client: Client, key: string, map: KeyMap = this.icmap): boolean {

@@ -40,6 +40,9 @@ export interface ConfdbDependencies {
 const REQUESTS = { ...HandleRequest, ...PathRequest };
 type RequestName = keyof typeof REQUESTS;
 
+/** The results of these do not depend on which shared keys this node shows. */
+const NO_READS: readonly RequestName[] = ['CREATE', 'DELETE', 'ADJUST', 'TRACK', 'UNTRACK'];
+
 /** This key is 1 during a reload, whether it succeeds or not. */
 const RELOADING = 'config.totemconfig_reload_in_progress';
 
@@ -107,7 +110,11 @@ export class ConfdbEngine implements ServiceEngine {
     if (message.u32(44) + message.u32(48) > 2 * MAX_PATH_LENGTH) throw new MalformedMessage('its names are too long');
     const request = readFields(message);
     if (name in PathRequest && !/(^|\.)$/.test(request.name)) throw new MalformedMessage('its prefix lacks the dot');
-    this.dependencies.writes.awaitShared(this.cmapPathOf(name, request));
+    const { writes } = this.dependencies;
+    const path = this.cmapPathOf(name, request);
+    // Programs read cluster.conf under the prefix of the shared keys, and do so before the node has quorum.
+    if (NO_READS.includes(name) || writes.showsOnlyLocal('cluster.')) writes.awaitShared(path);
+    else writes.awaitShown(path);
     if (this.waiting === undefined) return this.serve(client, name, request);
     if (this.waiting.push(() => this.serve(client, name, request)) > 1) return;
     const steps = this.fill();
