@@ -89,7 +89,9 @@ export async function createNotifier(options: NotifyOptions, dependencies: Notif
 
 function fromFile<T>(path: string, read: (text: string) => T): T {
   try {
-    return read(decodeText(readFileSync(path)));
+    const text = decodeText(readFileSync(path));
+    if (text.includes('\ufffd')) throw new Error('it is not UTF-8; save it in that encoding');
+    return read(text);
   } catch (error) {
     throw new Error(`${path} cannot be used: ${messageOf(error)}`, { cause: error });
   }

@@ -33,6 +33,9 @@ describe('cli: notify', () => {
     expect(await refusal('-f', '--webhook', 'ftp://x/')).to.match(/begins with ftp:/);
     const missing = await refusal('--webhook', 'http://127.0.0.1/', '--webhook-secret-file', join(directory, 'none'));
     expect(missing).to.match(/none cannot be used: ENOENT/);
+    writeFileSync(join(directory, 'latin'), 'a secret from a café\n', 'latin1');
+    const latin = await refusal('--webhook', 'http://127.0.0.1/', '--webhook-secret-file', join(directory, 'latin'));
+    expect(latin).to.match(/latin cannot be used: it is not UTF-8/);
     writeFileSync(join(directory, 'address'), 'https://user:hush@127.0.0.1/hush\n');
     const secret = await refusal('-f', '--webhook', `@${join(directory, 'address')}`);
     expect(secret)
