@@ -99,6 +99,10 @@ describe('the confdb service', () => {
     expect(await errorOf(PathRequest.DELETE, key)).to.equal(CsErrorCode.ERR_FAILED_OPERATION);
     expect(await errorOf(PathRequest.TRACK, { name: key.name })).to.equal(OK);
     expect(await errorOf(PathRequest.GET, { name: 'app.', key: 'size' })).to.equal(OK);
+    const app = (await cluster.settled(openConfdb(root()))).object('cluster.app');
+    const calls: Promise<unknown>[] = [app.keyGet('size'), app.exists(), app.keyReplace('size', 1), app.destroy()];
+    for (const call of calls.map((one) => one.catch(String)))
+      expect(await cluster.settled(call)).to.match(/CS_ERR_TRY_AGAIN.*chorale status/);
 
     file = documentOf('a');
     load();

@@ -13,6 +13,7 @@ export const cmapHints = new Map<number, string>([
     CsErrorCode.ERR_FAILED_OPERATION,
     ': the durable map, which has the replicated keys, cannot commit. "chorale status" and the daemon\'s log name the cause and the remedy.',
   ],
+  [CsErrorCode.ERR_TRY_AGAIN, ': this node does not have the replicated keys yet. "chorale status" names the cause.'],
   [CsErrorCode.ERR_INTERRUPT, ': nodes were lost during the change. Read the key: the change may have been made.'],
   [CsErrorCode.ERR_NO_SPACE, ': the replicated keys exceed their count or size limit.'],
   [CsErrorCode.ERR_NOT_SUPPORTED, ': statistics can only be read, and cleared by setting a stats.clear key.'],

@@ -19,6 +19,9 @@ import type { ObjectStore, StoreEvent } from './store.js';
 
 type TrackerEvent = StoreEvent & { readonly tracker: bigint };
 
+/** These are repeated while the node is busy. The others are refused until it has the cluster's keys, which may be never. */
+const KEY_WRITES: readonly number[] = [PathRequest.CREATE, PathRequest.REPLACE, PathRequest.DELETE, PathRequest.ADJUST];
+
 /** The objects of the daemon's confdb service. */
 export class ServiceStore extends ServiceClient<TrackerEvent> implements ObjectStore {
   protected readonly hints = new Map<number, string>([
@@ -114,6 +117,9 @@ export class ServiceStore extends ServiceClient<TrackerEvent> implements ObjectS
     const path = key === '' ? name.slice(0, -1) || 'the root' : name + key;
     if (path.length > 2 * MAX_PATH_LENGTH)
       throw new CsError('ERR_NAME_TOO_LONG', `the path has ${path.length} characters.`);
-    return readFields(await this.ask(writeFields(id, { ...fields, name: encodedName(name) }), `${verb} ${path}`));
+    const [request, what] = [writeFields(id, { ...fields, name: encodedName(name) }), `${verb} ${path}`];
+    return readFields(
+      KEY_WRITES.includes(id) ? await this.ask(request, what) : this.check(await this.tell(request), what),
+    );
   }
 }
