@@ -88,6 +88,8 @@ export class DurableRun extends ClusterRun {
         },
       }),
     });
+    // The runs without a tiny log are those in which all nodes have unsynced entries when the power fails.
+    this.cluster.copyChecks.compactsEarly = false;
     this.clock = this.cluster.program(1).clock;
   }
 

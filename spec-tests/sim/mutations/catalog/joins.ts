@@ -5,9 +5,14 @@ const PUNCTUAL = ['join: deadlines'];
 
 /** Bugs in the transfer of a state to a joining node (docs/reference/plugins/replicated-engine.md). */
 export const joinMutations: readonly Mutation[] = [
-  mutation('stops-all', 'a join stops only the joiner', 'state-transfer.ts', 'fetches: true', 'fetches: false', [
-    'join: no call',
-  ]),
+  mutation(
+    'stops-all',
+    'a join stops only the joiner',
+    'transfer/ring-transfer.ts',
+    'this.stages.size === 1 && this.hellos.all.every(allows)',
+    'false && allows',
+    ['join: no call'],
+  ),
   mutation('multicast', 'only the joiner receives the state', 'snapshot-source.ts', 'byRing ? [] : PIECE_BYTES', '[]', [
     'join: only',
   ]),
