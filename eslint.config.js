@@ -45,7 +45,7 @@ const processParts = {
   config: ['base', 'platform', 'services'],
   log: ['base', 'platform', 'config', 'protocol'],
   monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
-  daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state'],
+  daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state', 'migrations'],
   command: level1,
 };
 
