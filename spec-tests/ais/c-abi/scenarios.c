@@ -8,6 +8,7 @@
 #define _GNU_SOURCE
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -186,10 +187,12 @@ static void finalized_in_child(void) {
 static SaMsgHandleT msg;
 static SaMsgQueueHandleT queues[2];
 static int came;
+static sem_t called;
 
 static void received(SaMsgQueueHandleT queue) {
     (void)queue;
     came++;
+    sem_post(&called);
 }
 
 static void *get(void *about) {
@@ -216,6 +219,7 @@ static void threads(void) {
     SaNameT names[2] = {name("a"), name("b")};
     pthread_t gets[2], dispatches;
     IS(saMsgInitialize(&msg, &callbacks, &version), SA_AIS_OK);
+    IS(sem_init(&called, 0, 0), 0);
     IS(pthread_create(&dispatches, NULL, dispatch, NULL), 0);
     for (size_t i = 0; i < 2; i++) {
         const SaMsgQueueOpenFlagsT flags = SA_MSG_QUEUE_CREATE | SA_MSG_QUEUE_RECEIVE_CALLBACK;
@@ -227,9 +231,12 @@ static void threads(void) {
         IS(saMsgMessageSend(msg, &names[i], &message, PATIENCE), SA_AIS_OK);
     }
     for (size_t i = 0; i < 2; i++) pthread_join(gets[i], NULL);
+    /* A thread that has not begun to dispatch would find the handle finalized. A message that stays queued causes a callback. */
+    IS(saMsgMessageSend(msg, &names[0], &(SaMsgMessageT){.size = 1, .data = "c"}, PATIENCE), SA_AIS_OK);
+    IS(sem_wait(&called), 0);
     IS(saMsgFinalize(msg), SA_AIS_OK);
     pthread_join(dispatches, NULL);
-    IS(came <= 2, 1);
+    IS(came <= 3, 1);
 }
 
 /* ABI-12 */
