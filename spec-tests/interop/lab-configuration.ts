@@ -8,7 +8,7 @@ export interface ClusterSettings {
   readonly networks?: number;
   /** The last link has addresses of the other family. */
   readonly mixedFamilies?: true;
-  /** knet's cipher and hash. The laboratory generates the key. */
+  /** knet's cipher and hash. The laboratory generates the key. Default: `secauth: off`, unless `totem` chooses. */
   readonly encryption?: readonly [cipher: string, hash: string];
   readonly ipVersion?: 4 | 6;
   /** totem.token in ms, for any number of nodes; `default` leaves it unset. */
@@ -44,11 +44,12 @@ export function configurationText(settings: ClusterSettings, keyFile: string): s
   const { nodes, transport, ipVersion = 4, token = 1000, group = 'given', totem = [], quorum = [] } = settings;
   const { encryption, networks = 1, mixedFamilies, system = ['sched_rr: no', 'rehearsal: no'] } = settings;
   const familyOf = (link: number): 4 | 6 => (mixedFamilies && link === networks - 1 ? 6 : ipVersion);
-  const sealing = encryption && [
-    `crypto_cipher: ${encryption[0]}`,
-    `crypto_hash: ${encryption[1]}`,
-    `keyfile: ${keyFile}`,
-  ];
+  const isWritten = totem.some((line) => /^(secauth|crypto_)/.test(line));
+  const sealing = encryption
+    ? [`crypto_cipher: ${encryption[0]}`, `crypto_hash: ${encryption[1]}`, `keyfile: ${keyFile}`]
+    : isWritten
+      ? []
+      : ['secauth: off'];
   const links = Array.from({ length: transport === 'knet' ? networks : 1 }, (_, link) => link);
   const services = (settings.services ?? []).map((name) => `service {\n  name: ${name}\n}`);
   const multicast = ipVersion === 6 ? 'ff15::7:1' : '239.255.7.1';
@@ -72,7 +73,7 @@ export function configurationText(settings: ClusterSettings, keyFile: string): s
     `  transport: ${transport}`,
     ...(mixedFamilies ? [] : [`  ip_version: ipv${ipVersion}`]),
     ...(token === 'default' ? [] : [`  token: ${token}`, '  token_coefficient: 0']),
-    ...[...totem, ...(sealing ?? [])].map((line) => `  ${line}`),
+    ...[...totem, ...sealing].map((line) => `  ${line}`),
     ...interfaceSection,
     '}',
     'nodelist {',

@@ -9,6 +9,7 @@ import { DebianHosts } from '../../install/debian-hosts.js';
 const CONFIGURATION = `totem {
   version: 2
   cluster_name: shop
+  secauth: off
 }
 nodelist {
 ${[1, 2].map((id) => `  node {\n    ring0_addr: 10.77.0.${id}\n    name: n${id}\n    nodeid: ${id}\n  }`).join('\n')}

@@ -144,7 +144,7 @@ export function corosyncConf(votes: readonly number[], fencing: string, quorum =
     (count, at) =>
       `node {\nnodeid: ${at + 1}\nname: n${at + 1}\nring0_addr: 10.79.0.${at + 1}\nquorum_votes: ${count}\n}`,
   );
-  return `totem {\nversion: 2\ncluster_name: san\ntoken: ${TOKEN_MS}\ntoken_coefficient: 0\nconsensus: ${CONSENSUS_MS}\nhost_timeout: 0\n}
+  return `totem {\nversion: 2\ncluster_name: san\nsecauth: off\ntoken: ${TOKEN_MS}\ntoken_coefficient: 0\nconsensus: ${CONSENSUS_MS}\nhost_timeout: 0\n}
 system {\nrehearsal: no\nsched_rr: no\n}
 logging {\nto_stderr: yes\nto_syslog: no\ntimestamp: on\n}
 quorum {\nprovider: corosync_votequorum\n${quorum}\n}

@@ -107,6 +107,7 @@ export function configurationOf({ rule, size, hasFencing, isAsInit }: Setting): 
       'version: 2',
       'cluster_name: procedures',
       'transport: udpu',
+      'secauth: off',
       'config_version: 1',
       `token: ${tokenMs}`,
       ...(isAsInit ? [`host_timeout: ${INIT.get('totem.host_timeout')}`] : []),
