@@ -45,7 +45,7 @@ describe('fence: chorale recover', function () {
   });
   after(() => cluster.close());
 
-  it('leaves a node off that its device reports as off, and fences one that may still run', async () => {
+  it('leaves a node off that its device reports as off, and goes on beside one that may still run only with --force', async () => {
     await until(
       'evidence',
       ({ mayStartWork, nodes }) => mayStartWork && nodes.every(({ methods }) => methods[0]!.evidence === 'on'),
@@ -54,7 +54,11 @@ describe('fence: chorale recover', function () {
     await Promise.all([daemons[1]!.kill(), daemons[2]!.kill()]);
     await until('the loss', ({ nodes }) => nodes.filter(({ isOnRing }) => isOnRing).length === 1);
     writeFileSync(fileOf('off3'), '');
-    const { code, stderr } = await cluster.command(1, 'recover', 'n1', '--yes');
+    const refused = await cluster.command(1, 'recover', 'n1', '--yes');
+    expect(refused.code).to.equal(1);
+    expect(refused.stderr).to.match(/reports n2 as off.*nothing was changed.*--force/s);
+    await until('no quorum', ({ quorate }) => !quorate);
+    const { code, stderr } = await cluster.command(1, 'recover', 'n1', '--yes', '--force');
     expect(code, stderr).to.equal(0);
     await until('the takeover', ({ mayStartWork }) => mayStartWork);
     expect(IDS.filter((id) => existsSync(fileOf(`rebooted${id}`)))).to.deep.equal([2]);

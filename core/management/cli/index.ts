@@ -121,7 +121,8 @@ export function addSetupCommands(
           'on one survivor. It says what can be lost, and asks before it changes anything.',
       )
       .argument('<survivors...>', 'the name, id or address of every node that is left')
-      .option('-y, --yes', 'do not ask'),
+      .option('-y, --yes', 'do not ask')
+      .option('--force', 'go on although no fence device reports a lost node as off'),
   ).action(async (names: string[], options: RecoverOptions) =>
     (await import('./recover.js')).recover(names, options, context, findPlanner),
   );

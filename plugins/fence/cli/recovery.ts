@@ -14,21 +14,21 @@ const STARTUP_WAIT_MS = 15_000;
  */
 export async function planRecovery(lost: readonly number[], { io, daemon }: CommandContext): Promise<RecoveryPlan> {
   const off: number[] = [];
-  const warnings: string[] = [];
+  const dangers: string[] = [];
   await followService(daemon(), openFence, async (client) => {
     for (const node of (await client.status()).nodes) {
       if (!lost.includes(node.nodeId) || node.methods.length === 0) continue;
       io.err(`checking the fence devices of ${printable(node.name)} ...`);
       if (await isCutOff(client, node)) off.push(node.nodeId);
       else
-        warnings.push(
-          `No fence method reports ${node.name} as off, and a fencing may start it. Switch it off at its fence device, or disconnect its power.`,
+        dangers.push(
+          `No fence method reports ${node.name} as off, and a fencing would start it again. Switch it off at its fence device.`,
         );
     }
   });
   const apply = (): Promise<void> =>
     followService(daemon(), openFence, (client) => acknowledgeVictims(client, off, callerOf('recover'), sleep));
-  return { warnings, apply };
+  return { dangers, apply };
 }
 
 /** Whether all ports of one method are off. A method without evidence may have the plug of another machine. */
