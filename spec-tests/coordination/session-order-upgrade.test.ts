@@ -36,6 +36,7 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
   let released: Code;
   let cluster: MixedCluster;
   let alarms: string[];
+  let onLine: (line: string) => unknown;
   const change = (node: number, code: Code): Promise<void> => restart(cluster, node, () => cluster.install(node, code));
   const write = async (node: number, key: string): Promise<void> => {
     const client = await cluster.settled(connect(cluster.program(node)));
@@ -60,7 +61,8 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
 
   beforeEach(async () => {
     alarms = [];
-    const log = (line: string): unknown => /diverged|different states|replay/.test(line) && alarms.push(line);
+    onLine = (line) => /diverged|different states|replay/.test(line) && alarms.push(line);
+    const log = (line: string): unknown => onLine(line);
     // The simulator's checks would report the difference before the upgrade can repair it.
     cluster = new MixedCluster({ nodes: NODES, checkServices: false, log });
     for (const node of NODES) cluster.install(node, released);
@@ -111,6 +113,35 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
     cluster.start(2);
     await cluster.formed(...NODES);
     await expectRepaired();
+  });
+
+  it('keeps 0.7.0 from replaying the repair after a crash before the snapshot', async () => {
+    const { volume } = cluster.disk(2);
+    const diskOf = volume.diskOf.bind(volume);
+    let holdsSnapshots = false;
+    volume.diskOf = (...given) => {
+      const disk = diskOf(...given);
+      return {
+        submit(request, done) {
+          const isHeld = holdsSnapshots && request.op === 'write' && request.name.startsWith('snapshot');
+          if (!isHeld) disk.submit(request, done);
+        },
+      };
+    };
+    for (const node of [1, 2]) await change(node, TODAY);
+    holdsSnapshots = true;
+    await change(3, TODAY);
+    await write(1, 'after the repair');
+    await cluster.run(1000);
+    cluster.crash(2);
+    holdsSnapshots = false;
+    const lines: string[] = [];
+    onLine = (line) => lines.push(line);
+    cluster.install(2, released);
+    cluster.start(2);
+    await cluster.formed(...NODES);
+    await cluster.run(1000);
+    expect(lines.join('\n')).to.match(/stops on node 2 and keeps its files: a later release has logged changes/);
   });
 
   it('lasts when a node is downgraded afterwards', async () => {

@@ -475,18 +475,72 @@ describe('a durable service', () => {
     expect(cluster.engine(4).texts).to.deep.equal(['a']);
   });
 
+  /** Returns a function that puts the copy back. */
+  function copyDisk(node: number): () => void {
+    const { volume } = cluster.disk(node);
+    const copy = [...volume.contents()].map(([path, bytes]) => [path, bytes.slice()] as const);
+    return () => {
+      volume.clear();
+      for (const [path, bytes] of copy) volume.put(path, bytes);
+    };
+  }
+
+  for (const [writer, old, witness] of [
+    [1, 2, 3],
+    [3, 1, 2],
+    [2, 3, 1],
+  ] as const) {
+    it(`does not count an old copy of node ${old} that node ${witness} has seen it go beyond`, async () => {
+      await begin();
+      await cluster.append(writer, 'red');
+      await cluster.run(200);
+      const putBack = copyDisk(old);
+      await cluster.append(writer, 'green');
+      await cluster.run(3000);
+      crash(witness);
+      await cluster.append(writer, 'blue');
+      crash(writer, old);
+      putBack();
+      await cluster.together(old, witness);
+      expect(await refusal(witness)).to.match(
+        new RegExp(`waiting for node ${writer},.*missing or damaged on node ${old}`),
+      );
+      await cluster.together(1, 2, 3);
+      await cluster.append(old, 'black');
+      expect(cluster.engine(old).texts).to.deep.equal(['red', 'green', 'blue', 'black']);
+      crash(writer);
+      await cluster.together(old, witness);
+      await cluster.append(witness, 'white');
+    });
+  }
+
+  it('remembers that its disk is an old copy when the node that knew is gone', async () => {
+    await begin({ nodes: [1, 2, 3, 4, 5] });
+    await cluster.append(1, 'red');
+    await cluster.run(3000);
+    crash(4, 5);
+    const putBack = copyDisk(2);
+    await cluster.append(1, 'green');
+    await cluster.run(3000);
+    crash(1, 2, 3);
+    putBack();
+    await cluster.together(2, 3);
+    await cluster.run(1000);
+    crash(2, 3);
+    await cluster.together(2, 4, 5);
+    expect(await refusal(4)).to.match(/waiting for nodes 1.*3,.*missing or damaged on node 2/);
+  });
+
   it('keeps its files and stops serving if the others have gone on from an old copy of a disk', async () => {
     await begin();
     await cluster.append(1, 'a');
     await cluster.run(200);
     crash(3);
-    const { volume } = cluster.disk(2);
-    const copy = [...volume.contents()].map(([path, bytes]) => [path, bytes.slice()] as const);
+    const putBack = copyDisk(2);
     await cluster.append(1, 'only on node 1');
     await cluster.run(200);
     crash(1, 2);
-    volume.clear();
-    for (const [path, bytes] of copy) volume.put(path, bytes);
+    putBack();
     for (const line of ['b', 'c']) {
       crash(3);
       await cluster.together(2, 3);

@@ -4,7 +4,11 @@ import type { Metadata } from '../../replication/durable/messages.proto.js';
 export const DOWNGRADE_MARK =
   'a later release has logged changes under other limits: upgrade Chorale again, or take the state of an upgraded node';
 
-/** The metadata of a log without that mark. The next write of the metadata removes it from the disk. */
+/** Stored in the same way while release 0.7.0 would replay the log to another state. That release knows only the mark above. */
+export const REPLAY_MARK =
+  'a later release has logged changes that this one would apply differently: upgrade Chorale again, or repair the service';
+
+/** The metadata of a log without those marks. The next write of the metadata removes them from the disk. */
 export function withoutDowngradeMark(metadata: Metadata): Metadata {
-  return metadata.stopped === DOWNGRADE_MARK ? { ...metadata, stopped: '' } : metadata;
+  return [DOWNGRADE_MARK, REPLAY_MARK].includes(metadata.stopped) ? { ...metadata, stopped: '' } : metadata;
 }

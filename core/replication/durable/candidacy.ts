@@ -59,6 +59,7 @@ export class Candidacy<S> {
     const standing = (this.reported = this.standing());
     const { quorumVotes, restartQuorumVotes } = context.cluster!.rules();
     const { dispute } = this.sources.divergence;
+    const { sightings } = this.copy.metadata;
     this.epochLease.reporting(standing.resigns);
     this.reportedVote = this.epochLease.vote;
     this.copy.noteNewcomer();
@@ -68,6 +69,7 @@ export class Candidacy<S> {
       ...this.sources.founding.report(),
       ...(this.copy.charter && { charter: this.copy.charter }),
       ...(dispute && { dispute }),
+      ...(sightings && { sightings }),
       knowsCharters: true,
       round: this.sources.rounds.current!,
       member: {

@@ -97,6 +97,8 @@ export class Epoch<S> {
   private mayAcknowledge = false;
   private announcedFailing = false;
   private announcedQuota = 0;
+  /** The last index that this node has announced to all members. */
+  private orderedIndex = 0;
 
   constructor(
     private readonly context: EpochContext<S>,
@@ -236,6 +238,11 @@ export class Epoch<S> {
     else this.acknowledgeInOrder();
   }
 
+  /** Routine reports reach only one member, but each has to know what this node has stored: see old-copies.ts. */
+  acknowledgeToAll(): void {
+    if (this.orderedIndex < this.announcedIndex) this.acknowledgeInOrder();
+  }
+
   applyCommitted(): void {
     const { machine, log } = this.context;
     machine.commit(Math.min(this.knownCommit, this.target?.matched ?? log.lastIndex));
@@ -244,6 +251,7 @@ export class Epoch<S> {
 
   private acknowledgeInOrder(): void {
     const { announcedIndex: index, announcedFailing: failing, announcedQuota: quota } = this;
+    this.orderedIndex = index;
     this.context.outbox.send(Fn.ACK, pair(this.plan.epoch, index, [Number(failing), quota & 0xff, quota >> 8]));
   }
 

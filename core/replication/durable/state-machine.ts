@@ -88,6 +88,8 @@ export class StateMachine<S> implements CurrentEntry {
   private holds = 0;
   /** The log has an entry that other code may replay differently: a skipped one, or a reordering, which release 0.7.0 lacks. */
   private replaysDifferently = false;
+  /** The index of a reordering that the stored snapshot does not include yet; 0 if there is none. */
+  private unsavedReordering = 0;
   private replaced = false;
   private copying: Copying | undefined;
   private isSaveRequested = false;
@@ -105,7 +107,12 @@ export class StateMachine<S> implements CurrentEntry {
     private readonly log: DurableLog,
     private readonly nodeId: number,
     context: Pick<PluginContext, 'clock' | 'turns'>,
-    private readonly listener: StateMachineListener & { mayCompact(): boolean; pauseMs(): number },
+    private readonly listener: StateMachineListener & {
+      mayCompact(): boolean;
+      pauseMs(): number;
+      /** `needsThisRelease` has changed. */
+      releaseChanged(): void;
+    },
   ) {
     const turns = (this.turns = turnsOf(context));
     this.unfinished = new StepSequence((steps) => turns.advance(steps));
@@ -155,6 +162,11 @@ export class StateMachine<S> implements CurrentEntry {
   /** A member of release 0.7.0 must not apply the entry with this index, because it would not reorder its state. */
   get reorderedAt(): number {
     return this.header.reorderedAt ?? 0;
+  }
+
+  /** An earlier release would replay the stored log to another state. */
+  get needsThisRelease(): boolean {
+    return this.unsavedReordering > 0;
   }
 
   /** The hash of all replies so far. */
@@ -281,7 +293,13 @@ export class StateMachine<S> implements CurrentEntry {
     this.isSaveRequested = true;
     this.capture(({ position, records }) => {
       this.isSaveRequested = false;
-      this.log.saveSnapshot(position.index, this.counted(records), done);
+      this.log.saveSnapshot(position.index, this.counted(records), (error) => {
+        if (this.needsThisRelease && this.log.snapshot.index >= this.unsavedReordering) {
+          this.unsavedReordering = 0;
+          this.listener.releaseChanged();
+        }
+        done?.(error);
+      });
     });
   }
 
@@ -405,7 +423,9 @@ export class StateMachine<S> implements CurrentEntry {
     const { header, keepsOrder } = this;
     header.keepsOrder = members.every(({ code }) => code?.keepsOrder === true);
     if (keepsOrder || !header.keepsOrder || !this.service.reorder()) return;
-    header.reorderedAt = this.applied;
+    this.unsavedReordering = header.reorderedAt = this.applied;
     this.replaysDifferently = true;
+    // A restart replays only the entries that the log knows to be applied, and the log learns that after this write.
+    this.listener.releaseChanged();
   }
 }
