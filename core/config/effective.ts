@@ -240,7 +240,7 @@ function documentSettings(text: string): Record<string, string> {
 /** Whether plugins or other programs read the key from cmap; this includes every key that is not a directive. */
 function isForOthers({ path, value }: CmapEntry): boolean {
   // The default is the same whether it is written or not.
-  if (path === 'ais.require_quorum') return value !== 'at_start';
+  if (path === 'ais.require_quorum') return value === 'no';
   if (
     /^(?:access|budget|resources|pload|ckpt|evt|lck|msg)\.|^quorum\.device\.(?:net|heuristics)\.|^logging\.logging_daemon\./.test(
       path,

@@ -1,5 +1,6 @@
 import type { Durability } from '../host/durability.js';
 import type { HostedService } from '../host/hosted-service.js';
+import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
 import type { PluginHost } from '../host/plugin-host.js';
 import { DEPLOYMENTS } from '../protocol/deployment.js';
 
@@ -14,7 +15,7 @@ export function durableService(host: PluginHost, name: string): DurableService {
   throw new Error(`this node has no durable service "${name}" (it has: ${names || 'none'})`);
 }
 
-/** Lets a durable service go on without the nodes that it waits for. Resolves when it serves again. */
+/** Lets a service go on without the nodes that it waits for. Resolves when it serves again. */
 export async function acceptLoss(host: PluginHost, name: string, keep = false): Promise<string> {
   const status = host.service(DEPLOYMENTS)?.durability?.status;
   // An operator who has deployed nothing does not know of this service, which would hold up backups and removals.
@@ -27,12 +28,19 @@ export async function acceptLoss(host: PluginHost, name: string, keep = false): 
   return text;
 }
 
+/** For a service that is not durable. The function returns the reason if it refuses. */
+function acceptanceOf({ engine }: HostedService): (() => string | undefined) | undefined {
+  const quorum = inMemoryReplicaOf(engine)?.quorum;
+  return engine.acceptMissedChanges?.bind(engine) ?? quorum?.acceptLoss?.bind(quorum);
+}
+
 function acceptIn(host: PluginHost, name: string, keep: boolean): Promise<string> {
   return new Promise((resolve, reject) => {
     const named = host.service(name);
-    if (named?.running === true && named.engine.acceptMissedChanges !== undefined)
-      return named.runCallback('accepting a loss', () => {
-        const refusal = named.engine.acceptMissedChanges!();
+    const accept = named?.running === true ? acceptanceOf(named) : undefined;
+    if (accept !== undefined)
+      return named!.runCallback('accepting a loss', () => {
+        const refusal = accept();
         if (refusal === undefined) resolve(`service ${name} goes on with the state of this ring`);
         else reject(new Error(`service ${name} has not accepted a loss: ${refusal}`));
       });

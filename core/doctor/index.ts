@@ -22,7 +22,7 @@ import { conditionsOf } from '../protocol/node-warnings.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { validate } from '../roles/validate.js';
 import { ok, problem, unchecked, warning, type Check, type Finding } from './finding.js';
-import { aisQuorumFindings, clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
+import { clockOffset, diskFinding, fileFindings, keyFileFinding } from './node-findings.js';
 import { peersFindings } from './peer-findings.js';
 import { askDaemon } from './ports.js';
 import { interfaceOf, ownLinks, surveyPeers, withLaterStatus, withPortsInUse, type Surveyor } from './survey.js';
@@ -63,7 +63,6 @@ export async function examine(options: DoctorOptions): Promise<Diagnosis> {
   const { keys, findings: keyFindings } = ownKeys(config);
   const surveyor = { config: withPortsInUse(config, daemon.overview), keys, ...daemon };
   const local = [...daemon.findings, ...(await hostFindings(loaded, surveyor, options)), ...keyFindings];
-  local.push(...aisQuorumFindings(config, daemon.overview?.status.services.map(({ service }) => service) ?? []));
   if (config.nodes.length > 1) options.probing?.(config.nodes.length - 1);
   const [own, peers] = await Promise.all([ownFileFindings(surveyor), surveyPeers(surveyor)]);
   keys?.wipe();

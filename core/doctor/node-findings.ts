@@ -1,4 +1,3 @@
-import { AIS_LIMITS } from '../base/ais-limits.js';
 import { duration } from '../base/duration.js';
 import { findDirective } from '../config/directives/index.js';
 import type { ClusterConfig } from '../config/model.js';
@@ -35,27 +34,6 @@ export function fileFindings(config: ClusterConfig, { file, pending, isFileInval
       ? [problem('settings', text, `${settingsRemedy(config, settings)}; or undo the change`)]
       : []),
     ...(pending.includes('key') ? [keyFileFinding(config)] : []),
-  ];
-}
-
-/** A written value is the operator's choice. */
-export function aisQuorumFindings(
-  { services, entries, quorum, satellite }: ClusterConfig,
-  loaded: readonly string[],
-): Finding[] {
-  const isUsed = (name: string): boolean =>
-    loaded.includes(name) || services.some((one) => one.name === `chorale/${name}` || one.name === `openais_${name}`);
-  const used = Object.keys(AIS_LIMITS).filter(isUsed);
-  if (used.length === 0 || satellite !== undefined || entries.some(({ path }) => path === 'ais.require_quorum'))
-    return [];
-  const text = `${used.join(', ')} would serve on both sides of a partition, so changes can be lost and a lock can have two holders`;
-  const provider = quorum.provider === 'none' ? 'a quorum provider and ' : '';
-  return [
-    warning(
-      'configuration',
-      text,
-      `add ${provider}"ais { require_quorum: yes }" on all nodes, or "at_start" to accept that`,
-    ),
   ];
 }
 

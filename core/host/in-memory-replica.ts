@@ -29,6 +29,8 @@ export interface InMemoryReplica {
   readonly isDonor: boolean;
   /** The service requires quorum, and a program has used it. */
   readonly reliesOnQuorum?: boolean;
+  /** `acceptLoss` ends the wait for absent nodes, and returns the reason if it refuses. The SDK of release 0.7.0 lacks it. */
+  readonly quorum?: { acceptLoss?(): string | undefined };
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
   /** These two get the messages and configurations of an isolated engine. */

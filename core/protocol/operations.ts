@@ -74,7 +74,10 @@ export interface Operation<Q, R> {
   readonly kind: 'ordered' | 'local';
   readonly request: Codec<Q>;
   readonly reply: Codec<R>;
-  /** For an ordered operation: no node executes it before all members have it, so a completed call survives the loss of any node. */
+  /**
+   * For an ordered operation: no node executes it before all members have it, so a completed call survives the loss of any node.
+   * Default: true. `false` has an effect only in an engine that does not require quorum.
+   */
   readonly safe?: boolean;
   /** Byte fields of the request are not copied, so the handler must copy what it keeps. For operations with much data. */
   readonly inPlace?: boolean;
@@ -89,9 +92,17 @@ export function ordered<Q, R>(
   id: number,
   request: Codec<Q>,
   reply: Codec<R>,
-  { safe = false, inPlace = false, validate }: OrderedOptions & Pick<Operation<Q, R>, 'validate'> = {},
+  { safe, inPlace = false, validate }: OrderedOptions & Pick<Operation<Q, R>, 'validate'> = {},
 ): Operation<Q, R> {
-  return { id, kind: 'ordered', request, reply, safe, inPlace, ...(validate && { validate }) };
+  return {
+    id,
+    kind: 'ordered',
+    request,
+    reply,
+    inPlace,
+    ...(safe !== undefined && { safe }),
+    ...(validate && { validate }),
+  };
 }
 
 /** Declares an operation that only the client's node handles. It must not change the replicated state. */

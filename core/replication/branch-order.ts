@@ -16,17 +16,22 @@ export interface RankedBranch {
 }
 
 /**
- * Orders branches by their quorate history, the most recent first; then by size, then by the lowest node id.
+ * Orders branches by their quorate history, the most recent first; then by age, the oldest first; then by size; then by the lowest
+ * node id. A node that has restarted alone thus never displaces a state that has served meanwhile.
  *
  * Two rings with a majority share a node, so the later one has the higher sequence number. Rings that share none were quorate at the
  * same time (`two_node`, or no quorum provider), and their numbers are not comparable.
+ *
+ * @param byAge false beside a member that ignores the age, because all must compute the same order
  */
-export function inMergeOrder<B extends RankedBranch>(branches: readonly B[]): B[] {
+export function inMergeOrder<B extends RankedBranch>(branches: readonly B[], byAge = true): B[] {
   // A node that was paused has not noticed that its last ring is obsolete.
   const isCurrent = (branch: B): boolean => branch.quorate && !branches.some((other) => supersedes(other, branch));
   const recency = (branch: B): number => (isCurrent(branch) ? Number.MAX_SAFE_INTEGER : (branch.lastQuorate?.seq ?? 0));
+  const birth = ({ since = Number.MAX_SAFE_INTEGER }: B): number => (byAge ? since : 0);
   return [...branches].sort(
-    (a, b) => recency(b) - recency(a) || b.nodes.length - a.nodes.length || a.nodes[0]! - b.nodes[0]!,
+    (a, b) =>
+      recency(b) - recency(a) || birth(a) - birth(b) || b.nodes.length - a.nodes.length || a.nodes[0]! - b.nodes[0]!,
   );
 }
 

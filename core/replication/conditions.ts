@@ -71,7 +71,7 @@ export const REPLICATION = defineConditions({
   'memory-state-unavailable': {
     severity: 'critical',
     text: 'service {name} is unavailable: {cause}',
-    notes: 'The node has quorum, but CKPT, EVT, LCK or MSG [waits](ais/common.md#when-a-quorate-node-waits).',
+    notes: 'The node has quorum, but a service in memory [waits](ais/common.md#when-a-quorate-node-waits).',
   },
   'memory-diverged': {
     severity: 'critical',
@@ -90,8 +90,8 @@ export const REPLICATION = defineConditions({
   },
   'quorum-not-required': {
     severity: 'info',
-    text: 'service {name} would serve without quorum on {nodes}; set ais.require_quorum there, or finish the upgrade',
-    notes: 'The [guarantees of that setting](ais/common.md#quorum) need it on all nodes.',
+    text: 'service {name} would serve without quorum on {nodes}; remove "require_quorum: no" there, or finish the upgrade',
+    notes: 'The [guarantees](ais/common.md#quorum) hold only if all nodes require quorum.',
   },
   'limit-differs': {
     severity: 'warning',

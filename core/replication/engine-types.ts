@@ -72,11 +72,13 @@ export interface EngineIdentity {
    */
   readonly catchUp?: boolean;
   /**
-   * For a state in memory. With `true`, requests and replies wait while the node has no quorum. `'configured'` follows
+   * For a state in memory. By default, requests and replies wait while the node has no quorum. `'configured'` follows
    * `ais.require_quorum`, as CKPT, EVT, LCK and MSG do. With either, a node that was left out and has changed nothing takes the
-   * others' state without a `merge`. By default every partition serves.
+   * others' state without a `merge`. With `false` every partition serves.
    */
   readonly requireQuorum?: boolean | 'configured';
+  /** @internal The default of `safe` for the engine's operations. */
+  readonly safe?: boolean;
   /**
    * The state is kept on disk, and a change takes effect when a majority of the nodes has stored it. Only one side of a partition can
    * change it, so `merge` is never called. `DurableEngine` sets this option.

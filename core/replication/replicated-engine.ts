@@ -141,6 +141,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   readonly #clients: LocalClients;
   readonly #movable = new MovableClients(() => this.ownersGone.length > 0);
   readonly #turns: Turns;
+  readonly #isSafeByDefault: boolean;
   private readonly run: number;
   private readonly ordered: (OrderedHandler | undefined)[] = [];
   private readonly ownerNames = new OwnerNames();
@@ -148,7 +149,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   private readonly headerData = new DataView(this.header.buffer);
 
   constructor(context: PluginContext, identity: EngineIdentity, initial: S) {
-    const { id, name, priority = 10, version = 0, generation = 0, catchUp = true, requireQuorum = false } = identity;
+    const { id, name, priority = 10, version = 0, generation = 0, catchUp = true, requireQuorum = true } = identity;
     if (typeof requireQuorum !== 'boolean' && requireQuorum !== 'configured')
       throw new Error(`requireQuorum is ${String(requireQuorum)}; give true, false or 'configured'`);
     this.id = id;
@@ -163,6 +164,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.run = 1 + context.entropy.below(2 ** 32 - 1);
     this.#clients = new LocalClients(this.nodeId, this.run);
     this.#turns = turnsOf(context);
+    // A durable operation is applied only when it is committed, however it was delivered.
+    this.#isSafeByDefault = identity.safe ?? identity.durable !== true;
     this.state = initial;
     const observer = context.replicaObserver as ReplicaObserver | undefined;
     const ownPort = this.#port(generation);
@@ -237,8 +240,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected expired?(key: string, sequence: number): Synchronous;
 
   /**
-   * Whether the state in memory has anything that the nodes could not rebuild, so that its last copy must not stop. Default: its
-   * snapshot differs from that of an empty state.
+   * Whether the state in memory has anything that the nodes could not rebuild, so that its last copy must not stop, and restarted
+   * nodes must wait for it. It may be called after every operation. Default: any state that an operation has changed.
    */
   protected hasStateToKeep?(): boolean;
 
@@ -268,7 +271,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected clientGone?(owner: OwnerId, client?: Client): Synchronous;
 
   /**
-   * With `requireQuorum`: this node has stopped serving, and the others may release what its clients own. The call has no position in
+   * Where quorum is required: this node has stopped serving, and the others may release what its clients own. The call has no position in
    * the total order, so it must not change the state. Notices wait for quorum: tell a client with `end`.
    */
   protected onQuorumLost?(): Synchronous;
@@ -314,7 +317,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     this.#mode.served?.(operation.id);
     const { request } = operation;
     this.ordered[operation.id] = {
-      guarantee: guaranteeOf(operation),
+      guarantee: this.#guaranteeOf(operation),
       apply: (body, context) => {
         const asked = operation.inPlace === true ? viewed(request, body) : request.decode(body);
         const reply = synchronous(handle(asked, this.#movable.watch(context, handle)), 'the handler');
@@ -403,7 +406,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
   protected command<Q>(operation: Operation<Q, unknown>, request: Q): void {
     const body = operation.request.encode(request);
     this.writeHeader(operation.id, 0, 0);
-    this.#mode.originate('OPERATION', concat([this.header, body]), guaranteeOf(operation));
+    this.#mode.originate('OPERATION', concat([this.header, body]), this.#guaranteeOf(operation));
   }
 
   /**
@@ -506,6 +509,8 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       this.reply(to, operation, reply);
     } catch (thrown) {
       if (!this.#failsOnlyCall(operation.id, to, thrown)) this.#clients.fail(unwatched(to), refusalOf(thrown));
+    } finally {
+      this.#quorum?.executed();
     }
   }
 
@@ -582,7 +587,11 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
 
   private send<Q>(operation: Operation<Q, unknown>, call: number, owner: OwnerId, body: Uint8Array): boolean {
     this.writeHeader(operation.id, call, this.#clients.byOwner.get(owner)!.id);
-    return this.#mode.submit([this.header, body], guaranteeOf(operation), owner, call);
+    return this.#mode.submit([this.header, body], this.#guaranteeOf(operation), owner, call);
+  }
+
+  #guaranteeOf({ safe = this.#isSafeByDefault }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
+    return safe ? Guarantee.SAFE : Guarantee.AGREED;
   }
 
   private writeHeader(operation: number, call: number, connection: number): void {
@@ -627,7 +636,10 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
         this.#admit(activation);
         this.expiries.participantsChanged();
       },
-      onOperation: (message, sender, sequence) => this.#execute(message, sender, sequence),
+      onOperation: (message, sender, sequence) => {
+        this.#execute(message, sender, sequence);
+        this.#quorum?.executed();
+      },
       onGone: (gone, sender) => this.gone(gone, sender),
       onExpired: ({ key, stamp }, sequence) => {
         if (this.expiries.take(key, stamp)) synchronous(this.expired?.(key, sequence), 'expired');
@@ -644,10 +656,6 @@ function validate<Q>(operation: Operation<Q, unknown>, request: Q): void {
   } catch (thrown) {
     throw thrown instanceof SaError ? thrown : new SaError('ERR_INVALID_PARAM', messageOf(thrown));
   }
-}
-
-function guaranteeOf({ safe }: Pick<Operation<unknown, unknown>, 'safe'>): Guarantee {
-  return safe === true ? Guarantee.SAFE : Guarantee.AGREED;
 }
 
 /** Services call `isGone` for every object that an owner holds, so the answers are cached. */

@@ -178,6 +178,7 @@ export class StateTransfer<S> {
       ...this.source.copies.hello,
       catchesUp: true,
       fetches: true,
+      ranksByAge: true,
       clients: engine.clients.byOwner.size,
       quorateSeq: lastQuorate?.seq ?? 0,
       quorateMembers: [...(lastQuorate?.members ?? [])],

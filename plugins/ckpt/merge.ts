@@ -35,8 +35,8 @@ interface Group {
 }
 
 /**
- * Merges the spaces of several partitions. Of a checkpoint's versions, the content of the first branch is kept (quorate, then largest,
- * then lowest node id), unless another version descends from it: a partition that changed nothing undoes nothing. Checkpoints created
+ * Merges the spaces of several partitions. Of a checkpoint's versions, the content of the first branch is kept,
+ * unless another version descends from it: a partition that changed nothing undoes nothing. Checkpoints created
  * independently under one name are merged if their attributes match; otherwise one keeps the name, and the others are unlinked and
  * remain usable through their open handles. Open handles of all partitions are kept; the branch of an owner's node is authoritative
  * for that owner. It yields between its steps, and does not modify the branches.

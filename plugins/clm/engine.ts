@@ -33,7 +33,7 @@ export class ClmEngine extends ReplicatedEngine<State> {
   private sides: readonly Side[] = [];
 
   constructor(context: PluginContext) {
-    super(context, { ...SERVICE, priority: 10 }, emptyState());
+    super(context, { ...SERVICE, priority: 10, requireQuorum: false, safe: false }, emptyState());
     this.serveLocal(Operations.track, ({ changes }, { owner }) => {
       if (changes) this.trackers.add(owner);
       return this.view(this.state);

@@ -13,7 +13,7 @@ import { quorumPlugins, withRequireQuorum } from './quorum-plugins.js';
 const NODES = [1, 2, 3];
 const AUTOMATIC = { dispatch: 'automatic' } as const;
 
-for (const setting of ['yes', undefined]) {
+for (const setting of ['yes', 'no']) {
   describe(`a diverged copy of an SA Forum service, with ais.require_quorum ${setting}`, () => {
     let cluster: MinimalCluster;
 

@@ -11,7 +11,7 @@ const WITH_QUORUM = ['ckpt', 'evt', 'lck', 'msg'];
 
 export interface InitSettings {
   readonly parameters: NonNullable<SimulatedClusterOptions['parameters']>;
-  readonly requireQuorum: string | undefined;
+  readonly requireQuorum?: string;
   /** Default: 3. */
   readonly minNodes?: number;
 }
@@ -26,7 +26,7 @@ export async function initSettings(): Promise<InitSettings> {
       ['ring0_addr', simulatedAddress(node)],
     ]);
   const { config } = await load(text.bytes.toString());
-  return { parameters: ringParametersOf(config.totem), requireQuorum: text.get('ais.require_quorum') };
+  return { parameters: ringParametersOf(config.totem) };
 }
 
 /** At least three nodes with those settings. The nodes that a test does not know of start with it, and stay with its first partition. */

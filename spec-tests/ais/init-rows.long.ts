@@ -10,7 +10,7 @@ const CHANGES: readonly [title: RegExp, changes: Partial<InitSettings>][] = [
   [/^CLM-(TRACK-0[16]|CHG-06|CHG-14)/, { minNodes: 1 }],
   // Two nodes fail.
   [/^(CKPT-HA-05|LCK-HA-01)/, { minNodes: 5 }],
-  [/^(EVT-PUB-03|LCK-HA-07).*both sides/, { requireQuorum: 'at_start' }],
+  [/^(EVT-PUB-03|LCK-HA-07).*both sides/, { requireQuorum: 'no' }],
 ];
 
 onInitCluster((title) => CHANGES.find(([pattern]) => pattern.test(title))?.[1] ?? {});

@@ -14,7 +14,6 @@ import {
   type PluginContext,
 } from 'chorale/sdk';
 import type { SimulatedCluster } from 'chorale/testing';
-import { START_WAIT_MS } from '../../core/replication/quorum/service-quorum.js';
 import ckptPlugin, { CkptLibrary, type CkptCallbacks, type CkptCheckpoint } from '../../plugins/ckpt/index.js';
 import type { CkptEngine } from '../../plugins/ckpt/engine.js';
 import evtPlugin, { EvtLibrary, SA_EVT_EVENTID_LOST, type EvtCallbacks } from '../../plugins/evt/index.js';
@@ -37,7 +36,7 @@ const ADD = ordered(0, TAG, jsonCodec<string[]>());
 
 class TagsEngine extends ReplicatedEngine<Set<string>> {
   constructor(context: PluginContext) {
-    super(context, { ...TAGS, requireQuorum: true }, new Set());
+    super(context, TAGS, new Set());
     this.serve(ADD, (tag) => [...this.state.add(tag)]);
   }
 
@@ -113,7 +112,8 @@ describe('the SA Forum services and quorum', () => {
 
   for (const [value, afterStart, inMinority] of [
     ['yes', 'waits', 'waits'],
-    [undefined, 'waits', 'OK'],
+    [undefined, 'waits', 'waits'],
+    ['at_start', 'waits', 'waits'],
     ['no', 'OK', 'OK'],
   ]) {
     it(`with ${value}: a call after a late start ${afterStart}, and in a minority ${inMinority}`, async () => {
@@ -128,7 +128,7 @@ describe('the SA Forum services and quorum', () => {
       const writing = await watch((await opening).sectionOverwrite('s', 'new'));
       expect(writing.outcome).to.equal(inMinority);
       await split(NODES);
-      expect([writing.outcome, await read(first)]).to.deep.equal(value === 'yes' ? ['LIBRARY', 'old'] : ['OK', 'new']);
+      expect([writing.outcome, await read(first)]).to.deep.equal(value === 'no' ? ['OK', 'new'] : ['LIBRARY', 'old']);
     });
   }
 
@@ -171,7 +171,7 @@ describe('the SA Forum services and quorum', () => {
     expect(cluster.program(1).clock.now() - confirmedAt).to.be.below(1000);
   });
 
-  it("share their rules with a user's plugin that asks for them, whatever the setting", async () => {
+  it("share their rules with a user's plugin by default, whatever the setting", async () => {
     await start(
       definePlugin({ name: 'tags', version: '1', sdk: 1, service: TAGS, create: (one) => new TagsEngine(one) }),
       'no',
@@ -205,7 +205,7 @@ describe('the SA Forum services and quorum', () => {
       await restart([2], [1], [2, 3]);
       const opening = open(2);
       const watched = await watch(opening);
-      await cluster.run(2 * START_WAIT_MS);
+      await cluster.run(20_000);
       expect(watched.outcome).to.equal('waits');
       const { quorumConditions } = cluster.node(3).host.service('ckpt')!.engine as CkptEngine;
       expect(quorumConditions[0]!.text).to.include('node 1 may have later changes');
@@ -216,20 +216,7 @@ describe('the SA Forum services and quorum', () => {
     });
   }
 
-  it('start empty after a wait, if all members have restarted', async () => {
-    await start(ckptPlugin, 'yes');
-    await create(1);
-    await cluster.run(1000);
-    for (const node of NODES) cluster.crash(node);
-    cluster.start(1, 2);
-    await cluster.formed(1, 2);
-    const opening = await watch(open(1));
-    expect(opening.outcome).to.equal('waits');
-    await cluster.run(START_WAIT_MS);
-    expect(opening.outcome).to.equal('OK');
-  });
-
-  for (const value of ['yes', undefined]) {
+  for (const value of ['yes', 'no']) {
     describe(`a node that was left out, with ${value}`, () => {
       for (const isInterrupted of [false, true]) {
         it(`fetches a large state ${isInterrupted ? 'again in the next ring' : 'once'}, and keeps its handles`, async () => {
@@ -242,7 +229,7 @@ describe('the SA Forum services and quorum', () => {
           cluster.resume(1);
           while (logged('sends its state to node 1') === 0 && cluster.now < 20_000) await cluster.run(0.5);
           if (isInterrupted) await split([1], [2, 3]);
-          if (isInterrupted && value === undefined) expect(await read(first)).to.equal('old');
+          if (isInterrupted && value === 'no') expect(await read(first)).to.equal('old');
           await split(NODES);
           expect([await read(first), replaced, rejoins()]).to.deep.equal(['new', 1, 1]);
           expect(logged('sends its state to node 1')).to.equal(isInterrupted ? 2 : 1);

@@ -1,5 +1,5 @@
 // @slow
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { LckLibrary } from 'chorale/lck';
@@ -100,10 +100,7 @@ describe('two nodes with two_node and host_timeout', () => {
       quorum: ['provider: corosync_votequorum', 'two_node: 1'],
       services: ['chorale/lck'],
     });
-    for (const node of [1, 2]) {
-      cluster.configure(node, ['host_timeout: 500']);
-      appendFileSync(cluster.configFile(node), 'ais {\nrequire_quorum: yes\n}\n');
-    }
+    for (const node of [1, 2]) cluster.configure(node, ['host_timeout: 500']);
     await cluster.formed();
     path = join(cluster.runDirectory, 'choraled-n1.sock');
     control = await ControlClient.connect({ path });

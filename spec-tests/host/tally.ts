@@ -43,7 +43,7 @@ export class TallyEngine extends ReplicatedEngine<State> {
     context: PluginContext,
     private readonly durable: boolean,
   ) {
-    super(context, { id: 51, name: 'tally', durable }, { hash: 0, expired: 0 });
+    super(context, { id: 51, name: 'tally', durable, requireQuorum: false, safe: false }, { hash: 0, expired: 0 });
     this.defersMessages = !durable;
     this.turns = turnsOf(context);
     this.serve(Tally.mix, ({ count }) => {

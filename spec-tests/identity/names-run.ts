@@ -38,7 +38,7 @@ class Origins extends ReplicatedEngine<Set<string>> {
   declare state: Set<string>;
 
   constructor(context: PluginContext, name: string) {
-    super(context, { id: ID, name }, new Set([name]));
+    super(context, { id: ID, name, requireQuorum: false, safe: false }, new Set([name]));
   }
 
   protected stage = (): Set<string> => new Set();

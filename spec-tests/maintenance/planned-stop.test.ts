@@ -14,7 +14,7 @@ class Records extends ReplicatedEngine<{ count: number }> {
   declare state: { count: number };
 
   constructor(context: PluginContext) {
-    super(context, SERVICE, { count: 0 });
+    super(context, { ...SERVICE, requireQuorum: false }, { count: 0 });
   }
 
   protected stage() {

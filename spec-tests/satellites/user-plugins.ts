@@ -61,7 +61,7 @@ class TagsEngine extends ReplicatedEngine<Set<string>> {
     context: PluginContext,
     private readonly options: TagsOptions,
   ) {
-    super(context, { id: 60, name: 'tags', requireQuorum: options.requireQuorum ?? false }, new Set());
+    super(context, { id: 60, name: 'tags', requireQuorum: options.requireQuorum ?? false, safe: false }, new Set());
     const add = (tag: string | undefined): string[] => {
       this.enter('add');
       return [...this.state.add(tag!.trim())].sort();

@@ -23,6 +23,10 @@ const CASES: Record<string, [RankedBranch, RankedBranch]> = {
     side([1], true, 8, [1, 2]),
   ],
   'the larger of two sides that were quorate side by side': [side([2, 3], true, 8, [2, 3]), side([1], true, 20, [1])],
+  'the side that has served longer, though it is smaller and has the higher id': [
+    side([3], true, 12, [3]),
+    side([1, 2], true, 4, [1, 2], 2),
+  ],
   'a quorate side that restarted with new ring sequence numbers': [
     side([2, 3], true, 4, [2, 3], 2),
     side([1], false, 100, [1, 2, 3]),
@@ -40,4 +44,9 @@ describe('the first branch of a merge', () => {
       expect(inMergeOrder([loser, winner])[0]).to.equal(winner);
     });
   }
+
+  it('is the one with the lowest id beside a member that ignores the age', () => {
+    const [older, lower] = [side([2], true, 12, [2]), side([1], true, 4, [1], 2)];
+    expect(inMergeOrder([older, lower], false)[0]).to.equal(lower);
+  });
 });

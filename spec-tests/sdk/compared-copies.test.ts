@@ -32,7 +32,7 @@ type State = Set<number>;
 function numbersPlugin(Base: typeof ReplicatedEngine<State>, identity: Partial<EngineIdentity>) {
   class NumbersEngine extends Base {
     constructor(context: PluginContext) {
-      super(context, { ...SERVICE, ...identity }, new Set());
+      super(context, { ...SERVICE, requireQuorum: false, safe: false, ...identity }, new Set());
       this.serve(Numbers.add, (count) => {
         for (let left = count; left > 0; left--) this.state.add(this.state.size);
         return this.state.size;

@@ -35,7 +35,7 @@ class SumEngine extends ReplicatedEngine<State> {
     requireQuorum: boolean,
     private readonly ballast: number,
   ) {
-    super(context, { ...SERVICE, requireQuorum }, { used: 0 });
+    super(context, { ...SERVICE, requireQuorum, safe: false }, { used: 0 });
     this.serve(Quota.take, (taken) => (this.state.used += taken));
     // A request other than 0 makes the mistake of changing the state on one node.
     this.serveLocal(Quota.usedStale, (added) => (this.state.used += added));

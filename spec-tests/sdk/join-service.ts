@@ -53,7 +53,7 @@ export class CellsEngine extends ReplicatedEngine<Cells> {
     private readonly observer: CellsObserver,
     readonly defersMessages: boolean,
   ) {
-    super(context, SERVICE, emptyCells());
+    super(context, { ...SERVICE, requireQuorum: false, safe: false }, emptyCells());
     this.serveInSteps(change, (request, { sequence }) => this.change(request, sequence));
     this.serve(malformed, () => {
       throw new MalformedMessage('on purpose');

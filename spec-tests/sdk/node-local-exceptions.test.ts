@@ -29,7 +29,7 @@ const COUNT = local(5, Nothing, jsonCodec<number>());
 
 class Waiters extends ReplicatedEngine<string[]> {
   constructor(context: PluginContext) {
-    super(context, SERVICE, []);
+    super(context, { ...SERVICE, requireQuorum: false, safe: false }, []);
     const recurse = (): number => this.state.push('') + recurse();
     this.serve(WAIT, (_, { owner }) => {
       this.state.push(owner);

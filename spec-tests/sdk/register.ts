@@ -49,7 +49,7 @@ export class RegisterEngine extends ReplicatedEngine<State> {
   activations: Activation[] = [];
 
   constructor(context: PluginContext) {
-    super(context, SERVICE, { entries: new Map() });
+    super(context, { ...SERVICE, requireQuorum: false, safe: false }, { entries: new Map() });
     this.serve(Operations.put, ({ key, value, held, ttl }, { owner, sequence }) => {
       const old = this.state.entries.get(key);
       if (old !== undefined && old.owner !== '' && old.owner !== owner) {

@@ -6,13 +6,13 @@ export const acceptLossFamily: CommandFamily = (program, { io, daemon }) => {
   const command = withJson(
     program
       .command('accept-loss')
-      .summary('let a durable service go on without the nodes that it waits for')
+      .summary('let a service go on without the nodes that it waits for')
       .description(
-        'Lets a durable service that waits for missing nodes go on with the latest state of the nodes that are present. Changes that ' +
-          'only the missing nodes have are lost for good, even if those nodes return. The node must be quorate. On a node whose state ' +
+        'Lets a service that waits for missing nodes go on with the latest state of the nodes that are present. Changes that ' +
+          'only the missing nodes have are lost; for a durable service, even if those nodes return. The node must be quorate. On a node whose state ' +
           'belongs to another cluster, the command discards that state if the other nodes are serving.',
       )
-      .argument('<service>', 'the service that "chorale status" names, such as coordination')
+      .argument('<service>', 'the service that "chorale status" names, such as coordination or ckpt')
       .option(
         '--keep',
         'if the members have states of different clusters and none serves, keep that of this node and discard the others',

@@ -67,7 +67,6 @@ export class DemoApplication {
     ];
     const sections = [
       'quorum {\n  provider: corosync_votequorum\n}\n',
-      'ais {\n  require_quorum: yes\n}\n',
       ...services.map((name) => `service {\n  name: ${name}\n}\n`),
     ];
     for (const node of nodeIds) await appendFile(configFile(this.layout, node), sections.join(''));

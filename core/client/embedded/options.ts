@@ -28,7 +28,7 @@ export interface StartNodeOptions {
   readonly services?: readonly string[];
   /** By the name of a defined service: its `settings`, as in the section `service_settings`. */
   readonly settings?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** `ais.require_quorum`: whether CKPT, EVT, LCK and MSG wait without quorum. Default: only after a start. */
+  /** `ais.require_quorum`: whether CKPT, EVT, LCK and MSG wait without quorum. Default: true. */
   readonly requireQuorum?: boolean;
   /** Also serves other programs on this host under this name, such as `chorale status -i NAME`. */
   readonly instance?: string;

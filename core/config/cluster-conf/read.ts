@@ -3,7 +3,7 @@ import { section, type Section } from '../directive-tree.js';
 import type { Environment } from '../environment.js';
 import type { Report } from '../errors.js';
 import { checkClusterId } from './cluster-id.js';
-import { assignmentsOf, copied, keyed } from './copies.js';
+import { copied, keyed } from './copies.js';
 import { documentSections } from './document.js';
 import { childrenOf, clusterNodesOf, descendant, withTrimmedValues, type ClusterElement } from './element.js';
 import { LOG_DIRECTORY, loggingSections } from './logging.js';
@@ -40,7 +40,7 @@ export async function clusterSectionsOn(host: Environment, written: ClusterEleme
     ...loggingSections(cluster, host.hasDirectory(LOG_DIRECTORY)),
     ...childrenOf(cluster, 'uidgid').map(uidGidSection),
     ...childrenOf(cluster, 'system').map((element) => copied(element)),
-    aisSection(cluster),
+    ...childrenOf(cluster, 'ais').map((element) => copied(element)),
     ...serviceSections(cluster, host),
     ...documentSections(written, cluster, report),
   ]);
@@ -55,13 +55,6 @@ function checkRoot({ name, origin }: ClusterElement, report: Report): void {
 function uidGidSection({ origin, attributes }: ClusterElement): Section {
   const ids = ['uid', 'gid'].flatMap((key) => keyed(key, attributes.get(key)));
   return section('uidgid', origin, ids);
-}
-
-/** Under cman, openais serves only with quorum. */
-function aisSection(cluster: ClusterElement): Section {
-  const { origin } = cluster;
-  const written = childrenOf(cluster, 'ais').flatMap(({ attributes }) => [...attributes]);
-  return section('ais', origin, assignmentsOf(new Map([['require_quorum', { value: 'yes', origin }], ...written])));
 }
 
 function serviceSections(cluster: ClusterElement, host: Environment): Section[] {

@@ -72,10 +72,9 @@ class Converter {
     return this.element('cman', attributes);
   }
 
-  /** A cluster.conf implies `yes`. */
   private ais(): ClusterElement[] {
-    const setting = this.keys('ais').get('require_quorum') ?? { value: 'at_start', origin: this.root.origin };
-    return setting.value === 'yes' ? [] : [this.element('ais', new Map([['require_quorum', setting]]))];
+    const setting = this.keys('ais').get('require_quorum');
+    return setting?.value === 'no' ? [this.element('ais', new Map([['require_quorum', setting]]))] : [];
   }
 
   private nodes(): ClusterElement[] {

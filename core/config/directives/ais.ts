@@ -15,10 +15,11 @@ type LimitPath = {
 
 export const AIS_QUORUM_DIRECTIVES = directivesOf('ais', {
   require_quorum: {
-    values: ['yes', 'at_start', 'no'],
-    default: 'at_start; yes in a cluster.conf',
+    // Release 0.7.0 wrote `at_start` into converted files.
+    values: ['yes', 'no', 'at_start'],
+    default: 'yes',
     meaning:
-      'Whether the calls of CKPT, EVT, LCK and MSG wait while the node has no quorum. With `at_start` they wait only until the node has had quorum or has received the state. See docs/reference/ais/common.md.',
+      'Whether the calls of CKPT, EVT, LCK and MSG wait while the node has no quorum. With `no`, every partition serves, as under openais. `at_start` is read as `yes`. See docs/reference/ais/common.md.',
     own: true,
   },
 });

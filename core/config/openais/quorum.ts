@@ -21,8 +21,6 @@ export function translateQuorum(file: Translation, knowsNodes: boolean): void {
       placeOf('quorum', expected),
       'makes each starting node quorate alone; write the votes of all nodes',
     );
-  // Corosync 1 refuses the calls of the SA Forum services while its provider reports no quorum.
-  if (provider !== undefined) setDefault(file.section('ais'), 'require_quorum', 'yes');
 }
 
 function replaceDynamicVoting(file: Translation, knowsVotes: boolean): void {

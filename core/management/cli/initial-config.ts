@@ -29,11 +29,6 @@ quorum {
   provider: corosync_votequorum
 }
 
-# Checkpoints, events, locks and queues of the SA Forum services wait on a node without quorum.
-ais {
-  require_quorum: yes
-}
-
 logging {
   to_syslog: yes
   to_stderr: no

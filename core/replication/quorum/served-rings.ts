@@ -22,7 +22,7 @@ export class WitnessedRing {
 
   /** Undefined: the ring has nothing to lose. */
   set(ring = NO_RING): void {
-    if (ring.seq === this.value.seq) return;
+    if (ring.seq === this.value.seq && ring.isDispensable === this.value.isDispensable) return;
     this.ring = ring;
     this.context.store.save(this.key, ServedRing.encode(ring));
   }
@@ -47,21 +47,44 @@ export function lastServed(hellos: ReadonlyMap<number, Hello>): ServedRing | und
   return latest([...hellos.values()].map(({ history }) => history?.served));
 }
 
-/** The absent nodes that may have acknowledged changes which all members lack. */
-export function nodesWithLaterState(hellos: ReadonlyMap<number, Hello>, members: readonly number[]): number[] {
+/** A ring that has served after every state of the members. */
+export interface LostRing {
+  readonly seq: number;
+  /** Its members that are absent now. Their clients may still hold locks. */
+  readonly absent: readonly number[];
+  /** Its state had something to keep, or a member's older state has something that it has deleted. */
+  readonly hasData: boolean;
+  /** An operator has accepted the loss of its changes. */
+  readonly isAccepted: boolean;
+}
+
+/** No member's state has anything to keep. */
+export function areDispensable(hellos: ReadonlyMap<number, Hello>): boolean {
+  return [...hellos.values()].every(({ history, lineage }) => history?.isDispensable ?? lineage === '');
+}
+
+export function lostRingOf(hellos: ReadonlyMap<number, Hello>, members: readonly number[]): LostRing | undefined {
   const all = [...hellos.values()];
   const served = lastServed(hellos);
   const witnessed = latest(all.map(({ history }) => history?.witnessed));
-  if (witnessed === undefined || witnessed.seq <= (served?.seq ?? 0)) return [];
+  if (witnessed === undefined || witnessed.seq <= (served?.seq ?? 0)) return undefined;
   // An engine without `requireQuorum` does not say how recent its state is.
-  if (all.some(({ run, history, lineage }) => witnessed.runs.includes(run) || (!history && lineage !== ''))) return [];
+  if (all.some(({ run, history, lineage }) => witnessed.runs.includes(run) || (!history && lineage !== '')))
+    return undefined;
   // A later ring would have needed one of these nodes, so the record is from an earlier cluster.
   const knowsNoLater = (node: number): boolean => {
     const history = hellos.get(node)?.history;
     return history !== undefined && (history.witnessed?.seq ?? 0) <= served!.seq;
   };
-  if (served?.members.every(knowsNoLater) === true) return [];
-  return witnessed.members.filter((node) => !members.includes(node));
+  if (served?.members.every(knowsNoLater) === true) return undefined;
+  const { seq } = witnessed;
+  const absent = witnessed.members.filter((node) => !members.includes(node));
+  if (absent.length === 0) return undefined;
+  const hadData = all.some(
+    ({ history }) => history?.witnessed?.seq === seq && history.witnessed.isDispensable !== true,
+  );
+  const isAccepted = all.some(({ history }) => history?.acceptedSeq === seq);
+  return { seq, absent, hasData: hadData || !areDispensable(hellos), isAccepted };
 }
 
 function latest(rings: readonly (ServedRing | undefined)[]): ServedRing | undefined {

@@ -1,5 +1,6 @@
 import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
+import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
@@ -7,13 +8,11 @@ import { LeasedQuorum } from '../durable/leased-quorum.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
-import { WitnessedRing, lastServed, nodesWithLaterState } from './served-rings.js';
+import { WitnessedRing, areDispensable, lastServed, lostRingOf, type LostRing } from './served-rings.js';
 import { VersionVector, unknownChanges, withoutChanges } from './version-vector.js';
 
 const SETTING = 'ais.require_quorum';
 
-/** Restarted nodes cannot tell an absent holder of the state from one that has stopped too, so they wait only this long for it. */
-export const START_WAIT_MS = 10_000;
 /** The lease has no events. An election usually ends within a few short intervals. */
 const POLL_MS = { first: 5, last: 100 };
 
@@ -28,12 +27,9 @@ export interface ServiceQuorumListener {
 
 /** A ring, from the end of its transfer. */
 interface CurrentRing {
-  readonly record: ServedRing;
+  record: ServedRing;
   readonly isUsed: boolean;
-  /** See `nodesWithLaterState`. */
-  readonly awaited: readonly number[];
-  /** No member has a state that has ever served. */
-  readonly isRestart: boolean;
+  readonly lost: LostRing | undefined;
   /** The participants that would serve without quorum. */
   readonly unguarded: readonly number[];
   hasState: boolean;
@@ -49,7 +45,6 @@ export class ServiceQuorum {
   /** Requests are handled. */
   isOpen = false;
   isRequired = false;
-  private servesEmpty = false;
   private readonly versions = new VersionVector();
   private readonly witnessed: WitnessedRing;
   private readonly leased: LeasedQuorum;
@@ -58,7 +53,8 @@ export class ServiceQuorum {
   /** The last ring on which this node's state has served, and the number of the last one on which it was activated. */
   private served: ServedRing | undefined;
   private activatedSeq = 0;
-  private startWaitEndsAt: number | undefined;
+  /** See `History.acceptedSeq`. */
+  private acceptedSeq: number | undefined;
   private pollMs = POLL_MS.first;
   private lastConfirmation = 0;
   private confirmation: 'none' | 'sent' | 'delivered' = 'none';
@@ -69,7 +65,10 @@ export class ServiceQuorum {
 
   constructor(
     private readonly context: PluginContext,
-    private readonly engine: Pick<EnginePort<unknown>, 'name' | 'clients' | 'participants' | 'quorumLost'>,
+    private readonly engine: Pick<
+      EnginePort<unknown>,
+      'name' | 'clients' | 'participants' | 'quorumLost' | 'hasStateToKeep'
+    >,
     private readonly choice: true | 'configured',
     private readonly listener: ServiceQuorumListener,
   ) {
@@ -81,14 +80,16 @@ export class ServiceQuorum {
   }
 
   get history(): History {
-    const { engine, served } = this;
+    const { engine, served, acceptedSeq } = this;
     return {
       versions: this.versions.versions,
       ringSeq: this.activatedSeq,
       participants: [...engine.participants().keys()],
       hasOwners: engine.clients.known.size > 0,
       requiresQuorum: this.isRequired,
+      isDispensable: !this.hasStateToKeep,
       ...(served && { served }),
+      ...(acceptedSeq !== undefined && { acceptedSeq }),
       ...(this.isRequired && { witnessed: this.witnessed.value }),
     };
   }
@@ -134,6 +135,25 @@ export class ServiceQuorum {
     if (isChange && this.isRequired && this.ring!.hasServed) this.witnessed.set(this.ring!.record);
   }
 
+  /** Call it after an operation has had its effect. */
+  executed(): void {
+    const { ring } = this;
+    if (ring?.record.isDispensable !== true || !this.isRequired || !this.hasStateToKeep) return;
+    ring.record = { ...ring.record, isDispensable: false };
+    if (ring.hasServed) this.witnessed.set(ring.record);
+  }
+
+  /** Ends the wait for absent nodes, on all members. Returns the reason if it refuses. */
+  acceptLoss(): string | undefined {
+    const { awaited, context } = this;
+    if (!this.isRequired || awaited.length === 0) return 'it waits for no node';
+    if (!this.leased.hasAuthority) return this.obstacle ?? 'the ring is still forming; repeat the command';
+    this.acceptedSeq = this.ring!.lost!.seq;
+    // The other members learn of it from the hello.
+    context.synchronizeAgain?.();
+    return undefined;
+  }
+
   /** The messages from here on may have reached only a minority. */
   configurationEnds(): void {
     if (this.ring !== undefined) this.ring.hasEnded = true;
@@ -147,10 +167,9 @@ export class ServiceQuorum {
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     this.ring = {
-      record: { seq: ringId.seq, members: nodes, runs },
+      record: { seq: ringId.seq, members: nodes, runs, isDispensable: areDispensable(hellos) },
       isUsed: branches.length > 0,
-      awaited: nodesWithLaterState(hellos, members),
-      isRestart: lastServed(hellos) === undefined,
+      lost: lostRingOf(hellos, members),
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
       hasState: false,
       hasServed: false,
@@ -181,25 +200,31 @@ export class ServiceQuorum {
     this.check();
   }
 
-  /** Why the service cannot serve on this ring. */
-  private get cause(): string | undefined {
-    if (!this.context.quorum.quorate)
-      return this.isRequired
-        ? 'the node has no quorum'
-        : 'the node has had neither quorum nor the state since its start';
-    if (!this.isRequired) return undefined;
-    const { awaited } = this;
-    if (awaited.length === 0) return this.leased.obstacle;
-    const wait = this.ring!.isRestart ? `, or wait ${START_WAIT_MS / 1000} s` : '';
-    return `${nodeList(awaited)} may have later changes; start or reconnect it${wait}`;
+  private get hasStateToKeep(): boolean {
+    return this.engine.hasStateToKeep() ?? this.listener.isTouched();
   }
 
+  private get obstacle(): string | undefined {
+    return this.context.quorum.quorate ? this.leased.obstacle : 'the node has no quorum';
+  }
+
+  /** Why the service cannot serve on this ring. */
+  private get cause(): string | undefined {
+    if (!this.isRequired) return undefined;
+    const { obstacle, awaited, engine } = this;
+    if (obstacle !== undefined || awaited.length === 0) return obstacle;
+    const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
+    return `${nodeList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
+  }
+
+  /** The absent nodes that may have acknowledged changes which all members lack. */
   private get awaited(): readonly number[] {
     const { ring, context } = this;
-    if (ring === undefined || ring.hasServed || ring.awaited.length === 0) return [];
-    if (ring.isRestart && context.clock.now() >= (this.startWaitEndsAt ?? Infinity)) return [];
+    if (ring?.lost?.hasData !== true || ring.lost.isAccepted || ring.hasServed) return [];
     const listed = context.cluster?.rules().votes;
-    return ring.awaited.filter((node) => listed === undefined || listed.size === 0 || listed.has(node));
+    const isListed = (node: number): boolean => listed === undefined || listed.size === 0 || listed.has(node);
+    const fencing = context.service?.<Fencing>('fence');
+    return ring.lost.absent.filter((node) => isListed(node) && fencing?.stateOf(node) !== 'fenced');
   }
 
   private check(): void {
@@ -207,26 +232,38 @@ export class ServiceQuorum {
     const isCurrent = ring !== undefined && !ring.hasEnded;
     if (!this.isRequired) {
       if (isCurrent && context.quorum.quorate) this.serves(ring);
-      if (this.servesEmpty || this.served !== undefined || this.listener.isTouched()) this.open();
-      return;
+      return this.open();
     }
     if (!context.quorum.quorate) return this.lose();
     if (!isCurrent) return;
     // A provider may count the votes after this service is activated.
     if (context.ring.synchronizing) return this.checkAfterToken();
-    this.startWaitEndsAt ??= context.clock.now() + START_WAIT_MS;
-    if (this.awaited.length > 0 || !(this.isOpen || this.leased.hasAuthority)) {
-      if (this.awaited.length > 0 || !this.leased.quorate) this.lose();
+    // No member knows what the clients of a lost ring hold, so their leases have to end first.
+    const isLacking =
+      ring.lost !== undefined && !ring.hasServed && (this.awaited.length > 0 || !this.leased.isExclusive());
+    if (isLacking || !(this.isOpen || this.leased.hasAuthority)) {
+      if (isLacking || !this.leased.quorate) this.lose();
       this.timer.start(this.pollMs);
       this.pollMs = Math.min(POLL_MS.last, 1.25 * this.pollMs);
       return;
     }
+    if (!ring.hasServed) this.logLoss(ring);
     this.serves(ring);
     this.witnessed.set(ring.isUsed || this.listener.isTouched() ? ring.record : undefined);
     if (!ring.hasState || this.confirmation === 'sent') return;
     if (!this.engine.clients.hasHeldEvents || this.confirmation === 'delivered') return this.open();
     this.confirmation = 'sent';
     this.listener.confirm(++this.lastConfirmation);
+  }
+
+  private logLoss({ lost }: CurrentRing): void {
+    if (lost === undefined || !lost.hasData) return;
+    const { log, nodeId } = this.context;
+    const cause = lost.isAccepted ? 'an operator has accepted their loss' : 'it is fenced or removed';
+    log.log(
+      'warning',
+      `Service ${this.engine.name} on node ${nodeId} goes on without the last changes of ${nodeList(lost.absent)}, because ${cause}`,
+    );
   }
 
   private checkAfterToken(): void {
@@ -275,8 +312,6 @@ export class ServiceQuorum {
   }
 
   private readSetting(): void {
-    const value = this.choice === true ? 'yes' : this.context.configuration?.get(SETTING);
-    this.isRequired = value === 'yes';
-    this.servesEmpty = value === 'no';
+    this.isRequired = this.choice === true || this.context.configuration?.get(SETTING) !== 'no';
   }
 }

@@ -19,8 +19,8 @@ export interface Branch<S> {
   readonly quorate: boolean;
   /**
    * When the state first belonged to a quorate ring, in milliseconds since 1970. All sides of a partition have the same value. Nodes
-   * that restarted while no holder of the state was reachable have a later value than those holders. Undefined if the state was never
-   * quorate.
+   * that restarted while no holder of the state was reachable have a later value than those holders, unless quorum is required.
+   * Undefined if the state was never quorate.
    */
   readonly since?: number | undefined;
   /** The runs of the engines of `nodes`. */
@@ -35,7 +35,7 @@ export interface TransferResult<S> {
   readonly members: readonly number[];
   /** By node id, ascending. */
   readonly participants: ReadonlyMap<number, Participant>;
-  /** The most recently quorate first, then the largest, then the one with the lowest node id. Empty if no member had state. */
+  /** The most recently quorate first, then the oldest, the largest, and the one with the lowest node id. Empty if no member had state. */
   readonly branches: readonly Branch<S>[];
   /** The merged state, if `mergeInSteps` has produced it during a catch-up. */
   readonly merged: S | undefined;

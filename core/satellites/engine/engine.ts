@@ -118,7 +118,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     private readonly options: SatellitesOptions,
   ) {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
-    super(context, { ...SATELLITES_SERVICE, catchUp: false }, new SatelliteTable());
+    super(context, { ...SATELLITES_SERVICE, catchUp: false, requireQuorum: false, safe: false }, new SatelliteTable());
     this.map = context.capability<CmapEngine>('cmap').map;
     this.cpg = context.capability<CpgEngine>('cpg');
     this.evs = options.hasEvs ? context.capability<EvsEngine>('evs') : undefined;

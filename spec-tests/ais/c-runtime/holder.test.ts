@@ -1,6 +1,5 @@
 // @slow
 import { spawn, type ChildProcess } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect } from 'chai';
@@ -33,10 +32,7 @@ describe('a C program that holds a lock under a lease', function () {
     if (!canBuild()) this.skip();
     const quorum = ['provider: corosync_votequorum'];
     cluster = await TestCluster.make({ nodes: 2, quorum, services: ['chorale/ckpt', 'chorale/lck'] });
-    for (const node of [1, 2]) {
-      cluster.configure(node, ['token: 5000']);
-      appendFileSync(cluster.configFile(node), 'ais {\nrequire_quorum: yes\n}\n');
-    }
+    for (const node of [1, 2]) cluster.configure(node, ['token: 5000']);
     path = join(cluster.runDirectory, 'choraled-n1.sock');
     build(cluster.directory, 'holder.c', ['Ckpt', 'Lck']);
     build(cluster.directory, 'unloaded.c', ['Ckpt']);

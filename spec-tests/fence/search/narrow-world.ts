@@ -50,7 +50,6 @@ class NarrowHost extends Host {
     super(world, id, machineOf(world.cluster, id));
     this.cman = new StubDaemon(id, {
       'cluster.document': JSON.stringify(documentOf(world.setting)),
-      ...(world.setting.variant === 'init' && { 'ais.require_quorum': 'yes' }),
     });
   }
 

@@ -112,7 +112,6 @@ export function configurationOf({ rule, size, hasFencing, isAsInit }: Setting): 
       `token: ${tokenMs}`,
       ...(isAsInit ? [`host_timeout: ${INIT.get('totem.host_timeout')}`] : []),
     ),
-    ...(isAsInit ? [section('ais', `require_quorum: ${INIT.get('ais.require_quorum')}`)] : []),
     section('nodelist', ...hosts.map(listed)),
     section('quorum', ...(isManaged ? ['provider: corosync_votequorum'] : []), ...(rule.lines?.(size) ?? [])),
     ...(isManaged ? [section('system', 'manage_config: yes')] : []),

@@ -8,12 +8,12 @@ const GATE = 'quorum/service-quorum.ts';
 
 /** Bugs in the quorum of the SA Forum services (docs/reference/ais/common.md). */
 export const aisQuorumMutations: readonly Mutation[] = [
-  mutation('without-quorum', 'calls wait without quorum', GATE, "this.isRequired = value === 'yes';", '', [
+  mutation('without-quorum', 'calls wait without quorum', GATE, "?.get(SETTING) !== 'no'", '=== null', [
     ...LOST,
     'AIS quorum: an exclusive',
   ]),
   mutation('early-reply', 'a reply waits for a quorate ring', GATE, 'this.engine.clients.hold();', ''),
-  mutation('stale-ring', 'a ring waits for later changes', GATE, 'nodesWithLaterState(hellos, members)', '[]'),
+  mutation('stale-ring', 'a ring waits for later changes', GATE, 'lostRingOf(hellos, members)', 'undefined'),
   mutation(
     'always-merges',
     'a node that was left out joins',
