@@ -14,6 +14,8 @@ export interface QuorumRules {
   readonly expectedVotes: number;
   /** Two quorate rings need not share a node, as with `two_node`, a quorum device or a tie breaker. */
   readonly disjoint: boolean;
+  /** @internal No quorum provider runs, so every ring is quorate. */
+  readonly lacksProvider?: boolean;
   /** With `disjoint`: what decides between two halves of the voters. Default: the node with the lowest id. */
   readonly tieBreaker?: TieBreaker;
   /** @internal With `disjoint`: the fewest votes of nodes with which this node can stay quorate when other members leave. Default: any. */
@@ -67,6 +69,8 @@ export interface ClusterView {
   rules(): QuorumRules;
   /** Calls `listener` at each report of the quorum provider, until the engine stops. */
   followQuorum(listener: () => void): void;
+  /** @internal Tells the node's authority that a replica's lease or availability may have changed. */
+  leaseChanged?(): void;
   /** @internal The members that have not announced a planned stop. Undefined without the maintenance service. */
   runningMembers?(): readonly number[] | undefined;
   /** @internal Empties this key of the plugin's store, and has it filled when the engine ends on a running machine, even by SIGKILL. */

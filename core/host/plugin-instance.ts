@@ -1,5 +1,6 @@
 import type { ConfigurationView } from '../base/configuration.js';
 import { toBytes } from '../base/bytes.js';
+import type { NodeAuthority } from './authority/node-authority.js';
 import { Container } from './container.js';
 import { watched, type CallWatch } from './call-watch.js';
 import type { CapabilityUser } from './capabilities.js';
@@ -21,7 +22,7 @@ import { HostedService } from './hosted-service.js';
 import { ModuleOrigin } from './module-origin.js';
 import { OriginWatch, type Origin } from './origins.js';
 import { STOP_PEERS, type StopPeers } from './planned-stop.js';
-import type { Plugin, PluginContext, PluginSettings, QuorumView } from './plugin.js';
+import type { Plugin, PluginContext, PluginSettings } from './plugin.js';
 import type { RingGate, Router } from './router.js';
 import { StoredPluginMachine } from './plugin-machine.js';
 import { PluginModule } from './plugin-module.js';
@@ -58,6 +59,8 @@ export interface PluginEnvironment extends ServiceHostDependencies {
   /** @internal */
   readonly scheduler: TurnScheduler;
   readonly rules: ClusterView['rules'];
+  /** @internal */
+  readonly authority: NodeAuthority;
   readonly watch: CallWatch;
   /** @internal Gets each uncaught error of an engine that has not ended. */
   onUncaught(error: UncaughtError): void;
@@ -132,7 +135,8 @@ export function createInstance(
       log,
       ring,
       settings: request.settings ?? {},
-      quorum: quorumOf(node.container),
+      quorum: node.authority.provider,
+      authority: node.authority.viewFor(user),
       cluster: clusterOf(node, user),
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
@@ -267,11 +271,13 @@ function scopedStore(store: Store, name: string): Store {
   };
 }
 
-function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, user: CapabilityUser): ClusterView {
+function clusterOf(environment: PluginEnvironment, user: CapabilityUser): ClusterView {
+  const { container: node, rules, authority, capabilities } = environment;
   const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
   const maintenance = capability<{ [STOP_PEERS]?: StopPeers }>('maintenance');
   return {
     rules,
+    leaseChanged: () => authority.changed(),
     runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
     markExit: capabilities?.['markExit']?.(user) as ClusterView['markExit'],
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
@@ -279,19 +285,6 @@ function clusterOf({ container: node, rules, capabilities }: PluginEnvironment, 
     followQuorum: (listener) => {
       const end = node.isBound(service) && node.get(service).onReport?.(() => user.run('a change of quorum', listener));
       if (typeof end === 'function') user.onEnd(end);
-    },
-  };
-}
-
-/** A node built without the quorum service is always quorate. */
-function quorumOf(node: Container): QuorumView {
-  const service = capability<QuorumView>('quorum');
-  return {
-    get quorate() {
-      return !node.isBound(service) || node.get(service).quorate;
-    },
-    get wasQuorate() {
-      return !node.isBound(service) || (node.get(service).wasQuorate ?? true);
     },
   };
 }

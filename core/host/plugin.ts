@@ -10,6 +10,7 @@ import type { ServiceDisk } from '../base/service-disk.js';
 import { USER_SERVICE_IDS_TEXT } from '../base/service-table.js';
 import type { Store } from '../base/store.js';
 import type { Turns } from '../base/turns.js';
+import type { Authority } from './authority/authority.js';
 import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
 import type { NodeReferences } from './node-references.js';
@@ -58,6 +59,8 @@ export interface PluginContext {
   readonly ring: ServiceRing;
   readonly settings: PluginSettings;
   readonly quorum: QuorumView;
+  /** Whether this node may act. Every node gives it; `authorityOf` also serves a context that a test has built without it. */
+  readonly authority?: Authority;
   /** The votes of the nodes, for a durable engine. */
   readonly cluster?: ClusterView;
   /** The manifests that `chorale plugin restart --fresh` has replaced: the last of each version, the latest first. */

@@ -28,7 +28,7 @@ export type { Spelling } from '../migrations/files/plugins.js';
 export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';
 export type { ServiceCapacity } from '../replication/agreed-limits.js';
-export { MARGIN, NOTICE_MS, holderLeaseMs } from '../replication/durable/epoch-lease.js';
+export { MARGIN, NOTICE_MS, holderLeaseMs } from '../host/authority/lease-times.js';
 export type { RejoinRules } from '../replication/quorum/rejoin.js';
 export { configuredVoting } from '../services/votequorum/voting.js';
 export { AbsenceRecord } from '../supervision/absence-record.js';

@@ -4,7 +4,7 @@ import { nodeList } from '../../base/node-list.js';
 import type { RepairOptions } from '../../host/durability.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
-import { NOTICE_MS } from '../durable/epoch-lease.js';
+import { NOTICE_MS } from '../../host/authority/lease-times.js';
 import type { Divergence, Hello } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import { DivergedMembers } from './diverged-members.js';

@@ -1,23 +1,11 @@
 import type { Clock } from '../../base/clock.js';
 import type { RingContact } from '../../base/ring.js';
+import { NOTICE_MS, UNLISTED, holderLeaseMs, leaseEndOf } from '../../host/authority/lease-times.js';
 import type { AuthorityLease, ClusterView, TieBreaker } from '../../host/durability.js';
 import { LOWEST_NODE, TieRule, TieVote, blocksOthers, needsDevice, withTieRule } from './authority.js';
 import type { Plan } from './election.js';
 import type { Voters } from './messages.proto.js';
 import { sameVoters } from './voters.js';
-
-/** A shorter lease would end at an ordinary pause of the daemon. */
-const MIN_LEASE_MS = 800;
-/** The time for a new ring to form and for its token to circulate, beyond the timeouts. */
-const REFORM_MS = 500;
-/** The time from a quorum device's vote to the commit of the epoch. */
-const ELECTION_MS = 1500;
-/** @internal Covers clocks that run at different rates, and timers that fire late. */
-export const MARGIN = 1.1;
-/** @internal The time for a program that runs to read a notice of its own daemon, or to see the connection close. */
-export const NOTICE_MS = 250;
-/** Stands for the nodes of a cluster without a nodelist. */
-const UNLISTED = 0;
 
 /** An epoch's voters, and those of its members that have been on every ring of this node since. */
 interface Backing {
@@ -119,9 +107,8 @@ export class EpochLease implements AuthorityLease {
   committed(plan: Plan, ringMembers: readonly number[]): void {
     const { contact, holders } = this;
     for (const [node, lengthMs] of holders) {
-      if (ringMembers.includes(node) || contact.hasEnded(node)) continue;
-      const confirmedAt = Math.min(this.clock.now(), contact.lastConfirmedBy(node));
-      const endsAt = confirmedAt + MARGIN * Math.max(lengthMs, this.lengthMs) + NOTICE_MS;
+      if (ringMembers.includes(node)) continue;
+      const endsAt = leaseEndOf(node, Math.max(lengthMs, this.lengthMs), contact, this.clock.now());
       this.othersEndAt = Math.max(this.othersEndAt, endsAt);
     }
     const backing = this.backingOf(plan);
@@ -167,10 +154,4 @@ export class EpochLease implements AuthorityLease {
     const device = canTie ? this.tieBreaker.device : undefined;
     return holderLeaseMs(this.contact, device);
   }
-}
-
-/** @internal The length of a holder lease on this ring, whose quorum may have to wait for the vote of `device`. */
-export function holderLeaseMs({ leaseMs, timeoutMs }: RingContact, device: TieBreaker['device']): number {
-  const ringMs = leaseMs > 0 ? Math.max(MIN_LEASE_MS, 2 * leaseMs) : 1.25 * timeoutMs + REFORM_MS;
-  return Math.ceil(device === undefined ? ringMs : Math.max(ringMs, device.maxDelayMs(timeoutMs) + ELECTION_MS));
 }

@@ -56,6 +56,8 @@ export { LATER, ReplicatedEngine, mayLive, speaksFor } from '../../replication/r
 export type { Activation, EngineIdentity, OrderedContext, ReplyTo } from '../../replication/replicated-engine.js';
 export { DurableEngine } from '../../replication/durable/durable-engine.js';
 export type { Availability, UnavailableReason } from '../../replication/durable/availability.js';
+export { authorityOf } from '../../host/authority/authority.js';
+export type { Authority, HolderLease } from '../../host/authority/authority.js';
 export { LeasedQuorum } from '../../replication/durable/leased-quorum.js';
 export type { ClusterView, DeviceVote, QuorumRules } from '../../host/durability.js';
 export type { Branch, Participant } from '../../replication/state-transfer.js';

@@ -1,5 +1,5 @@
 import type { RingContact } from '../../../base/ring.js';
-import { MARGIN, NOTICE_MS } from '../../../replication/durable/epoch-lease.js';
+import { MARGIN, NOTICE_MS } from '../../../host/authority/lease-times.js';
 import { Loss, type Claim } from './lock-table.js';
 
 /*
