@@ -1,4 +1,4 @@
-import { LATER, ReplicatedEngine, SaError, speaksFor } from 'chorale/sdk';
+import { CsError, LATER, ReplicatedEngine, SaError, speaksFor } from 'chorale/sdk';
 import type { Branch, OwnerId, PluginContext, ReplyTo } from 'chorale/sdk';
 import { Operations, SERVICE, wanted } from './operations.js';
 
@@ -34,6 +34,13 @@ export class BatonEngine extends ReplicatedEngine<State> {
   // Called on every node when a client disconnects or a node leaves.
   protected override ownersGone(isGone: (owner: OwnerId) => boolean): void {
     this.keep(({ owner }) => !isGone(owner));
+  }
+
+  // Called on a node that has lost quorum. The other nodes will pass the baton on, so its holder must know.
+  protected override onQuorumLost(): void {
+    const [holder] = this.state.line;
+    if (holder !== undefined)
+      this.clientOf(holder.owner)?.end?.(new CsError('ERR_LIBRARY', 'the node has lost quorum'));
   }
 
   // State transfer: one member sends a snapshot, and joining nodes load it into an empty stage.

@@ -1,4 +1,11 @@
-import { ringExtension, type Participant, type PluginContext, type RingContact } from 'chorale/sdk/engine';
+import {
+  authorityOf,
+  ringExtension,
+  type Authority,
+  type Participant,
+  type PluginContext,
+  type RingContact,
+} from 'chorale/sdk/engine';
 import { MARGIN, NOTICE_MS, holderLeaseMs } from 'chorale/sdk/internal';
 
 /** A satellite keeps a link that is silent for up to four heartbeats, however quickly the ring detects failures. */
@@ -16,16 +23,19 @@ export function graceOf(leaseMs: number): number {
  */
 export class LeaseTimes {
   private readonly contact: RingContact;
+  private readonly authority: Authority;
   /** The lease of each node as of its last synchronization, and this node's `timeoutMs` then. */
   private readonly announced = new Map<number, { readonly leaseMs: number; readonly timeoutMs: number }>();
-  /** Members have left, and may have the quorum. Until this node knows that it has, its new ring confirms nothing. */
-  private doubt: { readonly confirmedAt: number; isActivated: boolean } | undefined;
+  /** Members have left, and may have the authority. Until this node knows that it has, its new ring confirms nothing. */
+  private doubt: { confirmedAt: number; isActivated: boolean } | undefined;
 
   constructor(
     private readonly context: PluginContext,
     private readonly requiresQuorum: () => boolean,
   ) {
     this.contact = ringExtension(context.ring, 'contact');
+    this.authority = authorityOf(context);
+    this.authority.follow(() => this.resolveDoubt());
   }
 
   /** The start of a lease that is given now. */
@@ -83,8 +93,11 @@ export class LeaseTimes {
   }
 
   private resolveDoubt(): void {
-    const { ring, quorum } = this.context;
-    if (this.doubt?.isActivated === true && !ring.synchronizing && quorum.quorate) this.doubt = undefined;
+    const { doubt, authority } = this;
+    if (doubt?.isActivated !== true || this.context.ring.synchronizing) return;
+    if (authority.mayDecide) this.doubt = undefined;
+    // Half of a pair keeps its holders for as long as it keeps its other work.
+    else if (authority.mayAct) doubt.confirmedAt = Math.max(doubt.confirmedAt, authority.lease.confirmedAt);
   }
 
   /** A node without holders does not ask for `confirmedAt`, and its next grant may fall into a later synchronization. */

@@ -2,9 +2,9 @@ import type { Timer } from '../../base/clock.js';
 import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
 import { nodeList } from '../../base/node-list.js';
+import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
-import { LeasedQuorum } from '../durable/leased-quorum.js';
 import type { History, ServedRing } from '../messages.proto.js';
 import type { EnginePort } from '../mode.js';
 import type { TransferResult } from '../state-transfer.js';
@@ -39,7 +39,7 @@ interface CurrentRing {
 
 /**
  * Decides when a service in memory answers its clients. Where quorum is required, the invariant is that a client sees only results
- * that all members of a quorate ring have received. README.md has the reasons.
+ * that all members of a ring with authority have received. README.md has the reasons.
  */
 export class ServiceQuorum {
   /** Requests are handled. */
@@ -47,7 +47,7 @@ export class ServiceQuorum {
   isRequired = false;
   private readonly versions = new VersionVector();
   private readonly witnessed: WitnessedRing;
-  private readonly leased: LeasedQuorum;
+  private readonly authority: Authority;
   private readonly timer: Timer;
   private ring: CurrentRing | undefined;
   /** The last ring on which this node's state has served, and the number of the last one on which it was activated. */
@@ -73,7 +73,7 @@ export class ServiceQuorum {
     private readonly listener: ServiceQuorumListener,
   ) {
     this.witnessed = new WitnessedRing(context);
-    this.leased = new LeasedQuorum(context, () => context.service?.('fence') !== undefined);
+    this.authority = authorityOf(context);
     this.timer = context.clock.timer(() => this.check());
     this.readSetting();
     context.configuration?.follow(SETTING, () => this.settingChanged());
@@ -107,7 +107,7 @@ export class ServiceQuorum {
     const { ring, engine } = this;
     if (!this.isRequired || ring === undefined) return [];
     const { name } = engine;
-    const cause = this.isOpen || !this.context.quorum.quorate ? undefined : this.cause;
+    const cause = this.isOpen || !this.authority.provider.quorate ? undefined : this.cause;
     const nodes = nodeList(ring.unguarded);
     return [
       ...(cause === undefined ? [] : [REPLICATION.raise('memory-state-unavailable', { name, cause })]),
@@ -147,7 +147,7 @@ export class ServiceQuorum {
   acceptLoss(): string | undefined {
     const { awaited, context } = this;
     if (!this.isRequired || awaited.length === 0) return 'it waits for no node';
-    if (!this.leased.hasAuthority) return this.obstacle ?? 'the ring is still forming; repeat the command';
+    if (!this.authority.mayDecide) return this.authority.obstacle ?? 'the ring is still forming; repeat the command';
     this.acceptedSeq = this.ring!.lost!.seq;
     // The other members learn of it from the hello.
     context.synchronizeAgain?.();
@@ -162,8 +162,7 @@ export class ServiceQuorum {
 
   /** All members know their roles. A joiner or a donor is activated later. */
   transferEnded({ ringId, members, participants, branches, hellos }: TransferResult<unknown>): void {
-    // The quorum service may be created after this engine.
-    if (this.ring === undefined) this.context.cluster?.followQuorum(() => this.check());
+    if (this.ring === undefined) this.authority.follow(() => this.check());
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     this.ring = {
@@ -204,14 +203,11 @@ export class ServiceQuorum {
     return this.engine.hasStateToKeep() ?? this.listener.isTouched();
   }
 
-  private get obstacle(): string | undefined {
-    return this.context.quorum.quorate ? this.leased.obstacle : 'the node has no quorum';
-  }
-
   /** Why the service cannot serve on this ring. */
   private get cause(): string | undefined {
     if (!this.isRequired) return undefined;
-    const { obstacle, awaited, engine } = this;
+    const { awaited, engine } = this;
+    const { obstacle } = this.authority;
     if (obstacle !== undefined || awaited.length === 0) return obstacle;
     const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
     return `${nodeList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
@@ -228,21 +224,24 @@ export class ServiceQuorum {
   }
 
   private check(): void {
-    const { ring, context } = this;
+    const { ring, context, authority } = this;
     const isCurrent = ring !== undefined && !ring.hasEnded;
     if (!this.isRequired) {
-      if (isCurrent && context.quorum.quorate) this.serves(ring);
+      if (isCurrent && authority.provider.quorate) this.serves(ring);
       return this.open();
     }
-    if (!context.quorum.quorate) return this.lose();
+    if (!authority.provider.quorate) return this.lose();
     if (!isCurrent) return;
     // A provider may count the votes after this service is activated.
     if (context.ring.synchronizing) return this.checkAfterToken();
     // No member knows what the clients of a lost ring hold, so their leases have to end first.
     const isLacking =
-      ring.lost !== undefined && !ring.hasServed && (this.awaited.length > 0 || !this.leased.isExclusive());
-    if (isLacking || !(this.isOpen || this.leased.hasAuthority)) {
-      if (isLacking || !this.leased.quorate) this.lose();
+      ring.lost !== undefined && !ring.hasServed && (this.awaited.length > 0 || !authority.mayTakeOver());
+    // A pause of the daemon interrupts the lease, but an open service acknowledges only what its whole ring has received.
+    const mayServe = authority.mayDecide || (this.isOpen && authority.obstacle === undefined);
+    if (isLacking || !mayServe) {
+      if (isLacking || !authority.mayAct) this.lose();
+      else this.close();
       this.timer.start(this.pollMs);
       this.pollMs = Math.min(POLL_MS.last, 1.25 * this.pollMs);
       return;
