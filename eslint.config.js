@@ -42,7 +42,7 @@ const upToLevel2 = [...level1, ...Object.keys(ringAndHost)];
 const processParts = {
   state: ['base', 'platform', 'replication', 'migrations'],
   // Services validate their own configuration sections.
-  config: ['base', 'platform', 'services'],
+  config: ['base', 'platform', 'services', 'migrations/files/state-location.ts'],
   log: ['base', 'platform', 'config', 'protocol'],
   monitoring: ['base', 'platform', 'protocol', 'net', 'knet', 'host', 'node', 'services', 'config', 'log'],
   daemon: [...upToLevel2, 'services', 'config', 'log', 'monitoring', 'state', 'migrations'],
@@ -89,6 +89,7 @@ function featureLayers([name, ofOthers]) {
 const cli = [
   ...level1,
   ...['host', 'recorder', 'replication', 'state', 'config', 'log', 'command', 'journal', 'doctor', 'notify', 'cli'],
+  'migrations/files/state-location.ts',
 ];
 
 /** Levels 6 and 7, and the exceptions. A later entry replaces that of its folder. */
@@ -128,6 +129,8 @@ const programs = {
       ['base', 'protocol', 'host', 'coordination/engine', 'coordination/protocol', 'migrations'],
     ]),
   ),
+  'migrations/files/state-location.ts': ['base', 'platform'],
+  'migrations/files/state-move.ts': ['base', 'platform', 'state/lock.ts', 'migrations'],
   // The HTTP routes check their input as the client library does.
   'coordination/daemon/http': [...upToLevel4, 'coordination/protocol', 'coordination/client'],
   // A test gets the bundle that the command deploys.

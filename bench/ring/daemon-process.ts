@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { endOf, hasEnded } from '../../core/platform/child-end.js';
+import { inCheckout } from '../checkout.js';
 import type { Hosts } from './hosts.js';
 
 const FORMING_MS = 20_000;
@@ -48,8 +49,7 @@ export class DaemonProcess {
     const script = [
       `hostname n${host}`,
       `mount --bind ${runDirectory} /run`,
-      'mkdir -p /var/lib/corosync',
-      `mount --bind ${state} /var/lib/corosync`,
+      `${inCheckout('spec-tests/lab/own-state')} ${state}`,
       // A killed daemon leaks its clients' shared memory; a private tmpfs disappears with the last process.
       'mount -t tmpfs tmpfs /dev/shm',
       // A system service lacks this variable, with which Node.js would read every certificate at start-up.

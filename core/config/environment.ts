@@ -1,3 +1,5 @@
+import type { StandardDirs } from '../base/standard-dirs.js';
+
 export interface NumericAddress {
   readonly address: string;
   readonly family: 4 | 6;
@@ -36,6 +38,8 @@ export interface Environment {
   mayBeUnresolved?(name: string): boolean;
   /** @internal Whether this faulty line of an `access` or `uidgid` section only grants nothing. Otherwise it is an error. */
   tolerates?(key: string, value: string | undefined): boolean;
+  /** @internal The one of these that has the node's state. Default: Chorale's. */
+  locateState?(dirs: StandardDirs): string;
   hasDirectory(path: string): boolean;
   /** All that are configured, those of working interfaces first. */
   localAddresses(): readonly LocalAddress[];

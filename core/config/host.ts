@@ -8,6 +8,7 @@ import { isAbsolute, join } from 'node:path';
 import { domainToASCII } from 'node:url';
 import { promisify } from 'node:util';
 import { attempt } from '../base/errors.js';
+import { locateState } from '../migrations/files/state-location.js';
 import { blockingCall } from '../platform/blocking-calls.js';
 import { interfaceEntries } from '../platform/interfaces.js';
 import type { Environment, LocalAddress, NumericAddress } from './environment.js';
@@ -27,6 +28,7 @@ export function thisHost(instance?: string): Environment {
     hostname: hostname(),
     workingDirectory: process.cwd(),
     variables: process.env,
+    locateState: (dirs) => locateState(dirs).directory,
     hasDirectory: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true,
     localAddresses,
     resolve: resolveName,

@@ -1,3 +1,4 @@
+import type { StandardDirs } from '../base/standard-dirs.js';
 import type { AccessRule } from '../base/grant.js';
 import type { Severity } from '../base/logger.js';
 import type { ConfigurationEntry } from '../services/cmap/configuration.js';
@@ -144,8 +145,10 @@ export interface SystemConfig extends Omit<FieldsOf<typeof SYSTEM_DIRECTIVES>, '
   readonly instance?: string;
   /** `choraled`, or `choraled-INSTANCE`: the base of pid file and socket names. */
   readonly runName: string;
-  /** Existing directory for the ring id and other state. By default each instance has its own. */
+  /** The directory that has the node's state. By default each instance has its own. */
   readonly stateDir: string;
+  /** Undefined if `stateDir` is written, or is in a user's home. Otherwise it is one of these. */
+  readonly standardDirs?: StandardDirs;
   readonly flightRecorder?: FlightRecorderConfig;
   /** Without schedRr: a nice value, or the lowest or highest priority; undefined leaves it unchanged. */
   readonly priority?: number | 'min' | 'max';

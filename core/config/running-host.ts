@@ -25,6 +25,8 @@ export function runningHost(host: Environment, current: ClusterConfig): Environm
     current.resolvedNames?.find((one) => one.kind === kind && one.name === name);
   return {
     ...host,
+    locateState: ({ chorale }) =>
+      chorale === current.system.standardDirs?.chorale ? current.system.stateDir : chorale,
     userId: (name) => host.userId(name, nameInUse('uid', name)?.id),
     groupId: (name) => host.groupId(name, nameInUse('gid', name)?.id),
     localAddresses: () => [...host.localAddresses(), ...own.map(numeric)],

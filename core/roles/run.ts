@@ -8,15 +8,17 @@ import { loadConfig, type LoadedConfig } from '../config/load.js';
 import type { ClusterConfig } from '../config/model.js';
 import { runningHost, startingHost } from '../config/running-host.js';
 import { sourceOf } from '../config/sources/choose.js';
+import { withStateDir } from '../config/system.js';
 import { CONSOLE_TO_LOG } from '../coordination/daemon/threads/messages.js';
 import { optimizeEarly } from '../daemon/loader/early-optimization.js';
 import { lockPidFile } from '../daemon/process/pid-file.js';
 import { StartError } from '../host/errors.js';
 import { onUncaughtError } from '../host/stray-errors.js';
-import { messageOf } from '../base/errors.js';
+import { attempt, messageOf } from '../base/errors.js';
 import { socketPath } from '../protocol/socket-path.js';
 import { createLogging, hostSinks, type Logging } from '../log/logging.js';
 import { RecentLines } from '../log/recent-lines.js';
+import { moveState } from '../migrations/files/state-move.js';
 import { loadNative } from '../platform/native.js';
 import { nodeClock } from '../platform/node-clock.js';
 import { createDirectory } from '../platform/create-directory.js';
@@ -41,6 +43,7 @@ import {
   namesStateDirectory,
   pidFilePath,
   stateDirectoryError,
+  stateWarnings,
   throwMissing,
 } from '../daemon/process/requirements.js';
 import { releaseStandardError, reportToStderr, startReport, type StartReport } from '../daemon/process/start-report.js';
@@ -97,22 +100,24 @@ class DaemonProcess {
       stdin: this.options.withStdin ? process.stdin : undefined,
     });
     if (loaded === undefined) return undefined;
-    const { config, warnings } = loaded;
+    let { config } = loaded;
     const logging = this.openLog(config);
     const log = logging.loggerOf('MAIN');
     log.log('notice', `Chorale Cluster Engine ${packageVersion()} starting up`);
     log.log('info', `Chorale built-in features: ${builtInFeatures()}`);
-    for (const warning of warnings) log.log('warning', warning);
+    for (const warning of loaded.warnings) log.log('warning', warning);
     takeProcessName(process.env, log);
     // A plugin's module and the replay of its log run before the node has started.
     onUncaughtError({ log });
 
     const call = { instance: this.options.instance, role: roleOf(config) };
     throwMissing(missingOnHost(config, call));
-    for (const warning of instanceNameWarnings(config, call)) log.log('warning', warning);
+    for (const warning of [...instanceNameWarnings(config, call), ...stateWarnings(config)])
+      log.log('warning', warning);
     const native = loadNative();
     const socket = resolve(socketPath(config.system.runName));
     this.lockPidFiles(config);
+    this.config = config = await afterStateMove(config, log);
     this.stateLock = await enterStateDirectory(config, log);
     const units = await AuxiliaryUnits.start(socket, log);
     if (config.quorum.device.canOperate !== undefined) await units?.startQuorumDevice();
@@ -212,14 +217,25 @@ class DaemonProcess {
   }
 }
 
+async function afterStateMove(config: ClusterConfig, log: Logger): Promise<ClusterConfig> {
+  const { standardDirs } = config.system;
+  if (standardDirs === undefined) return config;
+  const named = [config.file, ...config.entries.flatMap(({ value }) => (typeof value === 'string' ? value : []))];
+  const stateDir = await moveState(standardDirs, named, log).catch((error: unknown) => {
+    throw stateDirectoryError(standardDirs.chorale, error);
+  });
+  return withStateDir(config, stateDir);
+}
+
 /**
  * Changes to the state directory, and claims it. The default one is created if missing, but a configured one must exist: an unmounted file system
  * must not be mistaken for an empty directory.
  */
 async function enterStateDirectory(config: ClusterConfig, log: Logger): Promise<StateLock> {
-  const { stateDir } = config.system;
+  const { stateDir, standardDirs } = config.system;
   try {
     if (!namesStateDirectory(config)) createDirectory(stateDir, 0o755);
+    if (standardDirs !== undefined) attempt(() => createDirectory(standardDirs.corosync, 0o755));
     process.chdir(stateDir);
     return await claimStateDirectory(claimantOf(config), log);
   } catch (error) {

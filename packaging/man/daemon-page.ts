@@ -39,7 +39,11 @@ const FILES: readonly (readonly [name: string, text: string])[] = [
   ],
   ['/run/chorale-stream/choraled.stream', 'The socket for applications in containers, which mount its directory.'],
   ['/run/chorale/choraled.pid', 'The process id; locked while the daemon runs.'],
-  ['/var/lib/corosync', 'The state directory and the working directory: ring id, flight recorder file and blackbox.'],
+  [
+    '/var/lib/chorale',
+    "The state directory and the working directory: the cluster's data, ring id, flight recorder file and blackbox.",
+  ],
+  ['/var/lib/corosync', 'A copy of the ring id for Corosync, and fdata for corosync-blackbox.'],
 ];
 
 /** choraled(8). */

@@ -90,7 +90,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   blackbox: [
     ['Find the cause of the last membership change:', ['chorale blackbox --subsystem totem --lines 20']],
-    ['After a crash:', ['chorale blackbox --file /var/lib/corosync/blackbox --severity warning']],
+    ['After a crash:', ['chorale blackbox --file /var/lib/chorale/blackbox --severity warning']],
   ],
   demo: [['Without a terminal:', ['chorale demo --plain --seconds 10']]],
   replay: [['Show the state of the node after 12.5 seconds:', ['chorale replay flight-recorder --until 12.5']]],

@@ -42,7 +42,7 @@ describe('cli: chorale config', () => {
       'nodelist.node(3).ring0_addr = 127.0.0.3',
       'quorum.expected_votes = 3',
       'logging.to_syslog = yes',
-      'system.state_dir = /var/lib/corosync',
+      'system.state_dir = /var/lib/chorale',
     ]);
     expect(err.join('\n')).to.contain('did you mean "totem.token"?');
     expect(exitCodes).to.deep.equal([]);

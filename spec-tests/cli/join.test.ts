@@ -9,11 +9,12 @@ import { freePort } from '../../core/platform/free-port.js';
 import { spawnSync } from '../support/commands.js';
 import { endProcess } from '../support/end-process.js';
 import { programFile } from '../support/program-file.js';
+import { OWN_STATE } from '../support/own-state.js';
 import { Lines } from './lines.js';
 import { CHORALE, CHORALED, run } from './processes.js';
 
 /** Where a daemon without a configuration has its files: each of the two gets its own. */
-const OWN = ['/var/run', '/var/lib/corosync'];
+const OWN = `mount -t tmpfs none /var/run && ${OWN_STATE}`;
 const canMount = (): boolean => process.getuid?.() === 0 && spawnSync('unshare', ['--mount', 'true']).status === 0;
 
 describe('choraled --join', () => {
@@ -34,10 +35,9 @@ describe('choraled --join', () => {
 
   /** The log of a daemon that knows its own address, the name of the cluster and the key. */
   const start = (id: number): Lines => {
-    const mounts = OWN.map((path) => `mkdir -p ${path} && mount -t tmpfs none ${path}`).join(' && ');
     const args = ['-f', '-i', `n${id}`, '--join', 'tryout', '--node', `127.0.0.${id}`, '--key', join(directory, 'key')];
     const command = [process.execPath, ...programFile(CHORALED), ...args];
-    const daemon = spawn('unshare', ['--mount', 'sh', '-c', `${mounts} && exec "$0" "$@"`, ...command], {
+    const daemon = spawn('unshare', ['--mount', 'sh', '-c', `${OWN} && exec "$0" "$@"`, ...command], {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
     });

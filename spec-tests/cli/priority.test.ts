@@ -9,7 +9,7 @@ import type { Logger } from '../../core/base/logger.js';
 
 const SYSTEM: SystemConfig = {
   runName: 'choraled',
-  stateDir: '/var/lib/corosync',
+  stateDir: '/var/lib/chorale',
   qbIpcType: 'native',
   ipcQueueBytes: 67108864,
   ipcStallTimeoutMs: 30000,

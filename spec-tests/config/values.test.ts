@@ -188,7 +188,8 @@ describe('the system section', () => {
     const { config } = await load(conf());
     expect(config.system).to.deep.equal({
       runName: 'choraled',
-      stateDir: '/var/lib/corosync',
+      stateDir: '/var/lib/chorale',
+      standardDirs: { chorale: '/var/lib/chorale', corosync: '/var/lib/corosync' },
       qbIpcType: 'native',
       ipcQueueBytes: 2147483648,
       ipcStallTimeoutMs: 30000,
@@ -203,7 +204,7 @@ describe('the system section', () => {
 
   it('keeps instances of one host apart', async () => {
     const { config } = await load(conf({ rest: 'system {\ninstance: n2\n}\n' }));
-    expect(config.system).to.include({ instance: 'n2', runName: 'choraled-n2', stateDir: '/var/lib/corosync/n2' });
+    expect(config.system).to.include({ instance: 'n2', runName: 'choraled-n2', stateDir: '/var/lib/chorale/n2' });
     const rest = 'system {\ninstance: n2\nstate_dir: state\n}\n';
     expect((await load(conf({ rest }))).config.system.stateDir).to.equal('/work-dir/state');
     expect(await problem(conf({ rest: 'system {\ninstance: ../x\n}\n' }))).to.contain(
@@ -215,7 +216,7 @@ describe('the system section', () => {
     const host = { stateHome: '/home/u/.local/state/chorale' };
     const { config } = await load(conf({ rest: 'system {\ninstance: n2\n}\n' }), host);
     expect(config.system.stateDir).to.equal('/home/u/.local/state/chorale/n2');
-    expect((await load(conf({}), host)).config.system.stateDir).to.equal('/var/lib/corosync');
+    expect((await load(conf({}), host)).config.system.stateDir).to.equal('/var/lib/chorale');
     const rest = 'system {\ninstance: n2\nstate_dir: /state\n}\n';
     expect((await load(conf({ rest }), host)).config.system.stateDir).to.equal('/state');
   });

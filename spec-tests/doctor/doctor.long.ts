@@ -10,6 +10,7 @@ import { warningsOf } from '../../core/protocol/node-warnings.js';
 import type { ClusterSettings } from '../interop/lab-configuration.js';
 import { Lab, namespaceOf, needsLab, type Daemon, type Kind } from '../interop/lab.js';
 import { execFileSync } from '../support/commands.js';
+import { OWN_STATE } from '../support/own-state.js';
 import { eventually } from '../support/wait.js';
 
 const CHORALE = fileURLToPath(new URL('../../dist/core/cli/chorale.js', import.meta.url));
@@ -31,7 +32,7 @@ describe('chorale doctor on laboratory hosts', function () {
   /** Runs the command beside the host's daemon if there is one, and otherwise with a /run and a state directory of its own. */
   async function doctor(host: number, prepare = 'true'): Promise<{ code: number; findings: Finding[] }> {
     const daemon = lab.daemons.find((one) => one.host === host && one.running);
-    const empty = 'mount -t tmpfs none /run; mount -t tmpfs none /var/lib/corosync';
+    const empty = `mount -t tmpfs none /run; ${OWN_STATE}`;
     const enter = daemon
       ? ['nsenter', '-t', `${daemon.pid}`, '-m', '-n', '--uts']
       : ['ip', 'netns', 'exec', namespaceOf(host), 'unshare', '-m'];
@@ -326,9 +327,9 @@ describe('chorale doctor on laboratory hosts', function () {
     second!.exec(
       'bash',
       '-c',
-      'mount -t tmpfs -o size=2m none /var/lib/corosync; head -c 3M /dev/zero > /var/lib/corosync/filler',
+      'mount -t tmpfs -o size=2m none /var/lib/chorale; head -c 3M /dev/zero > /var/lib/chorale/filler',
     );
-    const full = 'problem state-directory: the state directory /var/lib/corosync is full';
+    const full = 'problem state-directory: the state directory /var/lib/chorale is full';
     expectFaults(await doctor(2), new RegExp(`^0 ${full}`));
     third!.signal('SIGSTOP');
     await second!.on([1, 2]);

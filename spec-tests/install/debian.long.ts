@@ -104,7 +104,8 @@ describe("the Debian package without a runtime, on Debian 13 with Debian's Node.
   it("leaves nothing but the cluster's own files when it is purged", async () => {
     await run('dpkg --purge chorale');
     const left = await run('find / -xdev -name "*choral*" -not -path "/proc/*" -not -path "/var/log/*"');
-    expect(left).to.equal('');
+    expect(left).to.equal('/var/lib/chorale\n');
+    expect(await run('ls /var/lib/chorale')).to.include('owner_1');
     expect(await run('cat /etc/corosync/corosync.conf')).to.equal(CONFIGURATION);
     expect(await run('ls /var/lib/corosync')).to.include('ringid_1');
   });

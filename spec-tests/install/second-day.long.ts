@@ -43,7 +43,7 @@ describe('a cluster in use, from the Debian package of the previous release, by 
     // The hosts are copies of this machine, which has Corosync's files for other tests.
     await hosts.exec(
       host,
-      `rm -rf ${FILE} ${KEY} /var/lib/corosync/* /var/lib/apt/lists/*; systemctl disable sbd || true`,
+      `rm -rf ${FILE} ${KEY} /var/lib/chorale/* /var/lib/corosync/* /var/lib/apt/lists/*; systemctl disable sbd || true`,
     );
     // Indexing the manual pages would take most of each installation.
     await hosts.exec(host, 'rm -f /var/lib/man-db/auto-update');

@@ -18,6 +18,7 @@ import { promisify } from 'node:util';
 import { ControlClient } from '../../core/client/control-client.js';
 import { hasEnded } from '../../core/platform/child-end.js';
 import { builtFrom, contentsOf } from '../support/build-cache.js';
+import { OWN_STATE } from '../support/own-state.js';
 import { programFile } from '../support/program-file.js';
 import { eventually } from '../support/wait.js';
 import { configurationText, type ClusterSettings } from './lab-configuration.js';
@@ -160,8 +161,7 @@ export class Daemon {
     const script = [
       `hostname n${this.host}`,
       `mount --bind ${run} /run`,
-      'mkdir -p /var/lib/corosync',
-      `mount --bind ${state} /var/lib/corosync`,
+      `${OWN_STATE} ${state}`,
       `${program} -f -c ${this.configuration ?? this.lab.configuration}`,
     ].join('\n');
     const child = spawn(NETLAB, ['exec', `${this.host}`, 'unshare', '-m', '--uts', 'bash', '--norc', '-ec', script], {

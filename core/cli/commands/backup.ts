@@ -1,7 +1,9 @@
-import { CsError, CsErrorCode } from '../../base/errors.js';
+import { CsError, CsErrorCode, attempt } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { ControlClient } from '../../client/control-client.js';
 import { DEFAULT_CONFIG_FILE } from '../../config/default-file.js';
+import { movedTo } from '../../migrations/files/state-location.js';
+import { createDirectory } from '../../platform/create-directory.js';
 import { identityOf } from '../../platform/directory-disk.js';
 import { isStandardOutput, namedFile, statIfPresent } from '../../platform/named-file.js';
 import type { DurableState } from '../../protocol/control.js';
@@ -144,7 +146,8 @@ async function currentState(choice: DaemonChoice): Promise<DurableState> {
   );
 }
 
-async function namedDirectory({ stateDir, node }: BackupFlags, isSource = false): Promise<Target | undefined> {
+async function namedDirectory({ stateDir: named, node }: BackupFlags, isSource = false): Promise<Target | undefined> {
+  const stateDir = named === undefined ? undefined : (movedTo(named) ?? named);
   if (stateDir !== undefined) return { stateDir, nodeId: node ?? (await onlyNodeOf(stateDir, isSource)) };
   if (node !== undefined) throw usage('--node needs --state-dir');
   return undefined;
@@ -157,6 +160,9 @@ async function configured(file: string, { instance }: DaemonChoice): Promise<Tar
     import('./config/usable.js'),
   ]);
   const { config } = await usable(loadConfig(file, { ...thisHost(instance), mayBeUnresolved: () => true }));
+  const { stateDir, standardDirs } = config.system;
+  // `whileLocked` explains a directory that is still missing.
+  if (standardDirs !== undefined) attempt(() => createDirectory(stateDir, 0o755));
   return { ...config.system, nodeId: config.localNode.nodeId };
 }
 

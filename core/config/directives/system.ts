@@ -75,8 +75,8 @@ export const SYSTEM_DIRECTIVES = directivesOf('system', {
   state_dir: {
     field: 'stateDir',
     default:
-      '/var/lib/corosync; with an instance /var/lib/corosync/INSTANCE, without root ~/.local/state/chorale/INSTANCE',
-    meaning: 'Existing directory for the ring id and other state.',
+      '/var/lib/chorale; with an instance /var/lib/chorale/INSTANCE, without root ~/.local/state/chorale/INSTANCE',
+    meaning: 'Existing directory for the data of the node, including its ring id.',
   },
   instance: {
     form: 'name',

@@ -11,9 +11,11 @@ const MEMBERSHIP =
   /^nodelist\.node\.\d+\.(nodeid|ring\d_addr)$|^totem\.interface\..*(mcastport|mcastaddr|bindnetaddr)$/;
 
 /** The capability `clusterLabel`, by which a client recognizes a node that has lost its state. */
-export const clusterLabelPart = definePurePart('cluster label', (daemon) =>
-  clusterLabel(daemon, daemon.config.system.stateDir),
-);
+export const clusterLabelPart = definePurePart('cluster label', (daemon) => {
+  const { stateDir, standardDirs } = daemon.config.system;
+  // The label must not change when the state moves from one standard directory to the other.
+  return clusterLabel(daemon, standardDirs?.corosync ?? stateDir);
+});
 
 export function clusterLabel(daemon: Composition, stateDir: string): Part {
   const { keys } = daemon.get(actionsPart).actions;

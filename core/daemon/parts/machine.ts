@@ -1,9 +1,15 @@
+import type { Disk } from '../../base/disk.js';
+import type { Logger } from '../../base/logger.js';
 import { IDLE_DISK } from '../../base/service-disk.js';
+import type { ClusterConfig } from '../../config/model.js';
 import { WriteBehindStore } from '../../host/write-behind-store.js';
 import { tryLogFiles } from '../../log/logging.js';
 import { FileDisk } from '../../platform/file-disk.js';
+import { isOneDirectory } from '../../platform/mounts.js';
 import { nodeClock } from '../../platform/node-clock.js';
 import { NodeEntropy } from '../../platform/node-entropy.js';
+import { SharedDisk } from '../../platform/shared-disk.js';
+import type { StateLock } from '../../state/lock.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
 import { exitMarks } from '../capabilities/exit-marks.js';
@@ -38,9 +44,8 @@ export const loggingPart = definePart('logging', (daemon): Part => {
 
 /** The state directory, and the machine's clock and entropy. */
 export const machinePart = definePart('machine', (daemon): Part => {
-  const { system, file, localNode } = daemon.config;
-  const { stateLock, disk = new FileDisk(system.stateDir, { nodeId: localNode.nodeId, holdLock: stateLock?.hold }) } =
-    daemon.get(dependencies.options);
+  const { file } = daemon.config;
+  const { stateLock, disk = stateDisk(daemon.config, stateLock, daemon.log) } = daemon.get(dependencies.options);
   const written = new WriteBehindStore(disk, nodeClock, daemon.log);
   const store = new MachineStore(written, new LocalMachine(), daemon.get(networkPart).links, file);
   return {
@@ -49,6 +54,13 @@ export const machinePart = definePart('machine', (daemon): Part => {
     stop: () => written.flush(LAST_WRITES_MS).then(() => written.close()),
   };
 });
+
+function stateDisk({ system, localNode: { nodeId } }: ClusterConfig, lock: StateLock | undefined, log: Logger): Disk {
+  const { stateDir, standardDirs } = system;
+  const own = new FileDisk(stateDir, { nodeId, holdLock: lock?.hold });
+  if (standardDirs === undefined || isOneDirectory(stateDir, standardDirs.corosync)) return own;
+  return new SharedDisk(own, new FileDisk(standardDirs.corosync, { nodeId }), log);
+}
 
 /** The entry points for events from processes, sockets and threads. */
 export const portsPart = definePurePart('ports', (daemon): Part & { readonly ports: EventPorts } => ({

@@ -15,7 +15,8 @@ export const actionsPart = definePart('actions', (daemon): Part & { readonly act
   const { out } = daemon.get(recorderPart);
   const reloader = daemon.get(reloadPart);
   const lines = () => (daemon.config.logging.blackbox ? (recent?.after(0) ?? []) : []);
-  const flightData = new FlightData(daemon.config.system.stateDir, daemon.config.localNode.nodeId, lines, log);
+  const { system, localNode } = daemon.config;
+  const flightData = new FlightData(system.standardDirs?.corosync ?? system.stateDir, localNode.nodeId, lines, log);
   return {
     actions: {
       shutdown: (exitCode, reason) => out(() => daemon.get(dependencies.shutdown)(exitCode, reason)),

@@ -7,6 +7,7 @@ import { discoversNodes } from '../../config/nodes.js';
 import { StartError } from '../../host/errors.js';
 import { messageOf } from '../../base/errors.js';
 import { checkDirectory, socketPath } from '../../protocol/socket-path.js';
+import { locateState, refusalOf } from '../../migrations/files/state-location.js';
 import { LARGE_FRAME_BYTES } from '../../net/frame-memory.js';
 import { framePoolOf } from '../../net/frame-pool.js';
 import { loadNative } from '../../platform/native.js';
@@ -79,7 +80,7 @@ function failureOf(check: () => unknown): unknown[] {
 /** Warnings about problems that do not prevent a start. */
 export function hostWarnings(config: ClusterConfig, call: Call): string[] {
   const { system, totem } = config;
-  const warnings = instanceNameWarnings(config, call);
+  const warnings = [...instanceNameWarnings(config, call), ...stateWarnings(config)];
   const { bindAddress } = totem.interface;
   const network = loadNative().interfaceOf(bindAddress);
   const partition = totem.transport === 'iba' && network !== null ? partitionWarning(network.name) : undefined;
@@ -140,6 +141,12 @@ export function hostWarnings(config: ClusterConfig, call: Call): string[] {
     }
   }
   return warnings;
+}
+
+/** Says why the node's data stays in Corosync's directory. */
+export function stateWarnings({ system: { standardDirs } }: ClusterConfig): string[] {
+  const stays = standardDirs && locateState(standardDirs).stays;
+  return stays === undefined ? [] : [stays];
 }
 
 /** Warns if `system.instance` matches no node. It is not an error, because the address identifies the node. */
@@ -231,7 +238,9 @@ function runDirectory(config: ClusterConfig): void {
 }
 
 function stateDirectory(config: ClusterConfig): void {
-  const { stateDir } = config.system;
+  const { stateDir, standardDirs } = config.system;
+  const refusal = standardDirs === undefined ? refusalOf(stateDir) : locateState(standardDirs).refusal;
+  if (refusal !== undefined) throw new ForeignState(refusal);
   try {
     let place = stateDir;
     if (!namesStateDirectory(config)) while (!statSync(place, { throwIfNoEntry: false })) place = dirname(place);

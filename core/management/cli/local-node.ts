@@ -13,7 +13,7 @@ import { thisHost } from '../../config/host.js';
 import { loadConfig } from '../../config/load.js';
 import { dropUnusableListeners, isPlainName, useHostSettings } from '../../config/managed.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { defaultStateDir } from '../../config/system.js';
+import { defaultDirectories } from '../../config/system.js';
 import { Source, isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
 import { runValidator } from '../../config/validation/validator-process.js';
 import { namedFile } from '../../platform/named-file.js';
@@ -150,6 +150,8 @@ export class LocalNode {
     for (const warning of warnings) this.say(`Warning: ${warning}`);
     await this.validate(config, text);
     await this.setStateAside(config.system.stateDir, nodeId);
+    // The daemon reads Corosync's copy too.
+    if (config.system.standardDirs) files.setAside(join(config.system.standardDirs.corosync, 'ev_tracking'));
     // Last, because a supervisor may start the daemon as soon as the file exists.
     files.write(file, text.bytes, modeFor(text.bytes, 0o644));
     this.say(`Wrote ${file}${key === undefined ? '' : ` and ${keyFile}`}.`);
@@ -217,7 +219,7 @@ export class LocalNode {
 
   /** Rejects if `write` would set data aside. A restored backup is never obsolete. */
   private async refuseState(isObsolete: boolean): Promise<void> {
-    const directory = this.stateDir ?? defaultStateDir(this.daemon.instance, thisHost());
+    const directory = this.stateDir ?? defaultDirectories(this.daemon.instance, thisHost()).stateDir;
     for (const name of (await readdir(directory).catch(unlessMissing)) ?? []) {
       const owner = nodeIdOf(name);
       if (!CLUSTER_STATE.test(name) || name.includes(REPLACED)) continue;

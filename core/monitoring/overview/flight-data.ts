@@ -6,7 +6,7 @@ import { messageOf } from '../../base/errors.js';
 import type { RecentLine } from '../../log/recent-lines.js';
 import { temporaryOfNode } from '../../platform/durable-file.js';
 
-/** The file in the state directory that corosync-blackbox passes to qb-blackbox. */
+/** The file that corosync-blackbox passes to qb-blackbox. */
 const FLIGHT_DATA_FILE = 'fdata';
 
 /** libqb's ring buffer consists of whole pages, and 64 KiB is a multiple of every page size. */

@@ -135,7 +135,7 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
   });
 
   it("marks a killed daemon's end, although systemd kills the rest of its unit", async () => {
-    const mark = 'cat /var/lib/corosync/amf_store.node1.exit';
+    const mark = 'cat /var/lib/chorale/amf_store.node1.exit';
     expect(await hosts.exec(1, mark)).to.equal('');
     await hosts.exec(1, 'systemctl kill --signal=KILL choraled');
     await hosts.untilShown(1, mark, 'ended');
@@ -145,7 +145,7 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
   it('starts the applications after both hosts have shut down, and leaves no process after a stop', async () => {
     const onBoth = (line: string) => Promise.all([1, 2].map((host) => hosts.exec(host, line)));
     const untilRunning = async (): Promise<void> => {
-      for (const host of [1, 2]) await hosts.untilShown(host, 'cat /var/lib/corosync/amf_store.*.absence', 'watched');
+      for (const host of [1, 2]) await hosts.untilShown(host, 'cat /var/lib/chorale/amf_store.*.absence', 'watched');
       await hosts.untilShown(1, 'curl -sI 10.77.0.1 10.77.0.2', '200 OK');
       for (const host of [1, 2]) await hosts.untilShown(host, EXIT_MARKS, 'marks: 1');
     };
@@ -160,6 +160,6 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
       await hosts.exec(host, 'systemctl stop choraled');
       await hosts.untilShown(host, EXIT_MARKS, 'marks: 0');
     }
-    expect(await onBoth('cat /var/lib/corosync/amf_store.*.absence')).to.deep.equal(['absent\n', 'present\n']);
+    expect(await onBoth('cat /var/lib/chorale/amf_store.*.absence')).to.deep.equal(['absent\n', 'present\n']);
   });
 });

@@ -8,6 +8,7 @@ import { hasEnded } from '../../../core/platform/child-end.js';
 import { namespaceOf } from '../../interop/lab.js';
 import { Refusal } from '../../procedures/operator.js';
 import { endOf, endProcess } from '../../support/end-process.js';
+import { OWN_STATE } from '../../support/own-state.js';
 import { eventually } from '../../support/wait.js';
 
 const DIST = resolve(import.meta.dirname, '../../../dist');
@@ -26,7 +27,7 @@ export interface HostOptions {
   log(line: string): void;
 }
 
-/** A laboratory host with its own /etc/corosync, /var/lib/corosync and /run. It runs its daemons as their systemd units would. */
+/** A laboratory host with its own /etc/corosync, state directory and /run. It runs its daemons as their systemd units would. */
 export class Host {
   readonly etc: string;
   readonly state: string;
@@ -53,8 +54,8 @@ export class Host {
   /** Starts a program, and logs its output under `label`. */
   spawn(label: string, command: readonly string[], onLine?: (line: string) => void): ChildProcess {
     if (this.isOff) throw new Error(`host ${this.id} is off`);
-    const script = `hostname n${this.id}; mkdir -p /var/lib/corosync
-      mount --bind etc /etc/corosync; mount --bind state /var/lib/corosync; mount --bind run /run; exec "$@"`;
+    const script = `hostname n${this.id}; ${OWN_STATE} state
+      mount --bind etc /etc/corosync; mount --bind run /run; exec "$@"`;
     const words = ['netns', 'exec', namespaceOf(this.id), 'unshare', '-m', '--uts', 'sh', '-ec', script, '-'];
     const child = spawn('ip', [...words, ...command], {
       cwd: this.options.directory,

@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execFileSync } from '../../../support/commands.js';
+import { OWN_STATE } from '../../../support/own-state.js';
 
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
 const NETLAB = join(CHECKOUT, 'spec-tests/lab/netlab');
@@ -11,7 +12,8 @@ const COMMAND_MS = 240_000;
 
 /** The first process of a host. It collects orphans, and its end kills all others. */
 const BOOT = `set -e; hostname "$0"
-for place in /run /var/log /var/lib/corosync /etc/corosync /dev/shm /mnt; do mount -t tmpfs -o mode=755 own "$place"; done
+${OWN_STATE}
+for place in /run /var/log /etc/corosync /dev/shm /mnt; do mount -t tmpfs -o mode=755 own "$place"; done
 mkdir -m 1777 /run/lock /run/resource-agents /run/postgresql
 mount --bind "$1" /srv; echo ready; read -r _`;
 
