@@ -24,8 +24,6 @@ export interface EmbeddedSettings {
   readonly stateDir: string;
   /** The directory is deleted when the node stops. */
   readonly isTemporary?: boolean;
-  /** The directory is temporary, although the node is not one for development. */
-  readonly losesState?: boolean;
   readonly totem: Readonly<Record<string, string>>;
   readonly services: readonly string[];
   readonly serviceSettings?: Readonly<Record<string, Readonly<Record<string, string>>>>;

@@ -20,21 +20,13 @@ const servicesPart = definePart(ringServicesPart, (daemon) => ringServices(daemo
 /** A node that gets a new directory at each start stays the same for its clients, like one whose disk was replaced. */
 const temporaryLabelPart = definePart(clusterLabelPart, (daemon) => clusterLabel(daemon, ''));
 
-const stateWarningPart = definePart('state warning', ({ log }) => ({
-  start: () =>
-    log.log(
-      'warning',
-      'This node forgets its state when it stops, so a restart of all nodes loses all data: set "stateDir"',
-    ),
-}));
-
 /**
  * A ring node on a thread of a program. It has sockets for other programs only on request. The only node needs no
  * transport, but if it has an address it listens there, so that nodes that are added find it.
  */
 export function embeddedNode(
   { nodes, system }: ClusterConfig,
-  { hasAddress, socketPath, isTemporary, losesState, awaitedServices = [] }: EmbeddedSettings,
+  { hasAddress, socketPath, isTemporary, awaitedServices = [] }: EmbeddedSettings,
 ): Role {
   const isAlone = nodes.length === 1;
   const omitted: PartDefinition[] = [
@@ -45,7 +37,7 @@ export function embeddedNode(
   ];
   return {
     ...ringNode,
-    parts: [...ringNode.parts, expectedVotesPart, ...(losesState ? [stateWarningPart] : [])]
+    parts: [...ringNode.parts, expectedVotesPart]
       .filter((part) => !omitted.includes(part))
       .map((part) => (part === ringServicesPart ? servicesPart : part))
       .map((part) =>

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { losesState, settingsOf } from '../../core/client/embedded/options.js';
 import type { ClusterConfig } from '../../core/config/model.js';
 import { relayBesideDrbd } from '../../core/daemon/parts/validation.js';
 import { hasDrbd } from '../../core/platform/drbd.js';
@@ -50,12 +49,6 @@ describe('hazardous choices', () => {
     expect(fenceWarnings({ watchdogSeconds: 10 })).to.match(/nowayout=0/);
     expect(fenceWarnings({ watchdogSeconds: 10, watchdogDevice: join(root, 'dev/watchdog1') })).to.equal('');
     expect(fenceWarnings({})).to.equal('');
-  });
-
-  it('include an embedded node on a network without a state directory', () => {
-    const node = { name: 'a', nodes: { a: '192.0.2.1', b: '192.0.2.2' }, key: false } as const;
-    const cases = [node, { ...node, stateDir: root }, { ...node, nodes: { a: '127.0.0.1', b: '127.0.0.2' } }, {}];
-    expect(cases.map((options) => losesState(settingsOf(options)))).to.deep.equal([true, false, false, false]);
   });
 
   it("include a blocked TCP port without leases, but not with Corosync's file or beside Corosync", () => {

@@ -24,6 +24,9 @@ describe('the options of startNode', () => {
     [{ nodes: { a: ['127.0.0.1', '127.0.1.1'], b: '127.0.0.2' } }, /the same number of addresses/],
     [{ name: 'a\nb' }, /"a\\nb" may have only letters/],
     [{ name: 'a', nodes: { a: '10.77.0.1', b: '10.77.0.2' } }, /need a "key".*openssl rand/],
+    [{ name: 'a', nodes: { a: '10.77.0.1', b: '10.77.0.2' }, key }, /need a "stateDir".*"stateDir: false"/],
+    [{ nodes: ['10.77.0.1'] }, /need a "stateDir"/],
+    [{ stateDir: true }, /"stateDir" must be a string that is not empty, or false/],
     [{ name: 'a', nodes, key: 'secret' }, /^(?!.*secret).*at least 16 bytes/],
     [{ name: 'a', nodes, totem: { secauth: 'on' } }, /totem.secauth needs a "key"/],
     [{ name: 'a', nodes, key, totem: { crypto_cipher: 'none' } }, /pass "key: false"/],
@@ -46,6 +49,10 @@ describe('the options of startNode', () => {
       const { config } = await embeddedConfig({ ...settingsOf({ name: 'b', nodes, instance }), stateDir: '/' });
       expect([config.localNode.name, config.system.instance]).to.deep.equal(['b', instance]);
     }
+  });
+
+  it('gives a node on a network a temporary directory on request', () => {
+    expect(settingsOf({ nodes: ['10.77.0.1'], stateDir: false })).to.not.have.property('stateDir');
   });
 
   it('keeps the id of a node and the expanded key, on which stored state and running clusters depend', () => {

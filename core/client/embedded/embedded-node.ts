@@ -14,7 +14,7 @@ import { ClusterError } from '../../protocol/cluster-error.js';
 import type { LibraryBindings } from '../ais/library.js';
 import { blockThread } from '../session/daemon-bindings.js';
 import { openLogPipe } from './log-pipe.js';
-import { losesState, settingsOf, type EmbeddedOptions } from './options.js';
+import { settingsOf, type EmbeddedOptions } from './options.js';
 import { connectToThread, nodeHasStopped } from './port-wire.js';
 
 /** A thread that is blocked in the kernel cannot be ended. */
@@ -126,7 +126,6 @@ export class EmbeddedNode implements LibraryBindings {
         ...settings,
         stateDir,
         isTemporary: settings.stateDir === undefined,
-        losesState: losesState(settings),
         ...(pipe && { logFd: pipe.fd }),
         ...(socketPath !== undefined && { socketPath }),
         ...(http && { http }),

@@ -18,7 +18,7 @@ export interface StartNodeOptions {
   readonly nodes?: readonly string[] | Readonly<Record<string, NodeAddress | { id: number; address: NodeAddress }>>;
   /** The secret that encrypts the cluster's packets: at least 16 random bytes or characters. `false` sends them unencrypted. */
   readonly key?: string | Uint8Array | false;
-  /** The directory for this node's durable state; it is created if missing. Default: a temporary one, removed when the node stops. */
+  /** The directory for this node's durable state; it is created if missing. Nodes on a network need one. Others default to a temporary one. */
   readonly stateDir?: string;
   /** The UDP and TCP port of all nodes; each further link has the next one. Default: 5405. */
   readonly port?: number;
@@ -38,8 +38,13 @@ export interface StartNodeOptions {
   readonly logLevel?: Severity;
 }
 
-/** Also names plugins by the URLs of their files. It is a type of its own, because programs read the strings of the released one. */
-export type EmbeddedOptions = Omit<StartNodeOptions, 'services'> & { readonly services?: readonly (string | URL)[] };
+/** The options that `startNode` takes. It is a type of its own, because programs read the strings of the released one. */
+export type EmbeddedOptions = Omit<StartNodeOptions, 'services' | 'stateDir'> & {
+  /** Plugins to load, also by the URLs of their files. */
+  readonly services?: readonly (string | URL)[];
+  /** The directory for this node's durable state, or `false` for a temporary one that is removed when the node stops. */
+  readonly stateDir?: string | false;
+};
 
 const OPTION_NAMES = [
   'name',
@@ -76,9 +81,11 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
     logLevel = 'warning',
     requireQuorum,
   } = options as EmbeddedOptions;
-  for (const name of ['name', 'stateDir', 'instance'] as const) {
+  for (const name of ['name', 'instance'] as const) {
     if (options[name] !== undefined && !isText(options[name])) refuse(`"${name}" must be a string that is not empty`);
   }
+  if (stateDir !== undefined && stateDir !== false && !isText(stateDir))
+    refuse('"stateDir" must be a string that is not empty, or false');
   if (!isIntegerUpTo(port, 65_536 - MAX_LINKS)) refuse(`"port" must be a number from 1 to ${65_536 - MAX_LINKS}`);
   if (!Array.isArray(services) || !services.every((one) => isText(one) || one instanceof URL))
     refuse(
@@ -95,6 +102,12 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
   if (self === undefined)
     refuse(`"name" must say which node this is: one of ${nodes.map(({ name }) => name).join(', ')}`);
   const key = keyOf(options.key, nodes);
+  if (stateDir === undefined && !isOnLoopback(nodes)) {
+    refuse(
+      'nodes on a network need a "stateDir": give each a directory that outlasts the program, or pass "stateDir: false" to lose ' +
+        'all data when all nodes stop',
+    );
+  }
   const totem = totemOf(options.totem ?? {});
   checkEncryption(totem, key !== undefined);
   return {
@@ -108,14 +121,14 @@ export function settingsOf(options: EmbeddedOptions): Omit<EmbeddedSettings, 'st
     hasAddress: options.nodes !== undefined,
     ...(key !== undefined && { key }),
     ...(options.settings !== undefined && { serviceSettings: checkedSettings(options.settings) }),
-    ...(stateDir !== undefined && { stateDir: resolve(stateDir) }),
+    ...(isText(stateDir) && { stateDir: resolve(stateDir) }),
     ...(instance !== undefined && { instance }),
   };
 }
 
-/** Whether a node on a network lacks a state directory. Nodes on loopback are for development, where that is intended. */
-export function losesState({ stateDir, nodes }: ReturnType<typeof settingsOf>): boolean {
-  return stateDir === undefined && !nodes.every(({ addresses }) => addresses.every(isLoopback));
+/** Such nodes are for development. */
+function isOnLoopback(nodes: readonly EmbeddedPeer[]): boolean {
+  return nodes.every(({ addresses }) => addresses.every(isLoopback));
 }
 
 function peersOf({ nodes, name = 'local' }: EmbeddedOptions): EmbeddedPeer[] {
@@ -165,7 +178,7 @@ function idOf(name: string): number {
 /** The contents of a key file are used as they are, so that embedded nodes and daemons can share a ring. */
 function keyOf(key: unknown, nodes: readonly EmbeddedPeer[]): Uint8Array | undefined {
   const create = 'create one with "openssl rand -hex 32" and give it to every node';
-  const isLocal = nodes.length === 1 || nodes.every(({ addresses }) => addresses.every(isLoopback));
+  const isLocal = nodes.length === 1 || isOnLoopback(nodes);
   if (key === false || (key === undefined && isLocal)) return undefined;
   if (key === undefined)
     refuse(`nodes on a network need a "key": ${create}, or pass "key: false" to send in cleartext`);
