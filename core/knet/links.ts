@@ -32,6 +32,8 @@ const ANSWER_MS = 50;
  * calls `tick`.
  */
 export class Links {
+  /** This node has an obstacle to the relay. */
+  withholdsRelay = false;
   /** In the order of their numbers. */
   own: Link[] = [];
   readonly hosts = new Map<number, RemoteHost>();
@@ -161,7 +163,7 @@ export class Links {
       case PacketType.PING:
         host.pinged(packet.seq, packet.timed, over);
         host.path.isOffered = offersRelay(view, offset);
-        if (host.path.isOffered && this.options.relay !== undefined) returnOffer(view, offset);
+        if (host.path.isOffered && this.offersRelay) returnOffer(view, offset);
         if (health.pinged(now)) this.tickSoon();
         traffic.received.ping.add(1, length);
         return traffic.sent.pong.add(1, this.answer(over, frame));
@@ -213,12 +215,15 @@ export class Links {
     return link;
   }
 
+  private get offersRelay(): boolean {
+    return this.options.relay !== undefined && !this.withholdsRelay;
+  }
+
   private ping(one: HostLink, now: number, lastSeq: number, timed: boolean): void {
     const { socket, number } = one.link;
     // Until it has answered, a host may remember sequence numbers from before this node's restart. 0 makes it reset them.
     const seq = one.host.wasReached ? lastSeq : 0;
-    const { nodeId: host, relay } = this.options;
-    const offers = relay !== undefined;
+    const [{ nodeId: host }, offers] = [this.options, this.offersRelay];
     writePing(socket.heads, socket.headAt, { host, link: number, sentAt: now, seq, timed, offersRelay: offers });
     socket.queue(PING_BYTES, 0, 0, 0, one.index);
     one.traffic.sent.ping.add(1, PING_BYTES);

@@ -18,7 +18,7 @@ export class RelayPath {
   via: HostLink | undefined;
   /** The payload bytes per packet from the relay to the host. */
   payload = Infinity;
-  /** Whether the host has `totem.relay`; undefined until it is heard. */
+  /** Whether the host has `totem.relay` and no obstacle to it; undefined until it is heard. */
   isOffered: boolean | undefined;
   /** When the host last reported that it reaches this node through a relay. */
   reverseRelayedAt = -Infinity;

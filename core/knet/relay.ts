@@ -30,7 +30,7 @@ const COMMIT_TOKEN = 4;
 /** The node whose ring uses the relay. */
 export interface RelayOwner {
   members(): readonly number[];
-  /** A reason not to hide a broken path from the ring. */
+  /** A reason not to hide a broken path from the ring. The node then offers no relay, which turns it off on the other members too. */
   obstacle?(): string | undefined;
   routesChanged?(routes: RelayRoutes): void;
 }
@@ -156,7 +156,10 @@ export class Relay {
   private reviewObstacle(): void {
     const { owner, links } = this;
     const lacking = owner.members().find((nodeId) => links.hosts.get(nodeId)?.path.isOffered === false);
-    this.obstacle = lacking === undefined ? owner.obstacle?.() : `node ${lacking} is Corosync, or has no totem.relay`;
+    const own = owner.obstacle?.();
+    links.withholdsRelay = own !== undefined;
+    this.obstacle =
+      own ?? (lacking === undefined ? undefined : `node ${lacking} is Corosync, runs DRBD, or has no totem.relay`);
     const isInForce = this.links.options.relay !== undefined && this.obstacle === undefined;
     if (isInForce === this.isInForce) return;
     this.isInForce = isInForce;

@@ -245,16 +245,6 @@ export const NETWORK = defineConditions({
       'cause: packet loss, a full receive buffer, or the MTU if only long frames are missing. The node leaves the ' +
       'ring if this persists. The others show `node … does not receive retransmitted messages`.',
   },
-  'relay-beside-drbd': {
-    severity: 'critical',
-    text: 'the relay hides a broken path on which DRBD stops replicating, so work can move to outdated data; set totem.relay to no',
-    notes: 'See [programs with their own connections](network/links.md#programs-with-their-own-connections).',
-  },
-  'leases-beside-sbd': {
-    severity: 'warning',
-    text: 'leases are in force beside sbd, so resources can run twice if a killed daemon restarts within the watchdog timeout; remove totem.host_timeout',
-    notes: 'See [Pacemaker and sbd](network/leases.md#pacemaker-and-sbd).',
-  },
   'ring-tcp-blocked': {
     severity: 'warning',
     text: "there is no TCP connection to node {nodes}; open the ring's ports for TCP",

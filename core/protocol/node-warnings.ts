@@ -1,5 +1,4 @@
 import { bySeverity, type Condition } from '../base/conditions.js';
-import { KNOWN_GROUPS, hasGroup } from '../base/known-groups.js';
 import { duration } from '../base/duration.js';
 import { conditionsIn } from './condition-views.js';
 import { MEMBERSHIP, NETWORK, NODE } from './node-conditions.js';
@@ -232,7 +231,7 @@ function leaseWarnings({ failover }: Overview): Condition[] {
 }
 
 /** A cluster with Corosync's file may have Corosync's firewall rules too, so only `chorale doctor` reports its TCP ports. */
-function detectionWarnings({ failover, groups, nodes, lastChange, nowMs }: Overview): Condition[] {
+function detectionWarnings({ failover, nodes, lastChange, nowMs }: Overview): Condition[] {
   if (failover === undefined) return [];
   const hasLeases = failover.leaseMs > 0;
   const isSettled = lastChange !== undefined && nowMs - lastChange.timeMs >= RECENT_MS;
@@ -244,10 +243,7 @@ function detectionWarnings({ failover, groups, nodes, lastChange, nowMs }: Overv
   const blocked = failover.members.flatMap(({ nodeId, process }) =>
     isSettled && !process && shouldListen(nodeId) ? nodeId : [],
   );
-  return [
-    ...(hasLeases && hasGroup(groups, KNOWN_GROUPS.sbd) ? [NETWORK.raise('leases-beside-sbd')] : []),
-    ...(blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: blocked.join(', ') })] : []),
-  ];
+  return blocked.length > 0 ? [NETWORK.raise('ring-tcp-blocked', { nodes: blocked.join(', ') })] : [];
 }
 
 function serviceWarnings({ status, logLinesLost, logFailure }: Overview): Condition[] {

@@ -17,7 +17,6 @@ import { LocalMachine } from '../daemon/machine/local-machine.js';
 import { MachineStore, StoredFiles } from '../daemon/machine/machine-store.js';
 import { importContained } from '../coordination/daemon/threads/import.js';
 import { importServices, type ImportedServices } from '../daemon/node-plugins.js';
-import { relayBesideDrbd } from '../daemon/parts/validation.js';
 import { basicFaults, fatal, lacksAddon } from '../daemon/process/basic-faults.js';
 import { DaemonExit } from '../daemon/process/exit-codes.js';
 import { stateDirectoryError } from '../daemon/process/requirements.js';
@@ -51,7 +50,6 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
     const text = `${config.file}: the node cannot start: this machine does not have its address, ${address}`;
     faults.push(...fatal(Source.HOST, [new StartError(DaemonExit.TRANSPORT, text)]));
   }
-  for (const { text } of relayBesideDrbd(config)) faults.push({ severity: 'warning', source: 'totem.relay', text });
   // The import of a defined service starts a thread, so both checks share one.
   const services = importServices(importContained, config, config.services).then(withImpliedOptional);
   // A plugin that cannot be imported is reported by the dry run as a start error.

@@ -119,11 +119,6 @@ export const WARNED: readonly [what: string, overview: Overview, text: RegExp][]
     /round trip to node 3 is 110 ms, too long for leases of 300 ms: write host_timeout: 500 /,
   ],
   [
-    'leases beside sbd',
-    { ...withRoundTrip(1), groups: [{ name: 'sbd:cluster\\x00', processes: 3, nodes: [1, 2, 3] }] },
-    /leases are in force beside sbd/,
-  ],
-  [
     'a blocked TCP port',
     withFailover({ leaseMs: 300, members: [{ nodeId: 3, process: false, host: true, givesUp: true }] }),
     /no TCP connection to node 3; open/,

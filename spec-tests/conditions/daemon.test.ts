@@ -137,3 +137,27 @@ describe('two nodes with two_node and host_timeout', () => {
   it('leave a killed daemon to the timeouts beside sbd', () =>
     endsWithGroup('sbd:cluster\0', async () => (await control.overview()).failover!.detectsExits));
 });
+
+describe('a ring with host_timeout', () => {
+  let cluster: TestCluster;
+  after(() => cluster.close());
+
+  it('has no leases while sbd runs on a member', async () => {
+    cluster = await TestCluster.make({ nodes: 2 });
+    for (const node of [1, 2]) cluster.configure(node, ['host_timeout: 2000']);
+    await cluster.formed();
+    const [first, second] = [1, 2].map((node) => ({ path: join(cluster.runDirectory, `choraled-n${node}.sock`) }));
+    const control = await ControlClient.connect(first);
+    const leaseOf = (ms: number) =>
+      eventually(`leases of ${ms} ms`, async () => (await control.overview()).failover!.leaseMs === ms);
+    try {
+      await leaseOf(2000);
+      const sbd = await openCpg(second);
+      await sbd.join('sbd:cluster\0');
+      await leaseOf(0).finally(() => sbd.close());
+      await leaseOf(2000);
+    } finally {
+      control.close();
+    }
+  });
+});

@@ -2,9 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import type { ClusterConfig } from '../../core/config/model.js';
-import { relayBesideDrbd } from '../../core/daemon/parts/validation.js';
-import { hasDrbd } from '../../core/platform/drbd.js';
 import { statIfPresent } from '../../core/platform/named-file.js';
 import { warningsOf } from '../../core/protocol/node-warnings.js';
 import { checkSettings } from '../../plugins/fence/cli/settings-check.js';
@@ -25,16 +22,6 @@ describe('hazardous choices', () => {
     const watchdog = { watchdogSeconds: 0, watchdogDevice: join(root, 'dev/watchdog') };
     return checkSettings({ nodes, cleanStart: false, skipUndefined: false, ...watchdog, ...changes }, root).join();
   }
-
-  it('include the relay beside a running DRBD, from three nodes on', () => {
-    const warns = (relay: boolean, length: number): boolean =>
-      relayBesideDrbd({ totem: { relay }, nodes: { length } } as ClusterConfig, root).length > 0;
-    expect(hasDrbd(root)).to.equal(false);
-    write('etc/drbd.conf');
-    expect([hasDrbd(root), warns(true, 3)]).to.deep.equal([true, false]);
-    write('sys/module/drbd/version');
-    expect([warns(true, 3), warns(true, 2), warns(false, 3)]).to.deep.equal([true, false, false]);
-  });
 
   it('include clean_start, and skip_undefined where it exempts a node', () => {
     expect(fenceWarnings({ cleanStart: true })).to.match(/^clean_start /);

@@ -346,7 +346,7 @@ describe('failure detection on laboratory hosts', function () {
       const cluster = await startManaged(mode, { sbd: true, noQuorum: 'suicide' });
       const from = Date.now();
       for (const hosts of [[3], cluster.hosts]) {
-        for (const ms of mode.leases ? [WITHIN_LEASE_MS] : [600, 2000]) {
+        for (const ms of [600, 2000]) {
           await survived(cluster, `${ms} ms without ${hosts.join(' ')}`, async () => {
             await cluster.lab.block(hosts, ms);
             await sleep(2000);
@@ -370,24 +370,20 @@ describe('failure detection on laboratory hosts', function () {
       await cluster.daemon(3).kill();
       await expectMargin(from);
       // An earlier report would start the wait for the reset while a restart can still prevent it.
-      if (!mode.leases) expect(cluster.since(from).find(({ host }) => host !== 3)!.at - from).to.be.above(CONSENSUS_MS);
+      expect(cluster.since(from).find(({ host }) => host !== 3)!.at - from).to.be.above(CONSENSUS_MS);
     });
 
     // sbd feeds the watchdog again if the cluster comes back in time, although the others may already count on the reset.
-    each(
-      WITHOUT_LEASES,
-      'a killed daemon that is restarted at once is not fenced, and keeps its resource',
-      async (mode) => {
-        const cluster = await startManaged(mode, { sbd: true, noQuorum: 'stop' });
-        const from = Date.now();
-        await cluster.daemon(3).kill();
-        cluster.daemon(3).start();
-        await sleep(20_000);
-        report(`back after ${Math.round(cluster.since(from).find(({ host }) => host !== 3)!.at - from)} ms`);
-        expect(resource.fencing()).to.deep.equal([]);
-        expect(resource.events.filter(({ at }) => at >= from)).to.deep.equal([]);
-      },
-    );
+    each(MODES, 'a killed daemon that is restarted at once is not fenced, and keeps its resource', async (mode) => {
+      const cluster = await startManaged(mode, { sbd: true, noQuorum: 'stop' });
+      const from = Date.now();
+      await cluster.daemon(3).kill();
+      cluster.daemon(3).start();
+      await sleep(20_000);
+      report(`back after ${Math.round(cluster.since(from).find(({ host }) => host !== 3)!.at - from)} ms`);
+      expect(resource.fencing()).to.deep.equal([]);
+      expect(resource.events.filter(({ at }) => at >= from)).to.deep.equal([]);
+    });
 
     each(MODES, 'without fencing, a cut-off node stops its resource as soon as Pacemaker can @alone', async (mode) => {
       const cluster = await startManaged(mode, { sbd: false, noQuorum: 'stop' });

@@ -27,6 +27,8 @@ class Transports {
   readonly targeted = new Set<number>();
   members: number[];
   obstacle: string | undefined;
+  /** The only node that has the obstacle. Default: all. */
+  obstructed: number | undefined;
   private readonly nodeIds: number[];
   private readonly scheduler = new Scheduler();
   private readonly network: FaultyNetwork;
@@ -61,7 +63,10 @@ class Transports {
       clock: new VirtualClock(this.scheduler, 1),
       guard: (callback) => callback(),
     }));
-    transport.relay.attach({ members: () => this.members, obstacle: () => this.obstacle });
+    transport.relay.attach({
+      members: () => this.members,
+      obstacle: () => ((this.obstructed ?? nodeId) === nodeId ? this.obstacle : undefined),
+    });
     transport.open({
       interfaceChanged: () => undefined,
       receive: (batch) => {
@@ -232,6 +237,18 @@ describe('knet: the relay', () => {
     net.run(400);
     expect(net.send(1)).to.deep.equal([2]);
     expect(net.nodes[0]!.relayStatus).to.deep.equal({ isInForce: false, obstacle: 'the DLM' });
+  });
+
+  it('stops on all members while one of them has an obstacle', () => {
+    const net = new Transports(4);
+    net.cut('1>3 3>1');
+    [net.obstacle, net.obstructed] = ['DRBD', 4];
+    net.run(3000);
+    expect(net.send(1)).to.deep.equal([2, 4]);
+    expect(net.nodes.map(({ relayStatus }) => relayStatus!.isInForce)).to.deep.equal([false, false, false, false]);
+    net.obstacle = undefined;
+    net.run(3000);
+    expect(net.send(1)).to.have.members([2, 3, 4]);
   });
 
   it('is not needed to tell loss from an outage', () => {

@@ -288,7 +288,7 @@ export const TOTEM_DIRECTIVES = directivesOf('totem', {
     value: false,
     own: true,
     meaning:
-      'Send through a third node when the direct path to a member, or to a gateway of another ring, is broken. Programs with their own connections, such as DRBD, do not benefit. See docs/reference/network/links.md.',
+      'Send through a third node when the direct path to a member, or to a gateway of another ring, is broken. It is not in force beside the DLM or DRBD. See docs/reference/network/links.md.',
     ...followedKnet,
   },
   knet_pmtud_interval: {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import { loadEncryption } from '../../config/load.js';
 import type { Answers } from '../../net/failure-detector/liveness-connections.js';
@@ -27,10 +28,18 @@ export function nodesIn(group: string, { node }: Composition): number[] {
   return (node.host.service('cpg')?.engine as CpgEngine | undefined)?.nodesOf(group) ?? [];
 }
 
-/** The DLM has its own connections, and would hang on a path that the relay hides, where otherwise a node is fenced. */
+/**
+ * The DLM and DRBD have their own connections. On a path that the relay hides, the DLM would hang where otherwise a node is fenced, and
+ * DRBD would stop replicating while work can still move to the outdated side.
+ */
 function relayObstacle(daemon: Composition): string | undefined {
   const [user] = nodesIn(KNOWN_GROUPS.dlm, daemon);
-  return user === undefined ? undefined : `dlm_controld runs on node ${user}`;
+  if (user !== undefined) return `dlm_controld runs on node ${user}`;
+  // The ring of an embedded node does not decide where its host's DRBD is promoted.
+  const isEmbedded = daemon.get(dependencies.options).invocation === undefined;
+  return !isEmbedded && existsSync('/sys/module/drbd')
+    ? `DRBD runs on node ${daemon.config.localNode.nodeId}`
+    : undefined;
 }
 
 /** The transport, with its links and encryption keys. */

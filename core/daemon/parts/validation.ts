@@ -12,8 +12,7 @@ import {
   type Restart,
 } from '../../config/validation/validator-process.js';
 import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
-import { runsDrbd } from '../../platform/drbd.js';
-import { MEMBERSHIP, NETWORK } from '../../protocol/node-conditions.js';
+import { MEMBERSHIP } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
@@ -56,10 +55,7 @@ export class Validation implements Part {
   }
 
   conditions(): Condition[] {
-    const { daemon } = this;
-    // The ring of an embedded node does not decide where its host's DRBD is promoted.
-    const isEmbedded = daemon.get(dependencies.options).invocation === undefined;
-    return [...(isEmbedded ? [] : relayBesideDrbd(daemon.config)), ...unfencedTwoNode(daemon)];
+    return unfencedTwoNode(this.daemon);
   }
 
   basicFaults(config: ClusterConfig): Fault[] {
@@ -109,9 +105,4 @@ function unfencedTwoNode(daemon: Composition): Condition[] {
   );
   const names = used.map(({ name }) => name).join(', ');
   return names === '' ? [] : [MEMBERSHIP.raise('two-node-without-fencing', { names })];
-}
-
-/** Two nodes have no third one that could relay. */
-export function relayBesideDrbd({ totem, nodes }: ClusterConfig, root = '/'): Condition[] {
-  return totem.relay && nodes.length > 2 && runsDrbd(root) ? [NETWORK.raise('relay-beside-drbd')] : [];
 }

@@ -7,7 +7,6 @@ import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage, withControl, withService } from '../../command/context.js';
 import { done } from '../../command/options.js';
 import { openQuorum } from '../../client/quorum/index.js';
-import { hasDrbd } from '../../platform/drbd.js';
 import { localAddressOf, onlyAddress } from './addresses.js';
 import { initialConfig } from './initial-config.js';
 import { LocalNode, checkName, type HostOptions, type Restore } from './local-node.js';
@@ -42,7 +41,6 @@ export async function init(
   const settings = (options.set ?? []).map(directiveOf);
   const backup = options.fromBackup === undefined ? undefined : await openBackup(options.fromBackup, node.say);
   const own = new ConfigText(Buffer.from(initialConfig(cluster, node.name, links)), node.file);
-  if (hasDrbd()) own.set('totem.relay', 'no');
   for (const setting of settings) own.set(...setting);
   const plugins = (backup?.plugins ?? []).filter((name) => name !== own.get('service.name'));
   const sections = plugins.map((name) => Buffer.from(`\nservice {\n  name: ${name}\n}\n`));

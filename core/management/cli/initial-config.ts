@@ -12,7 +12,7 @@ totem {
   # Leases: a node that is silent for this many milliseconds has failed. Delete this line if nodes or
   # the network can pause for half as long, as with VM snapshots, spanning tree or switch restarts.
   host_timeout: 500
-  # Nodes that lose each other send through a third one. With DRBD this must be off.
+  # Nodes that lose each other send through a third one.
   relay: yes
 }
 

@@ -228,6 +228,12 @@ export class CpgEngine implements ServiceEngine {
     return [...new Set(processes.map(({ nodeId }) => nodeId))];
   }
 
+  /** The others would count on a reset after `host_timeout`, which sbd omits if the daemon restarts within its watchdog timeout. */
+  get obstacleToLeases(): string | undefined {
+    const [node] = this.nodesOf(KNOWN_GROUPS.sbd);
+    return node === undefined ? undefined : `sbd runs on node ${node}`;
+  }
+
   checkDeparture(departure: Departure): DepartureAnswer {
     return checkPacemaker(this.nodesOf(KNOWN_GROUPS.pacemakerController), departure);
   }
