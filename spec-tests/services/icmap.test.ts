@@ -344,24 +344,53 @@ describe('a reload', () => {
 });
 
 describe('cmap: a node with an older configuration', () => {
+  let lists: Map<number, Set<number>>;
+  let reasons: string[];
+  let older: CmapEngine;
+  const engineOf = (nodeId: number, version: number): CmapEngine => {
+    const map = new Icmap();
+    map.setNumber('totem.config_version', ValueType.U64, version);
+    return new CmapEngine({
+      ring: Object.assign(new StubRing(nodeId), { servicesOf: (node: number) => lists.get(node) }),
+      logger: silentLogger,
+      map,
+      statistics: new StatisticsMap(new FakeClock(), () => undefined),
+      addressOf: () => '',
+      shutdown: (reason) => void reasons.push(reason),
+    });
+  };
+  const hearOfNewer = (): void =>
+    older.messages[0]!(MessageView.over(concat([new Uint8Array(16), engineOf(2, 3)['versionBody'](0)])), 2);
+  beforeEach(() => {
+    [lists, reasons] = [new Map<number, Set<number>>(), []];
+    older = engineOf(1, 2);
+  });
+
+  for (const ownRings of [0, 1, 2]) {
+    it(`stops on its first ring with others, after ${ownRings} rings of its own`, () => {
+      for (let ring = 0; ring < ownRings; ring++) {
+        older.syncInit(ring === 0 ? [] : [1], [1]);
+        older.syncActivate();
+      }
+      older.syncInit(ownRings === 0 ? [] : [1], [1, 2]);
+      hearOfNewer();
+      older.syncActivate();
+      expect(reasons.join()).to.include('another node has totem.config_version 3, this one has 2');
+    });
+  }
+
+  it('stays on a later ring, while a reload may be under way', () => {
+    older.syncInit([], [1, 2, 3]);
+    older.syncActivate();
+    older.syncInit([1, 2], [1, 2]);
+    hearOfNewer();
+    older.syncActivate();
+    expect(reasons).to.deep.equal([]);
+  });
+
   it('stays beside a managed member whose version arrives before its list of services', () => {
-    const lists = new Map<number, Set<number>>();
-    const reasons: string[] = [];
-    const engineOf = (nodeId: number, version: number): CmapEngine => {
-      const map = new Icmap();
-      map.setNumber('totem.config_version', ValueType.U64, version);
-      return new CmapEngine({
-        ring: Object.assign(new StubRing(nodeId), { servicesOf: (node: number) => lists.get(node) }),
-        logger: silentLogger,
-        map,
-        statistics: new StatisticsMap(new FakeClock(), () => undefined),
-        addressOf: () => '',
-        shutdown: (reason) => void reasons.push(reason),
-      });
-    };
-    const [older, newer] = [engineOf(1, 2), engineOf(2, 3)];
-    older.syncInit([1]);
-    older.messages[0]!(MessageView.over(concat([new Uint8Array(16), newer['versionBody'](0)])), 2);
+    older.syncInit([1], [1, 2]);
+    hearOfNewer();
     for (const node of [1, 2]) lists.set(node, new Set([SERVICE_IDS.management]));
     older.syncActivate();
     expect(reasons).to.deep.equal([]);

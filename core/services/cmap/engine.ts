@@ -66,7 +66,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   private ownVersion = 0n;
   /** The versions that the members have sent since the last synchronization began. */
   private readonly versions = new Map<number, bigint>();
-  private cameAlone = true;
+  private isAlone = true;
   private firstSync = true;
 
   constructor(private readonly dependencies: CmapDependencies) {
@@ -123,8 +123,9 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
     }
   }
 
-  syncInit(transitional: readonly number[]): void {
-    this.cameAlone = transitional.length === 0;
+  syncInit(_transitional: readonly number[], members: readonly number[]): void {
+    // The transitional list is no sign of that: it is empty too if a starting node joins the others at once.
+    this.isAlone = members.length === 1;
     this.ownVersion = this.configVersion();
     this.versions.clear();
   }
@@ -135,7 +136,7 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
 
   /** Only at the first synchronization with others: later on, versions differ while a reload is under way. */
   syncActivate(): void {
-    if (this.cameAlone || !this.firstSync || this.dependencies.providerChecksVersion) return;
+    if (this.isAlone || !this.firstSync || this.dependencies.providerChecksVersion) return;
     this.firstSync = false;
     // The management service fetches a newer file from a member that has it too. A message of an interrupted synchronization can
     // precede its sender's list of services, so this is decided only now.
