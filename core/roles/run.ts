@@ -126,7 +126,7 @@ class DaemonProcess {
     const { isLatencyCritical } = call.role;
     const { plainPriority } = this.options;
     const system = { ...config.system, ...(plainPriority && { schedRr: false }) };
-    if (isLatencyCritical && raisePriority(system, native, log)) optimizeEarly();
+    if (isLatencyCritical && raisePriority({ ...config, system }, native, log)) optimizeEarly();
     const daemon = await createDaemonNode({
       config,
       logging,

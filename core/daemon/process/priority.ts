@@ -1,18 +1,22 @@
 import type { Logger } from '../../base/logger.js';
-import type { SystemConfig } from '../../config/model.js';
+import type { SystemConfig, TotemConfig } from '../../config/model.js';
 import { messageOf } from '../../base/errors.js';
 import type { NativeAddon } from '../../platform/native.js';
-import { ControlGroup } from './control-group.js';
+import { ControlGroup, type RealTimeBudget } from './control-group.js';
 
 export type PriorityCalls = Pick<
   NativeAddon,
   'roundRobinRange' | 'setRoundRobin' | 'setNice' | 'lowerBackgroundThreads' | 'lockMemory'
 >;
 
-type OwnGroup = Pick<ControlGroup, 'leave' | 'withoutRealTime'>;
+type OwnGroup = Pick<ControlGroup, 'leave' | 'realTimeBudget'>;
 
 const MIN_NICE = -20;
 const MAX_NICE = 19;
+/** The share of the ring's timeout for which the kernel may stop the daemon. A pause of half a lease loses it. */
+const PAUSE_SHARE = 0.25;
+/** The kernel's default share of runtime, and so the most that a cgroup can get. */
+const RUNTIME_SHARE = 0.95;
 
 /**
  * Sets the configured priority and locks memory, so that other load on the machine delays the token as little as possible. A step that
@@ -20,13 +24,15 @@ const MAX_NICE = 19;
  * and V8's compiler has not.
  */
 export function raisePriority(
-  system: SystemConfig,
+  { system, totem }: { system: SystemConfig; totem: Pick<TotemConfig, 'hostTimeoutMs' | 'tokenMs'> },
   native: PriorityCalls,
   log: Logger,
   group: OwnGroup = new ControlGroup(),
 ): boolean {
   if (system.moveToRootCgroup === 'yes') leaveGroup(group, log);
-  const isRealTime = system.schedRr && setRoundRobin(system.moveToRootCgroup === 'auto', native, log, group);
+  const maxPauseMs = PAUSE_SHARE * (totem.hostTimeoutMs || totem.tokenMs);
+  const isRealTime =
+    system.schedRr && setRoundRobin(system.moveToRootCgroup === 'auto', maxPauseMs, native, log, group);
   if (system.schedRr) {
     if (!isRealTime) setNice(MIN_NICE, native, log);
   } else if (system.priority !== undefined) {
@@ -47,7 +53,23 @@ function lowerBackgroundThreads(native: PriorityCalls, log: Logger): boolean {
   }
 }
 
-function setRoundRobin(mayLeave: boolean, native: PriorityCalls, log: Logger, group: OwnGroup): boolean {
+function setRoundRobin(
+  mayLeave: boolean,
+  maxPauseMs: number,
+  native: PriorityCalls,
+  log: Logger,
+  group: OwnGroup,
+): boolean {
+  const budget = group.realTimeBudget;
+  const pauseMs = budget === undefined || budget.runtimeUs === 0 ? 0 : (budget.periodUs - budget.runtimeUs) / 1000;
+  if (pauseMs > maxPauseMs) {
+    log.log(
+      'warning',
+      `Running without real-time priority, because the budget of its control group would stop a busy daemon for up to ${pauseMs} ms: ` +
+        budgetRemedy(budget!),
+    );
+    return false;
+  }
   const { max } = native.roundRobinRange();
   try {
     native.setRoundRobin(max);
@@ -57,7 +79,7 @@ function setRoundRobin(mayLeave: boolean, native: PriorityCalls, log: Logger, gr
     if (mayLeave) {
       // A cgroup without real-time runtime refuses SCHED_RR even to root.
       leaveGroup(group, log);
-      return setRoundRobin(false, native, log, group);
+      return setRoundRobin(false, maxPauseMs, native, log, group);
     }
     log.log(
       'warning',
@@ -100,10 +122,14 @@ function lockMemory(native: PriorityCalls, log: Logger): void {
   }
 }
 
-function remedy({ withoutRealTime }: OwnGroup): string {
-  return withoutRealTime === undefined
+function budgetRemedy({ file, periodUs }: RealTimeBudget): string {
+  return `raise ${file} (for example ${Math.round(RUNTIME_SHARE * periodUs)})`;
+}
+
+function remedy({ realTimeBudget }: OwnGroup): string {
+  return realTimeBudget?.runtimeUs !== 0
     ? 'run as root, or with CAP_SYS_NICE or LimitRTPRIO=99'
-    : `the control group of this process has no real-time runtime, write microseconds per second to ${withoutRealTime} (for example 200000), ` +
+    : `the control group of this process has no real-time runtime, ${budgetRemedy(realTimeBudget)}, ` +
         'or allow "system { move_to_root_cgroup: auto }" and run as root';
 }
 
