@@ -47,6 +47,11 @@ export const MEMBERSHIP = defineConditions({
       'See [split brain](cluster/changes.md#split-brain-after-a-recovery). It may also be NAT, or another cluster ' +
       'on this multicast address. The warning lasts a minute.',
   },
+  'satellite-id-in-use': {
+    severity: 'warning',
+    text: 'a machine at {address} is refused as satellite {node}, because the one at {holder} has that id; give each its own nodeid and key',
+    notes: 'The cause is often a cloned machine. The warning ends 20 s after the last attempt.',
+  },
   'satellite-without-parent': {
     severity: 'critical',
     text: 'this satellite has no parent now: see its log, and check whether a ring node of satellite.parents can be reached',

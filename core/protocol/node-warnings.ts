@@ -63,8 +63,11 @@ function parentWarnings({ parent }: Overview): Condition[] {
   return [MEMBERSHIP.raise('satellite-without-parent')];
 }
 
-function quorumWarnings({ quorum }: Overview): Condition[] {
+function quorumWarnings({ quorum, parent }: Overview): Condition[] {
   if (quorum.provider === 'none') return [];
+  // A satellite without a parent has only the votes that it last heard of, which do not explain its loss of quorum.
+  if (parent !== undefined && parent.state !== 'live' && quorum.needed > 0 && quorum.totalVotes >= quorum.needed)
+    return [];
   const { qdevice } = quorum;
   const plugin = quorumPluginOf(quorum);
   if (plugin !== undefined) return quorum.quorate ? [] : [MEMBERSHIP.raise('quorum-lost-in-plugin', { plugin })];

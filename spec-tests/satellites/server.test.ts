@@ -229,17 +229,6 @@ describe('the server of satellites', () => {
     expect(trusted()).to.not.deep.equal(known);
   });
 
-  it('takes the machine that began later of two with one node id, and tells the other why', () => {
-    const world = new World();
-    world.parent(1);
-    const first = world.satellite(1001, [1], { run: () => 10 });
-    world.run(100);
-    const second = world.satellite(1001, [1], { run: () => 11 });
-    world.run(3000);
-    expect([first, second].map(({ satellite }) => satellite.linkStatus.state)).to.deep.equal(['seeking', 'live']);
-    expect(first.log.join()).to.contain('started later uses this nodeid');
-  });
-
   it('queues nothing for a satellite that does not read, and gives it the present state when it does', () => {
     const world = new World();
     const parent = world.parent(1);

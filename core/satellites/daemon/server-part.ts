@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../config/model.js';
 import { loadNative } from '../../platform/native.js';
 import type { Plugin } from '../../host/plugin.js';
 import type { LinkTimes, SatelliteLinks, ServerRules } from '../server/messages.js';
-import { SATELLITE_LINKS, satellitesPlugin } from '../engine/index.js';
+import { SATELLITE_LINKS, SatellitesEngine, satellitesPlugin } from '../engine/index.js';
 import { isChorale } from '../../services/tuning/index.js';
 import { requireKey } from '../../daemon/node-transport.js';
 import { withSatellites } from './satellite-view.js';
@@ -24,6 +24,10 @@ export const satelliteServerPart = definePart(
         [SATELLITE_LINKS]: (user): SatelliteLinks => ({ open: (listener) => server.open(user, listener) }),
       },
       extendOverview: (overview) => withSatellites(daemon.node, overview),
+      conditions: () => {
+        const engine = daemon.node.host.service('satellites')?.engine;
+        return engine instanceof SatellitesEngine ? engine.conflicts.conditions : [];
+      },
       keyFilesChanged: () => server.setRules(rulesOf(daemon.config.satellites!)),
       prepareReload: (next) => next.satellites && rulesOf(next.satellites),
       commitReload: (_next, rules) => rules && server.setRules(rules),

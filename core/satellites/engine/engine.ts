@@ -39,6 +39,7 @@ import type { QuorumEngine } from '../../services/quorum/engine.js';
 import type { VotequorumEngine } from '../../services/votequorum/engine.js';
 import { announcementOf } from './forwarded-services.js';
 import { SatelliteGroups } from './groups.js';
+import { IdConflicts } from './id-conflicts.js';
 import { movesOf, type Move } from './moves.js';
 import { GRANTED_REQUESTS, SatelliteRequests, pageOf } from './requests.js';
 import { RingNews } from './ring-news.js';
@@ -85,6 +86,7 @@ type OwnLink = Extract<ServerReport, { kind: 'attach' }>;
 export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   readonly grantedRequests = GRANTED_REQUESTS;
   readonly administrativeRequests = { [SatelliteRequest.MOVE]: 'move satellites' };
+  readonly conflicts: IdConflicts;
   private readonly map: Icmap;
   private readonly cpg: CpgEngine;
   private readonly evs: EvsEngine | undefined;
@@ -119,6 +121,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
   ) {
     // No catch-up: satellites wait for the ring change, which must end with synchronization.
     super(context, { ...SATELLITES_SERVICE, catchUp: false, requireQuorum: false, safe: false }, new SatelliteTable());
+    this.conflicts = new IdConflicts(this.clock, this.log);
     this.map = context.capability<CmapEngine>('cmap').map;
     this.cpg = context.capability<CpgEngine>('cpg');
     this.evs = options.hasEvs ? context.capability<EvsEngine>('evs') : undefined;
@@ -132,7 +135,11 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
         return {};
       }
       const sinceMs = Number(time / NS_IN_MS);
+      const before = this.state.satellites.get(nodeId);
       if (this.state.attach({ ...link, name, address, parent: node, sinceMs })) {
+        // Two parents can each admit a machine before they hear of the other.
+        const isOther = before !== undefined && before.run !== run && before.address !== address;
+        if (isOther && node === this.nodeId) this.order({ kind: 'displaced', link });
         this.expiries.stop(`${nodeId}`);
         this.handover.attached(link, node);
       }
@@ -411,6 +418,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
         this.tunnels.stop();
         this.news.sendSnapshot();
         this.sendParents();
+        for (const record of this.shown.values()) this.sendHolder(record);
         this.correct();
         return;
       case 'attach':
@@ -438,6 +446,8 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
       }
       case 'ask':
         return this.asked(report);
+      case 'conflict':
+        return this.conflicts.refused(report, this.options.times().goneMs);
       case 'log':
         this.log.log(report.severity, report.text);
     }
@@ -502,6 +512,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     const before = this.shown.get(nodeId);
     this.unpublished.delete(nodeId);
     if (!this.hasChanged(nodeId)) return;
+    if (record?.attached !== true) this.conflicts.holderLost(nodeId);
     if (!this.parentsTimer.running) this.parentsTimer.start(PARENTS_MS);
     if (record === undefined) {
       this.shown.delete(nodeId);
@@ -513,6 +524,7 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     }
     this.shown.set(nodeId, record);
     this.publishKeys(record);
+    this.sendHolder(record);
     this.updateServer(record);
     this.programs.tell(record, false);
   }
@@ -523,6 +535,10 @@ export class SatellitesEngine extends ReplicatedEngine<SatelliteTable> {
     map.setString(`${path}.name`, name);
     map.setNumber(`${path}.parent`, ValueType.U32, parent);
     map.setString(`${path}.state`, attached ? 'attached' : 'orphaned');
+  }
+
+  private sendHolder({ nodeId, run, address, attached }: SatelliteRecord): void {
+    this.order({ kind: 'holder', nodeId, holder: { run, address, attached } });
   }
 
   private updateServer({ nodeId, run, link, parent, attached }: SatelliteRecord): void {

@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<Answer, string>> = {
   [Answer.UNKNOWN_PLACE]: 'it does not have the group messages that this satellite missed',
   [Answer.FULL]: 'it is at its satellite limit, or has more than its share',
   [Answer.NOT_QUORATE]: 'it is not quorate',
-  [Answer.IN_USE]: 'a machine that started later uses this nodeid; give each satellite its own',
+  [Answer.IN_USE]: 'another daemon uses this nodeid, or has just used it; give each satellite its own',
   [Answer.REFUSED]: "this nodeid is in the parent's satellites.refuse",
   [Answer.VERSION]: 'it uses another protocol version',
 };

@@ -33,7 +33,7 @@ export interface AcceptorOptions {
   readonly cipher: Cipher;
   rules(): ServerRules;
   /** Decides the reply to an authenticated satellite. */
-  answer(nodeId: number, hello: Hello): Welcome;
+  answer(nodeId: number, hello: Hello, address: string): Welcome;
   /** The link starts with this frame. Later bytes are in the link's queue. */
   begun(link: SatelliteLink, frame: MessageView): StreamListener;
   warn(text: string): void;
@@ -127,7 +127,7 @@ class Handshake implements StreamListener {
     const sender = authenticate(cipher, masters, encrypted);
     if (typeof sender === 'string') return this.fail(`it claims node id ${nodeId}, but ${sender}`);
     const { master, key, hello } = sender;
-    const answer = this.options.answer(nodeId, hello);
+    const answer = this.options.answer(nodeId, hello, this.stream.address);
     const welcome = encryptWelcome(cipher, key, encrypted, answer);
     if (welcome === undefined) return this.fail('its public key is invalid');
     this.stream.write(welcome.bytes);

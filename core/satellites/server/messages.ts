@@ -21,6 +21,20 @@ export function isNewer(a: Omit<LinkName, 'nodeId'>, b: Omit<LinkName, 'nodeId'>
   return a.run > b.run || (a.run === b.run && a.link > b.link);
 }
 
+/** The daemon that has a satellite's id, in the ring's table. */
+export interface Holder {
+  readonly run: number;
+  readonly address: string;
+  readonly attached: boolean;
+}
+
+/** A machine at `address` was refused, because the one at the address `holder` is attached with its id. */
+export interface IdConflict {
+  readonly nodeId: number;
+  readonly address: string;
+  readonly holder: string;
+}
+
 /** The membership of the last synchronization, and the quorum state. */
 export interface ClusterStatus {
   readonly ringId: RingId;
@@ -58,6 +72,9 @@ export type ServerOrder =
   | { readonly kind: 'givenUp'; readonly link: LinkName }
   /** All ring nodes know that the satellite is attached here. */
   | { readonly kind: 'attached'; readonly link: LinkName }
+  /** This link has replaced that of another machine, whose lease must expire first. */
+  | { readonly kind: 'displaced'; readonly link: LinkName }
+  | { readonly kind: 'holder'; readonly nodeId: number; readonly holder: Holder }
   /** These satellites must move to other ring nodes. */
   | { readonly kind: 'move'; readonly moves: readonly { readonly satellite: number; readonly to: number }[] }
   /** The satellite has a newer link to another parent. */
@@ -115,6 +132,7 @@ export type ServerReport =
   | { readonly kind: 'tunnel'; readonly link: LinkName; readonly entry: TunnelEntry }
   /** Tunnel entries of this total `weightOf` have left the link's queue. */
   | { readonly kind: 'tunnelSent'; readonly link: LinkName; readonly weight: number }
+  | ({ readonly kind: 'conflict' } & IdConflict)
   | { readonly kind: 'log'; readonly severity: Severity; readonly text: string };
 
 /** Admission rules and limits of a parent. */

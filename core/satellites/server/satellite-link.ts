@@ -18,6 +18,8 @@ export class SatelliteLink {
   receivedAt = 0;
   /** Its unanswered queries. */
   questions = 0;
+  /** No heartbeat before this time gets a lease. */
+  leaseFrom = -Infinity;
   /** The weight of the tunnel entries that are not yet reported as sent. */
   tunnelWeight = 0;
   /** Undefined until the satellite has sent FOLLOW. */

@@ -22,11 +22,13 @@ import { beginOf, isNowhere } from '../../replication/order-log/place.js';
 import { Batches } from './batches.js';
 import { Feed } from './feed.js';
 import { Acceptor } from './acceptor.js';
+import { mustWaitFor } from './id-holders.js';
 import { LinkBacklogs } from './link-backlogs.js';
 import { OrderFeed } from './order-feed.js';
 import {
   isNewer,
   type ClusterStatus,
+  type Holder,
   type LinkName,
   type LinkTimes,
   type ServerOrder,
@@ -80,6 +82,7 @@ export class SatelliteServer {
   private readonly keys = new Map<string, KeyChange>();
   /** The newest known run of each satellite that has moved to another parent. */
   private readonly newest = new Map<number, number>();
+  private readonly holders = new Map<number, Holder>();
   private rules: ServerRules;
   private status: ClusterStatus | undefined;
   /** An inquorate state that is withheld until satellites have had time to find a quorate parent. */
@@ -113,8 +116,8 @@ export class SatelliteServer {
       clock,
       cipher,
       rules: () => this.rules,
-      answer: (nodeId, hello) => ({
-        answer: this.decide(nodeId, hello),
+      answer: (nodeId, hello, address) => ({
+        answer: this.decide(nodeId, hello, address),
         parent: options.nodeId,
         parents: this.parents,
       }),
@@ -192,6 +195,14 @@ export class SatelliteServer {
         if (link !== undefined) link.attached = true;
         return;
       }
+      case 'displaced': {
+        const link = this.find(order.link);
+        if (link !== undefined) link.leaseFrom = this.options.clock.now() + this.times.goneMs;
+        return;
+      }
+      case 'holder':
+        this.holders.set(order.nodeId, order.holder);
+        return;
       case 'move':
         for (const { satellite, to } of order.moves) {
           const address = this.parents.find(({ nodeId }) => nodeId === to)?.address;
@@ -204,6 +215,7 @@ export class SatelliteServer {
         return this.superseded(order.nodeId, order.by);
       case 'forgotten':
         this.newest.delete(order.nodeId);
+        this.holders.delete(order.nodeId);
         return;
       case 'answer':
         return this.answerQuestion(order);
@@ -242,10 +254,16 @@ export class SatelliteServer {
     return hasKey ? undefined : 'its master key is no longer configured';
   }
 
-  private decide(nodeId: number, { run, link, wish, place, resumes }: Hello): Answer {
+  private decide(nodeId: number, hello: Hello, address: string): Answer {
+    const { run, link, wish, place, resumes } = hello;
     const here = this.links.get(nodeId);
     const newestRun = Math.max(here?.id.run ?? 0, this.newest.get(nodeId) ?? 0);
     if (!this.isAllowed(nodeId)) return Answer.REFUSED;
+    const holder = here ? { run: here.id.run, address: here.stream.address, attached: true } : this.holders.get(nodeId);
+    if (holder !== undefined && mustWaitFor(holder, hello, address)) {
+      if (holder.attached) this.options.report({ kind: 'conflict', nodeId, address, holder: holder.address });
+      return Answer.IN_USE;
+    }
     if (run < newestRun || (here !== undefined && !isNewer({ run, link }, here.id))) return Answer.IN_USE;
     if (this.status === undefined || this.leaving) return Answer.NOT_QUORATE;
     if (wish !== Wish.ANY && !this.serves) return Answer.NOT_QUORATE;
@@ -338,7 +356,7 @@ export class SatelliteServer {
 
   private take(link: SatelliteLink, { type, fn, body }: Entry): void {
     if (type === EntryType.BEAT) {
-      const renews = link.attached && this.serves;
+      const renews = link.attached && this.serves && link.receivedAt >= link.leaseFrom;
       const clock = body.subarray(UNIT_HEAD, 8);
       this.reply(link, 0, renews ? CsErrorCode.OK : CsErrorCode.ERR_TRY_AGAIN, clock);
       if (link.stream.unsent === 0) this.groups.sendPlace(link);
@@ -514,6 +532,9 @@ export class SatelliteServer {
     const { id, receivedAt, name } = link;
     if (this.links.get(id.nodeId) !== link) return;
     this.forget(link);
+    // A restarted daemon need not wait until the ring has ordered this loss.
+    const holder = this.holders.get(id.nodeId);
+    if (holder?.run === id.run) this.holders.set(id.nodeId, { ...holder, attached: false });
     const silentMs = Math.max(0, this.options.clock.now() - receivedAt);
     this.options.report({ kind: 'detach', link: id, silentMs, graceful });
     this.log('info', `satellite ${id.nodeId} (${name}) disconnected from this node: ${why}`);
