@@ -31,6 +31,8 @@ const DATA = {
   'coordination.node1.durable/log-1': 'first entries',
   'coordination.node1.durable/log-2': 'later entries',
   'amf.node1.started/web': 'start record',
+  'ckpt.node1.stopped/snapshot': 'checkpoints',
+  'msg.node1.unstored': '',
   'tickets.counter': "a plugin's value",
 };
 const OF_COROSYNC = { ringid_1: '12345678', ev_tracking: '1234', fdata: 'lines', 'core.77': 'dump' };

@@ -16,7 +16,7 @@ export const LOCK = 'lock';
 const STATE = /^(?!.*(\.replaced-|\.bak$))((owner|lease)_\d+|.*\.durable|(clustermap|satellites)\..*)$/;
 const NOT_MOVED = /^(lock(_\d+)?|fdata([-.].*)?|core(\.\d+)?)$/;
 /** Any other subdirectory may be the state directory of another node. */
-const MOVED_DIRECTORY = /\.node\d+\.(durable|started)\b/;
+const MOVED_DIRECTORY = /\.node\d+\./;
 
 export interface StateLocation {
   /** The directory that has the node's state now. */
