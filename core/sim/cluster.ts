@@ -41,7 +41,7 @@ export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   readonly log?: (line: string) => void;
   /** The same seed gives the same run; 1 if not given. */
   readonly seed?: number;
-  /** Missing: Corosync's defaults for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
+  /** Missing: those of `chorale init` for three nodes. With `hostTimeoutMs` the ring has leases, and notices a killed node at once. */
   readonly parameters?: RingParameters;
   /** The capabilities that a node provides to its plugins, such as SimulatedProcesses; called at each start. */
   readonly capabilities?: (nodeId: number) => Capabilities;
@@ -53,6 +53,8 @@ export interface SimulatedClusterOptions extends ServiceEnvironmentOptions {
   readonly stepsPerTurn?: (nodeId: number) => number;
 }
 
+/** What a daemon reads from the file of `chorale init`. */
+const INIT_PARAMETERS: RingParameters = { ...DEFAULT_RING_PARAMETERS, hostTimeoutMs: 500 };
 /** The frames that a node can hold. */
 const SLOTS = 4096;
 /** A slot of a node's frame memory holds a whole frame, in multiples of 64 bytes. */
@@ -115,7 +117,7 @@ export class SimulatedCluster {
     this.#onLine = options.log;
     this.hasCapabilities = options.capabilities !== undefined;
     this.programs = new Random(options.seed ?? 1, 'programs');
-    const { latencyMs = 0.2, parameters = DEFAULT_RING_PARAMETERS } = options;
+    const { latencyMs = 0.2, parameters = INIT_PARAMETERS } = options;
     this.connections = new SimConnections(new Random(options.seed ?? 1, 'connections'));
     const environment = new SimulatedEnvironment(options, (problem) => this.observer.problem('services', problem));
     const pluginsOf = (nodeId: number): readonly Plugin[] => {

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import type { Capabilities, Plugin, SaError } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 import { InitCluster, initSettings, type InitSettings } from './init-cluster.js';
 
 let settings: InitSettings | undefined;
@@ -34,7 +35,7 @@ export class AisCluster {
       ...(stepsPerTurn && { stepsPerTurn }),
       ...(capabilities && { capabilities }),
     };
-    const Cluster = hasCoreServices ? SimulatedCluster : MinimalCluster;
+    const Cluster = hasCoreServices ? UnleasedCluster : MinimalCluster;
     this.cluster = settings === undefined ? new Cluster(options) : new InitCluster(options, settings);
   }
 

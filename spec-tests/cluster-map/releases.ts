@@ -1,9 +1,9 @@
 import { pathToFileURL } from 'node:url';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { withCoreServices } from '../../core/sim/core-services.js';
 import { Random } from '../../core/sim/random.js';
 import { SimNode } from '../../core/sim/sim-node.js';
 import { releasedDaemon } from '../released/builds.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 /** Release 0.7.0, the last one with a copy of the keys beside the durable map. */
 export const WITH_COPY = '96463253';
@@ -22,7 +22,7 @@ export async function releasedCode(): Promise<Code> {
 }
 
 /** Its nodes run the code of different releases. */
-export class MixedCluster extends SimulatedCluster {
+export class MixedCluster extends UnleasedCluster {
   private readonly random = new Random(1, 'installations');
 
   /** The node must be down. It keeps its disk. */

@@ -4,9 +4,10 @@ import type { Budgeted } from '../../core/coordination/budget/monitoring.js';
 import { invocationOf } from '../../core/coordination/protocol/defined.js';
 import { KeyedOperations } from '../../core/coordination/protocol/idempotency.js';
 import type { ClusterError } from '../../core/protocol/cluster-error.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { clientOf, idempotencyOf } from '../http/keyed-calls.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const BOUNDED = 'heap: the timers of all services grow to a third of the smallest heap, and no further';
 const USABLE = 'heap: full services warn and can be emptied, and a small one works beside them';
@@ -53,7 +54,7 @@ class HeapRun extends ClusterRun {
     super();
     const plugins = (node: number) =>
       [...FULL, 'small'].map((name) => withHeap(serviceOf(name), node === 2 ? HEAP : 10 * HEAP));
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, plugins, checkServices: false });
+    this.cluster = new UnleasedCluster({ nodes: this.nodeIds, seed, plugins, checkServices: false });
   }
 
   protected async go(): Promise<void> {

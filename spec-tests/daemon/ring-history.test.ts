@@ -1,14 +1,15 @@
 import { expect } from 'chai';
 import { LinkHistory } from '../../core/monitoring/overview/link-history.js';
 import { RingHistory } from '../../core/monitoring/overview/ring-history.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 describe('daemon: the history of rings', () => {
   let cluster: SimulatedCluster;
   let history: RingHistory;
 
   beforeEach(async () => {
-    cluster = new SimulatedCluster({ nodes: [1, 2, 3], seed: 1, plugins: () => [] });
+    cluster = new UnleasedCluster({ nodes: [1, 2, 3], seed: 1, plugins: () => [] });
     cluster.start();
     history = new RingHistory(cluster.node(1), { epochMs: () => 1000 });
     await cluster.formed(1, 2, 3);

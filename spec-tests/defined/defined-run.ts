@@ -1,12 +1,13 @@
 import { connect, type Cluster } from 'chorale';
 import type { Capabilities, Plugin } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { DEFINITION, FRAGMENT_BYTES } from '../../core/protocol/sessions.js';
 import { Random } from '../../core/sim/random.js';
 import type { HandlerFaults } from '../../core/sim/service-threads.js';
 import { counter } from './counter.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const COUNTER = counter(1);
 
@@ -43,7 +44,7 @@ class DefinedRun extends ClusterRun {
       return 'stray';
     };
     const plugins = (node: number): Plugin[] => [this.pluginOf(node)];
-    this.cluster = new SimulatedCluster({
+    this.cluster = new UnleasedCluster({
       nodes: this.nodeIds,
       seed,
       plugins,

@@ -2,11 +2,11 @@ import { connect, type Cluster } from 'chorale';
 import { defineService, type Plugin } from 'chorale/sdk';
 import { DefinedEngine } from '../../core/coordination/defined/engine.js';
 import { DEFINITION } from '../../core/protocol/sessions.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import type { Latencies } from '../../core/sim/network.js';
 import type { Random } from '../../core/sim/random.js';
 import { withHandlerFaults, type HandlerFaults } from '../../core/sim/service-threads.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const ONCE = 'executor: long work runs once, unless its node fails';
 const NEAR = 'executor: a call waits only for the nearest majority';
@@ -41,7 +41,7 @@ export function runExecutor(seed: number): Promise<ServiceRunResult> {
 }
 
 /** Its distances can change. */
-class MovingCluster extends SimulatedCluster {
+class MovingCluster extends UnleasedCluster {
   declare distancesMs: number[][];
 
   protected override createNetwork(nodeIds: number[], latencies: Latencies, random: Random) {

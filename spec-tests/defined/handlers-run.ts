@@ -1,9 +1,10 @@
 import { connect, type Cluster } from 'chorale';
 import { defineService, type Capabilities, type ServiceContext } from 'chorale/sdk';
-import { SimulatedCluster } from 'chorale/testing';
+import type { SimulatedCluster } from 'chorale/testing';
 import { Random } from '../../core/sim/random.js';
 import type { HandlerFaults } from '../../core/sim/service-threads.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const LIMITS = { timeoutMs: 3000, timerAttempts: 3, timerBackoffMs: 500 };
 const FAULTS = { loop: Infinity, exit: 'exit', slow: 2500, throw: 0 } as const;
@@ -57,7 +58,7 @@ class HandlersRun extends ClusterRun {
     this.random = new Random(seed, 'handlers');
     this.nodeIds = [1, 2, 3, 4].slice(0, [4, 3, 2, 3, 1][seed % 5]);
     const { nodeIds: nodes, handlerFaults } = this;
-    this.cluster = new SimulatedCluster({
+    this.cluster = new UnleasedCluster({
       nodes,
       seed,
       plugins: () => [SERVICE],

@@ -1,8 +1,9 @@
 import { connect, type Cluster } from '../../core/coordination/client/index.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
 import { defineService } from '../../core/sdk/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const PROPERTY = 'hops: a durable call waits only for the nearest majority';
 const HOP_MS = 2;
@@ -41,7 +42,7 @@ class HopsRun extends ClusterRun {
     const { size, distant } = LAYOUTS[(seed - 1) % LAYOUTS.length]!;
     this.distant = distant;
     this.nodeIds = Array.from({ length: size }, (_, at) => at + 1);
-    this.cluster = new SimulatedCluster({
+    this.cluster = new UnleasedCluster({
       nodes: this.nodeIds,
       seed,
       plugins: () => [counter],

@@ -1,7 +1,8 @@
 import { connect } from '../../core/coordination/client/index.js';
 import type { Replica } from '../../core/replication/durable/replica.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { ClusterRun, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 const PROPERTY = "sole writer: a commit shares the next write's datagram, or follows within 2 ms";
 const WRITES = 40;
@@ -18,7 +19,7 @@ class SoleWriterRun extends ClusterRun {
 
   constructor(seed: number) {
     super();
-    this.cluster = new SimulatedCluster({ nodes: this.nodeIds, seed, latencyMs: 0.05 });
+    this.cluster = new UnleasedCluster({ nodes: this.nodeIds, seed, latencyMs: 0.05 });
   }
 
   protected async go(): Promise<void> {

@@ -1,5 +1,5 @@
 import { definePlugin, type Capabilities, type ClusterElement, type Plugin } from 'chorale/sdk';
-import { SimulatedCluster, type SimulatedProcess } from 'chorale/testing';
+import type { SimulatedCluster, SimulatedProcess } from 'chorale/testing';
 import type { SimMachine } from '../../core/sim/machine/machine.js';
 import type { SimulatedWatchdog } from '../../core/sim/machine/watchdog.js';
 import { settlePromises } from '../../core/sim/turn.js';
@@ -10,6 +10,7 @@ import { FenceEngine } from '../../plugins/fence/engine.js';
 import fencePlugin, { openFence, type FenceClient } from '../../plugins/fence/index.js';
 import { bootMachine, machineOf } from '../sim/harness/machines.js';
 import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -93,7 +94,7 @@ export class FenceCluster {
 
   constructor(private options: FenceClusterOptions = {}) {
     this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
-    this.cluster = new (options.simulator ?? ((options.hasQuorum ?? true) ? SimulatedCluster : MinimalCluster))({
+    this.cluster = new (options.simulator ?? ((options.hasQuorum ?? true) ? UnleasedCluster : MinimalCluster))({
       nodes: this.ids,
       seed: options.seed ?? 1,
       log: (line) => void this.log.push(line),

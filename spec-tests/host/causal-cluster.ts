@@ -8,7 +8,7 @@ import type { Replica } from '../../core/replication/durable/replica.js';
 import { Tunnel } from '../../core/satellites/engine/tunnel.js';
 import { B_01_01, defineService } from '../../core/sdk/index.js';
 import { evsPlugin } from '../../core/services/evs/index.js';
-import { SimulatedCluster, type SimulatedClusterOptions } from '../../core/sim/cluster.js';
+import type { SimulatedCluster, SimulatedClusterOptions } from '../../core/sim/cluster.js';
 import { SimulatedProgram } from '../../core/sim/program.js';
 import type { VirtualStreams } from '../../core/sim/virtual-streams.js';
 import counterPlugin, { CounterClient } from '../../examples/counter/index.js';
@@ -19,6 +19,7 @@ import { Satellites, TIMES } from '../satellites/cluster.js';
 import { PORT, hostOf } from '../satellites/world.js';
 import { EngineConnection } from '../support/engine-connection.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 export const SATELLITE = 1001;
 
@@ -80,7 +81,7 @@ export class CausalCluster extends Satellites {
     options: Omit<SimulatedClusterOptions, 'plugins'> & Partial<SimulatedClusterOptions>,
     hasSatellite = false,
     applied?: (node: number, text: string) => void,
-    Simulated = SimulatedCluster,
+    Simulated = UnleasedCluster,
   ) {
     super(options.nodes, options.seed ?? 1, TIMES);
     this.cluster = new Simulated({

@@ -7,7 +7,7 @@ import {
   type ConfigurationView,
   type Plugin,
 } from 'chorale/sdk';
-import { SimulatedCluster, type SimulatedProcess } from 'chorale/testing';
+import type { SimulatedCluster, SimulatedProcess } from 'chorale/testing';
 import { settlePromises } from '../../core/sim/turn.js';
 import fencePlugin from '../../plugins/fence/index.js';
 import { readConfiguration } from '../../plugins/rgmanager/configuration/read.js';
@@ -28,6 +28,7 @@ import { FaultyRecords, recordsOf } from '../sim/harness/faulty-records.js';
 import { bootMachine, machineOf } from '../sim/harness/machines.js';
 import { QUICK_RING } from '../sim/cluster-run.js';
 import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 import { verifiedAgents } from './verified-agents.js';
 
 type Attributes = Readonly<Record<string, string>>;
@@ -135,7 +136,7 @@ export class ManagerCluster {
     this.ids = Array.from({ length: options.nodes ?? 3 }, (_, at) => at + 1);
     this.resources = new Map(this.ids.map((id) => [id, new Set()]));
     this.configure(options.rm);
-    this.cluster = new ((options.hasQuorum ?? true) ? SimulatedCluster : MinimalCluster)({
+    this.cluster = new ((options.hasQuorum ?? true) ? UnleasedCluster : MinimalCluster)({
       nodes: this.ids,
       seed: options.seed ?? 1,
       parameters: QUICK_RING,

@@ -1,13 +1,14 @@
 import { deepEqual, equal, ok, rejects, throws } from 'node:assert/strict';
 import type { Plugin } from 'chorale/sdk';
 import { keepingStates, statesToKeep } from '../../core/host/restart-state.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
+import type { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import { notingPlugin } from '../host/plugins.js';
 import { Tags, openHandle, tagsPlugin, type Handle } from '../satellites/user-plugins.js';
 import { MinimalCluster } from '../sim/harness/minimal-cluster.js';
 import { range } from '../support/effort.js';
 import { ClusterRun, QUICK_RING, type ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 /** Three nodes whose state has the tag `a`. With an even seed the engine requires quorum. */
 class ExceptionsRun extends ClusterRun {
@@ -25,7 +26,7 @@ class ExceptionsRun extends ClusterRun {
     const requireQuorum = seed % 2 === 0;
     this.random = new Random(seed, 'exceptions');
     this.corrected = tagsPlugin({ requireQuorum });
-    this.cluster = new (requireQuorum ? SimulatedCluster : MinimalCluster)({
+    this.cluster = new (requireQuorum ? UnleasedCluster : MinimalCluster)({
       nodes: this.nodeIds,
       seed,
       parameters: QUICK_RING,

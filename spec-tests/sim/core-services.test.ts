@@ -7,6 +7,7 @@ import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing'
 import { openVotequorum } from 'chorale/votequorum';
 import { cpgPlugin } from '../../core/services/cpg/index.js';
 import { quorumPlugin } from '../../core/services/quorum/index.js';
+import { initSettings } from '../ais/init-cluster.js';
 import { quorumPlugins } from '../ais/quorum-plugins.js';
 
 describe('the core services of a SimulatedCluster', () => {
@@ -18,6 +19,23 @@ describe('the core services of a SimulatedCluster', () => {
     cluster.start();
     await cluster.formed(1, 2, 3);
   }
+
+  it("have the ring of init's file", async () => {
+    async function failoverMs(options: Partial<SimulatedClusterOptions>): Promise<number> {
+      await formed(options);
+      await cluster.run(1000);
+      const began = cluster.now;
+      cluster.partition([1, 2], [3]);
+      await cluster.formed(1, 2);
+      return cluster.now - began;
+    }
+    const { parameters } = await initSettings();
+    const expected = await failoverMs({ parameters });
+    cluster.close();
+    expect(await failoverMs({}))
+      .to.equal(expected)
+      .and.be.below(1000);
+  });
 
   const probe = (service = { id: 60, name: 'probe' }) =>
     definePlugin({

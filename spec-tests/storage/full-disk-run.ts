@@ -1,7 +1,7 @@
 import { connect, type Cluster, type ClusterError } from '../../core/coordination/client/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
 import { Random } from '../../core/sim/random.js';
 import type { ServiceRunResult } from '../sim/cluster-run.js';
+import { UnleasedCluster } from '../sim/harness/unleased-cluster.js';
 
 export const CAN_BE_EMPTIED = 'storage: a full disk can be emptied';
 const MIB = 1024 * 1024;
@@ -12,7 +12,7 @@ export async function runFullDisk(seed: number): Promise<ServiceRunResult> {
   const nodes = random.pick([[1], [1, 2], [1, 2, 3], [1, 2, 3]]);
   const capacity = Math.round(random.uniform(8, 12) * MIB);
   const value = new Uint8Array(random.pick([10_000, 50_000, 300_000])).fill(1);
-  const cluster = new SimulatedCluster({ nodes, seed });
+  const cluster = new UnleasedCluster({ nodes, seed });
   const hasLargeDisk = random.chance(0.5);
   for (const node of nodes) {
     cluster.disk(node).volume.capacityBytes = node === 3 && hasLargeDisk ? Infinity : capacity;

@@ -1,11 +1,11 @@
 import { nodeOptionsOf } from '../../../core/daemon/node-options.js';
 import type { Capabilities } from '../../../core/host/capabilities.js';
 import type { Plugin } from '../../../core/host/plugin.js';
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import { Random } from '../../../core/sim/random.js';
 import { QuorumDevice } from '../../authority/quorum-device.js';
 import { QuorumDisk } from '../../authority/quorum-disk.js';
 import { machineOf } from '../../sim/harness/machines.js';
+import { UnleasedCluster } from '../../sim/harness/unleased-cluster.js';
 import { range } from '../../support/effort.js';
 import { Daemon } from './daemon.js';
 import { Host } from './host.js';
@@ -38,7 +38,7 @@ const TUNING = { windowLeast: 50, windowMost: 160, maxMessagesMost: 160 };
 const SHOWS_LOG = process.env['PROCEDURES_LOG'] === '1';
 
 /** Simulated hosts, each with its own release, corosync.conf and key. A node drops packets of unlisted nodes and of unknown keys. */
-export class ProcedureCluster extends SimulatedCluster {
+export class ProcedureCluster extends UnleasedCluster {
   readonly hosts: readonly Host[];
   readonly random: Random;
   readonly device: QuorumDevice | QuorumDisk | undefined;

@@ -1,13 +1,13 @@
-import { SimulatedCluster } from '../../../core/sim/cluster.js';
 import type { Latencies } from '../../../core/sim/network.js';
 import type { Random } from '../../../core/sim/random.js';
 import { FaultyConditions } from './faulty-conditions.js';
 import { FaultyHosts } from './faulty-hosts.js';
 import { FaultyNetwork } from './faulty-network.js';
 import { LAN_TRAITS } from './sim-segment.js';
+import { UnleasedCluster } from './unleased-cluster.js';
 
 /** A SimulatedCluster whose links can have every fault of a plan. */
-export class FaultyCluster extends SimulatedCluster {
+export class FaultyCluster extends UnleasedCluster {
   /** The base class's constructor sets it. */
   declare network: FaultyNetwork;
 
