@@ -73,8 +73,6 @@ export interface ClusterView {
   leaseChanged?(): void;
   /** @internal The members that have not announced a planned stop. Undefined without the maintenance service. */
   runningMembers?(): readonly number[] | undefined;
-  /** @internal Empties this key of the plugin's store, and has it filled when the engine ends on a running machine, even by SIGKILL. */
-  readonly markExit?: ((key: string) => void) | undefined;
   /** Missing on a node without a network. */
   readonly peerStates?: PeerStates | undefined;
   /** @internal See `ClusterIdentity` in sessions.proto. Missing on a node without a configuration. */

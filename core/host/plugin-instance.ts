@@ -279,7 +279,6 @@ function clusterOf(environment: PluginEnvironment, user: CapabilityUser): Cluste
     rules,
     leaseChanged: () => authority.changed(),
     runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
-    markExit: capabilities?.['markExit']?.(user) as ClusterView['markExit'],
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {

@@ -23,7 +23,7 @@ export { oneStep } from '../base/turns.js';
 export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { withCallerStack } from '../client/ais/library.js';
 export { stays } from '../host/departure.js';
-export { MISREAD_FILE, SharedFlagsImport, UpgradedFile, wasAbsentWithoutRecord } from '../migrations/files/plugins.js';
+export { MISREAD_FILE, SharedFlagsImport, UpgradedFile } from '../migrations/files/plugins.js';
 export type { Spelling } from '../migrations/files/plugins.js';
 export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';

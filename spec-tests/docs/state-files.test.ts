@@ -8,7 +8,7 @@ const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 const parse = (text: string): ts.SourceFile => ts.createSourceFile('source.ts', text, ts.ScriptTarget.Latest, true);
 
 /** The two ways to name a file of the state directory: a key of the node's store, and a path. */
-const STORE_CALL = /\b\w*store[?!]?\.save\(|\.markExit\(/i;
+const STORE_CALL = /\b\w*store[?!]?\.save\(/i;
 const PATH_CALL = /\b(?:join|resolve)\([\w.]*stateDir,/;
 /** These modules call the state directory `directory`. */
 const OWN_MODULES = /^core\/state\/|\/flight-data\.ts$/;

@@ -100,14 +100,15 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
       expect(new TextDecoder().decode(world.cluster.disk(1).read('rgmanager.node1.absence')).trim()).to.equal(record);
     });
 
-  it('starts alone after a power cut of both, once it has rejoined', async () => {
+  it('waits after its machine has crashed, and starts when its peer returns', async () => {
     const world = await started([service('web')], PAIR);
-    await world.shutDown(2);
-    world.start(2);
-    await world.settle();
     for (const nodeId of world.ids) world.powerOff(nodeId);
-    world.start(2);
-    await world.reaches('web', 'started', 2);
+    await startsNothing(world);
+    await world.cluster.until(() => world.fencings.length > 0, 'the startup fencing');
+    await world.settle();
+    expect(world.actions).to.deep.equal([]);
+    world.start(1);
+    await world.reaches('web', 'started');
   });
 
   it('does not wait for a node that had no quorum of its own', async () => {

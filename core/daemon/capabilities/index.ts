@@ -39,7 +39,6 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
     ...internalCapabilities(map),
     disk: (user): ServiceDisk => ({ submit: (_request, done) => void ports.once(user, 'a disk request', done) }),
     recordDisk: (user) => recordDiskOf(user, ports),
-    markExit: () => noop,
     power: (user): Power => ({
       open: () => {
         throw new Error('this is a replay');

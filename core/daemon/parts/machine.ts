@@ -12,7 +12,6 @@ import { SharedDisk } from '../../platform/shared-disk.js';
 import type { StateLock } from '../../state/lock.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
-import { exitMarks } from '../capabilities/exit-marks.js';
 import { localRecordDisks } from '../capabilities/record-disks.js';
 import { localDisks } from '../capabilities/service-disks.js';
 import { LocalMachine } from '../machine/local-machine.js';
@@ -94,7 +93,6 @@ export const capabilitiesPart = definePart(
         ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper),
         disk,
         recordDisk,
-        ...(usesStateDir && { markExit: exitMarks(stateDir, helper) }),
       },
     };
   },

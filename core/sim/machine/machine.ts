@@ -45,8 +45,6 @@ export class SimMachine implements SimulatedMachine {
   private readonly spawned = new Set<SimulatedProcess>();
   /** @internal Called when a program is requested, which is a moment before it runs. */
   onSpawn: ((process: SimulatedProcess) => void) | undefined;
-  /** The keys of the state directory that the running daemon has given to `ClusterView.markExit`. */
-  private readonly exitMarks = new Set<string>();
   private readonly programs = new Map<string, (process: SimulatedProcess) => void>();
   /** The actions that have become due while the machine hangs. */
   private readonly overdue: (() => void)[] = [];
@@ -129,12 +127,9 @@ export class SimMachine implements SimulatedMachine {
     for (const action of this.overdue.splice(0)) this.after(0, action);
   }
 
-  /** Unless the power has gone too, the kernel feeds the daemon's watchdog, and the shells that wait for its end write their marks. */
+  /** Unless the power has gone too, the kernel feeds the daemon's watchdog. */
   daemonEnded(): void {
-    if (!this.hasPower) return;
-    this.watchdog.keepAlive();
-    for (const key of this.exitMarks) this.disk.put(key, new TextEncoder().encode('ended\n'));
-    this.exitMarks.clear();
+    if (this.hasPower) this.watchdog.keepAlive();
   }
 
   /** Call it when the daemon has ended. */
@@ -143,7 +138,6 @@ export class SimMachine implements SimulatedMachine {
     this.hasPower = this.isHung = false;
     this.overdue.length = 0;
     this.powerLosses++;
-    this.exitMarks.clear();
     this.watchdog.close();
     if (this.keepsBootId) return;
     this.files.set(BOOT_ID, `${this.powerLosses}`);
@@ -175,10 +169,6 @@ export class SimMachine implements SimulatedMachine {
         powerOff: () => this.after(0, () => this.control.powerOff()),
       }),
       sockets: this.sockets.capability,
-      markExit: (user) => (key: string) => {
-        this.exitMarks.add(`${user.service}.${key}`);
-        this.disk.put(`${user.service}.${key}`, new Uint8Array());
-      },
     };
   }
 

@@ -1,8 +1,6 @@
-import { wasAbsentWithoutRecord } from 'chorale/sdk/internal';
 import { DurableEngine, definePlugin, type Availability, type PluginContext } from 'chorale/sdk/engine';
 import { Nothing, SERVICE_IDS, SaError, jsonCodec, ordered } from 'chorale/sdk/library';
 import { StoredText } from '../messages.proto.js';
-import { Absence } from './absence.js';
 import { isSameStamp, type DefinitionRecord, type Stamp } from './definition.js';
 
 export const STORE = { id: SERVICE_IDS.amf_store, name: 'amf_store' } as const;
@@ -27,22 +25,14 @@ const Operations = {
 
 const recordCodec = jsonCodec<Pick<State, 'record'>>();
 const [RECORD, TEXT] = [0, 1];
-/** The announcement of a member whose `Absence` is pending. */
-const WAS_ABSENT = 1;
 
 /** The durable copy of AMF's configuration and administrative states. Only the AMF engines use it. */
 export class AmfStore extends DurableEngine<State> {
   /** It runs inside this service, so it should only start a timer. */
   onChange: () => void = () => undefined;
-  private readonly absence: Absence;
 
   constructor(context: PluginContext) {
     super(context, STORE, { texts: [] });
-    this.absence = new Absence(context, {
-      availability: () => this.availability,
-      isOnDisk: () => this.durabilityStatus.unsynced === 0 && this.durabilityStatus.disk === 'ok',
-      wasAbsentWithoutRecord: () => wasAbsentWithoutRecord(this.durabilityStatus, context.nodeId),
-    });
     this.serve(Operations.offer, (offered) => {
       this.state.texts = [...this.textsOf(this.record), offered];
       return {};
@@ -71,19 +61,9 @@ export class AmfStore extends DurableEngine<State> {
     return { state: 'unavailable', reason: 'disks', text: 'the disks of too many nodes are full or failing' };
   }
 
-  /** The store waits for absent nodes, and this ring's latest copy is that of a node which they went on without. */
+  /** An absent node may have later changes. */
   get isLeftBehind(): boolean {
-    const { awaitsChanges, latestAnnouncements = [] } = this.availability;
-    return awaitsChanges === true && latestAnnouncements.some(([first]) => first === WAS_ABSENT);
-  }
-
-  finishStop(done: () => void): void {
-    this.absence.leave();
-    done();
-  }
-
-  prepareUnload(done: () => void): void {
-    this.finishStop(done);
+    return this.availability.awaitsChanges === true;
   }
 
   /** Replaces the record that this node has now. Nothing happens if another one is committed first. */
@@ -97,12 +77,7 @@ export class AmfStore extends DurableEngine<State> {
     throw new SaError('ERR_ACCESS', 'only the service amf may use this one');
   }
 
-  protected override announcement(): Uint8Array {
-    return Uint8Array.from(this.absence.isPending ? [WAS_ABSENT] : []);
-  }
-
   protected override availabilityChanged(): void {
-    this.absence.review();
     this.onChange();
   }
 

@@ -12,7 +12,7 @@ import { range } from '../../support/effort.js';
 import { FencedAgents } from './fenced-agents.js';
 
 const OUTDATED = 'amf absence: a node that was left behind starts nothing from its old definitions';
-const RESUMES = 'amf absence: the applications start unless a node is known to be behind';
+const RESUMES = 'amf absence: the applications start unless a node may be behind';
 const EXPLAINED = 'amf absence: the status names the remedy';
 /** Longer than a start with its startup fencing. */
 const START_MS = 40_000;
@@ -33,15 +33,17 @@ const RULES = {
 export const ABSENCES = [
   ['device', 'stops', 'return'],
   ['device', 'is cut off', 'accept-loss'],
-  ['device', 'restarts before a power cut of all'],
-  ['device', 'stops with its peer'],
-  ['device', 'stops without a record', 'accept-loss'],
+  ['device', 'restarts before a power cut of all', 'return'],
+  ['device', 'stops with its peer', 'return'],
+  ['device', 'loses its power', 'accept-loss'],
   ['two_node', 'stops', 'accept-loss'],
-  ['two_node', 'stops with its peer'],
+  ['two_node', 'stops with its peer', 'return'],
   ['majority', 'stops', 'return'],
+  ['device', 'stops last'],
+  ['two_node', 'stops last'],
   ['device', 'is killed', 'return'],
   ['device', 'is switched off while it waits for the vote', 'return'],
-  ['device', 'is killed, and has no exit mark', 'return'],
+  ['device', 'loses its power', 'return'],
   ['majority', 'is cut off', 'return'],
 ] as const;
 
@@ -79,13 +81,7 @@ class AbsenceRun extends ClusterRun {
       daemon: { post_fail_delay: '20', post_join_delay: '6', startup_wait: '6' },
       plugins: (node) => [...votequorumPlugins(node, RULES[rule], votes), maintenancePlugin(() => this.hostOf(node))],
     });
-    // As in a state directory from before 0.7.0.
-    const store = { load: () => undefined, save: () => undefined };
-    const forgetful: typeof storePlugin = {
-      ...storePlugin,
-      create: (context) => storePlugin.create!({ ...context, store }),
-    };
-    this.lab.otherPlugins = [ending === 'stops without a record' ? forgetful : storePlugin];
+    this.lab.otherPlugins = [storePlugin];
     this.cluster = this.lab.world.cluster;
     this.device = rule === 'device' ? new QuorumDevice(this.cluster, 2, 'ffsplit', false) : undefined;
     for (const [node, machine] of this.lab.machines)
@@ -95,12 +91,13 @@ class AbsenceRun extends ClusterRun {
 
   protected async go(): Promise<void> {
     const { lab, nodeIds } = this;
-    const [, , remedy] = this.absence;
+    const [, ending, remedy] = this.absence;
+    const hasMissedChanges = !/with its peer|power cut|last/.test(ending);
     await this.start(...nodeIds);
     await this.expectActive('a', 'old');
     await lab.run(3000);
     await this.end();
-    if (remedy !== undefined) await this.change();
+    if (hasMissedChanges) await this.change();
     this.powerOff(...nodeIds);
     // A third node has lost its disk, so it gives quorum, but knows of no change.
     if (nodeIds.includes(3)) this.cluster.disk(3).clear();
@@ -114,7 +111,7 @@ class AbsenceRun extends ClusterRun {
     await this.expectWait();
     if (remedy === 'return') {
       await this.start(1);
-      return this.expectActive('new');
+      return hasMissedChanges ? this.expectActive('new') : this.expectActive('a', 'old');
     }
     this.forbidden = ['a'];
     await this.lock(2);
@@ -142,14 +139,14 @@ class AbsenceRun extends ClusterRun {
       device!.unreachable.clear();
       this.cluster.partition();
     } else if (ending.startsWith('is killed')) lab.kill(2);
-    else {
+    else if (ending !== 'loses its power') {
       if (ending === 'stops with its peer') void this.hostOf(1).prepareStop();
+      if (ending === 'stops last') await lab.shutDown(1).then(() => lab.run(10_000));
       await lab.shutDown(2);
     }
     this.powerOff(2);
     if (ending === 'restarts before a power cut of all') await this.start(2);
-    if (ending.endsWith('no exit mark')) this.cluster.disk(2)['entries'].delete('amf_store.node2.exit');
-    await lab.run(/^is (killed|switched)/.test(ending) ? START_MS : 10_000);
+    await lab.run(/^(is killed|is switched|loses)/.test(ending) ? START_MS : 10_000);
   }
 
   private async change(): Promise<void> {

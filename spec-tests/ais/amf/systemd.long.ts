@@ -28,7 +28,6 @@ service {
 `;
 /** The hosts are copies of this machine, which needs Debian's nginx and postgresql. */
 const PG_CTL = `/usr/bin/pg_ctlcluster --skip-systemctl-redirect ${readdirSync('/etc/postgresql')[0]} main`;
-const EXIT_MARKS = 'echo marks: $(systemctl list-units --type=scope | grep -c "exit mark")';
 const nodes = ['n1', 'n2'];
 const APPLICATIONS = {
   web: {
@@ -134,21 +133,9 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
     await serves(1);
   });
 
-  it("marks a killed daemon's end, although systemd kills the rest of its unit", async () => {
-    const mark = 'cat /var/lib/chorale/amf_store.node1.exit';
-    expect(await hosts.exec(1, mark)).to.equal('');
-    await hosts.exec(1, 'systemctl kill --signal=KILL choraled');
-    await hosts.untilShown(1, mark, 'ended');
-    await hosts.untilShown(1, EXIT_MARKS, 'marks: 0');
-  });
-
-  it('starts the applications after both hosts have shut down, and leaves no process after a stop', async () => {
+  it('starts the applications after both hosts have shut down', async () => {
     const onBoth = (line: string) => Promise.all([1, 2].map((host) => hosts.exec(host, line)));
-    const untilRunning = async (): Promise<void> => {
-      for (const host of [1, 2]) await hosts.untilShown(host, 'cat /var/lib/chorale/amf_store.*.absence', 'watched');
-      await hosts.untilShown(1, 'curl -sI 10.77.0.1 10.77.0.2', '200 OK');
-      for (const host of [1, 2]) await hosts.untilShown(host, EXIT_MARKS, 'marks: 1');
-    };
+    const untilRunning = () => hosts.untilShown(1, 'curl -sI 10.77.0.1 10.77.0.2', '200 OK');
     await onBoth('systemctl start choraled');
     await untilRunning();
     // A restarted host runs the services that are enabled on this machine.
@@ -156,10 +143,5 @@ describe("AMF with Debian's nginx and PostgreSQL, under the shipped systemd unit
     await hosts.restart(1, 2);
     await onBoth('systemctl start choraled');
     await untilRunning();
-    for (const host of [1, 2]) {
-      await hosts.exec(host, 'systemctl stop choraled');
-      await hosts.untilShown(host, EXIT_MARKS, 'marks: 0');
-    }
-    expect(await onBoth('cat /var/lib/chorale/amf_store.*.absence')).to.deep.equal(['absent\n', 'present\n']);
   });
 });

@@ -2,7 +2,6 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 
 const mutation = mutationsOf('amf-store', 'plugins/amf', 'amf-store', ['amf store: a']);
 const ofAbsence = mutationsOf('amf-absence', 'plugins/amf/storage', 'amf-absence', ['amf absence: a node']);
-const RESUMES = ['amf absence: the applications'];
 const ofTrial = mutationsOf('amf-trial', 'plugins/amf', 'amf-trial', ['amf trial: a', 'amf trial: only']);
 
 /** Bugs in the storage of AMF's configuration and administrative states, and in the first start of a definition. */
@@ -36,30 +35,6 @@ export const amfStoreMutations: readonly Mutation[] = [
     'return false && ',
   ),
   ofAbsence('no-wait', 'a node that was left behind waits', 'storage.ts', ' && !this.store.isLeftBehind', ''),
-  ofAbsence(
-    'forgets-stop',
-    'a graceful stop is recorded',
-    'absence.ts',
-    "'left';\n    this.record.markAbsent();",
-    "'left';\n    this.record.markLast();",
-  ),
-  ofAbsence('forgets-cut', 'a loss of quorum is recorded', 'absence.ts', 'else this.record.markAbsent();', ''),
-  ofAbsence(
-    'forgets-kill',
-    "the daemon's death is recorded",
-    'absence.ts',
-    'markPresent(this.othersStay)',
-    'markPresent(false)',
-  ),
-  ofAbsence('never-ends', 'a catch-up ends the record', 'absence.ts', 'dependencies.isOnDisk()', 'false', RESUMES),
-  ofAbsence(
-    'any-stop',
-    'nodes that stop together leave none behind',
-    'absence.ts',
-    '!this.othersStay || ',
-    '',
-    RESUMES,
-  ),
   ofTrial('keeps-failure', 'a change that fails is rolled back', 'trials.ts', 'text: next, verdict', 'text, verdict'),
   ofTrial(
     'fences',
