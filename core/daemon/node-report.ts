@@ -62,6 +62,9 @@ export function differingSettings(config: ClusterConfig, other: SharedSettings):
   return names.includes('totem.token') ? names.filter((name) => !isDefault(name)) : names;
 }
 
+/** With less free space than this, the status and `chorale doctor` warn. */
+export const LOW_DISK_BYTES = 64 * 1024 * 1024;
+
 export async function diskSpace(stateDir: string): Promise<DiskSpace> {
   try {
     await access(stateDir, constants.W_OK);

@@ -1,12 +1,17 @@
 import { duration } from '../base/duration.js';
 import { findDirective } from '../config/directives/index.js';
 import type { ClusterConfig } from '../config/model.js';
-import { differingSettings, sharedSettings, type DiskSpace, type NodeReport } from '../daemon/node-report.js';
+import {
+  LOW_DISK_BYTES,
+  differingSettings,
+  sharedSettings,
+  type DiskSpace,
+  type NodeReport,
+} from '../daemon/node-report.js';
 import { ok, problem, warning, type Finding } from './finding.js';
 
 const MIB = 1024 * 1024;
 const FULL_BYTES = MIB;
-const LOW_BYTES = 64 * MIB;
 const MAX_LISTED = 8;
 const MAX_CLOCK_OFFSET_MS = 2000;
 
@@ -18,7 +23,7 @@ export function diskFinding({ stateDir, freeBytes, failure }: DiskSpace): Findin
     return problem('state-directory', `${directory} cannot be written: ${failure}`, 'create, mount or repair it');
   }
   if (freeBytes < FULL_BYTES) return problem('state-directory', `${directory} is full`, remedy);
-  return freeBytes < LOW_BYTES ? warning('state-directory', free, remedy) : ok('state-directory', free);
+  return freeBytes < LOW_DISK_BYTES ? warning('state-directory', free, remedy) : ok('state-directory', free);
 }
 
 /** The findings about a running daemon's own files. */

@@ -4,6 +4,7 @@ import { attempt, messageOf } from '../base/errors.js';
 import type { RecordDisk, RecordRequest, RecordResult, StoredRecord } from '../base/record-disk.js';
 import { checkMounted, deviceOf } from './file-disk.js';
 import { NEW_FILE, makeDirectory, open, readText, readdir, remove, rename, using } from './file-system.js';
+import { SpareFiles } from './spare-files.js';
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const SUFFIX = '.json';
@@ -20,6 +21,7 @@ export class RecordDirectory implements RecordDisk {
   /** The last request for each file. */
   private readonly pending = new Map<string, Promise<unknown>>();
   private bootId: string | undefined;
+  private spares: SpareFiles | undefined;
 
   constructor(
     private readonly root: string,
@@ -46,15 +48,19 @@ export class RecordDirectory implements RecordDisk {
     if (this.bootId === '') throw new Error(`${this.bootIdFile} is empty`);
     await checkMounted(dirname(this.root), this.device);
     const directory = join(this.root, this.bootId);
-    if (request.op === 'load') return this.load(directory);
+    const spares = (this.spares ??= new SpareFiles(directory));
+    if (request.op === 'load') return this.load(directory, spares);
     const path = join(directory, file);
-    if (request.op === 'check') await replace(path, '{}').then(() => remove(path));
-    else if (request.json === undefined) await remove(path, { recursive: true });
-    else await replace(path, `{"name":${JSON.stringify(request.name)},"value":${request.json}}\n`);
+    const json =
+      request.op === 'check'
+        ? '{}'
+        : request.json && `{"name":${JSON.stringify(request.name)},"value":${request.json}}\n`;
+    if (json !== undefined) await replace(path, json, spares);
+    if (json === undefined || request.op === 'check') await spares.recycle(path);
     return {};
   }
 
-  private async load(directory: string): Promise<RecordResult> {
+  private async load(directory: string, spares: SpareFiles): Promise<RecordResult> {
     const records: StoredRecord[] = [];
     const expired: string[] = [];
     for (const file of await recordsIn(directory)) records.push(await read(directory, file));
@@ -68,6 +74,9 @@ export class RecordDirectory implements RecordDisk {
         () => undefined,
       );
     }
+    // The first write reports a directory that cannot be made.
+    await makeDirectory(directory, { recursive: true }).catch(() => undefined);
+    await spares.fill();
     return { records, expired };
   }
 }
@@ -97,16 +106,23 @@ async function read(directory: string, file: string): Promise<StoredRecord> {
   }
 }
 
-async function replace(path: string, text: string): Promise<void> {
+async function replace(path: string, text: string, spares: SpareFiles): Promise<void> {
   const fresh = `${path}.new`;
   const write = async (): Promise<void> =>
     using(await open(fresh, NEW_FILE), (file) => file.write([Buffer.from(text)], 0));
-  await write().catch(async () => {
-    await makeDirectory(dirname(path), { recursive: true });
+  try {
+    await write().catch(async () => {
+      await makeDirectory(dirname(path), { recursive: true });
+      await remove(fresh);
+      await write();
+    });
+  } catch (error) {
     await remove(fresh);
-    await write();
-  });
+    if (/ENOSPC|EDQUOT/.test(messageOf(error)) && (await spares.write(path, text))) return;
+    throw error;
+  }
   await rename(fresh, path);
+  await spares.fill();
 }
 
 async function recordsIn(directory: string): Promise<string[]> {

@@ -156,6 +156,11 @@ export const NODE = defineConditions({
     text: 'cannot write to the state directory: {cause}; free, mount or repair the disk of system.state_dir',
     notes: 'See [disk failures](node/daemon.md#disk-failures).',
   },
+  'state-directory-low': {
+    severity: 'warning',
+    text: 'the disk of the state directory has {mebibytes} MiB free; free space or inodes there, or move system.state_dir',
+    notes: 'It appears below 64 MiB. See [disk failures](node/daemon.md#disk-failures).',
+  },
   'service-failed': {
     severity: 'critical',
     text: 'service {service} has failed ({failure}): {remedy}',

@@ -32,6 +32,7 @@ import { defineKey, definePart, type Composition, type Part } from '../daemon/pa
 import { peerStatesPart } from '../daemon/parts/peer-states.js';
 import { recorderPart } from '../daemon/parts/recorder.js';
 import { pluginsPart, reloadPart } from '../daemon/parts/reload.js';
+import { diskSpacePart } from '../daemon/parts/disk-space.js';
 import { sbdPart } from '../daemon/parts/sbd.js';
 import { ringsPart } from '../rings/daemon/part.js';
 import { satelliteServerPart } from '../satellites/daemon/server-part.js';
@@ -74,6 +75,7 @@ export const ringNode: Role = {
     ...[loggingPart, pluginsPart, networkPart, machinePart, recorderPart, failureDetectorPart, reloadPart, peersPart],
     ...[
       sbdPart,
+      diskSpacePart,
       actionsPart,
       portsPart,
       cmapPart,

@@ -105,7 +105,7 @@ describe('rgmanager: a node that has stopped while its peer went on', () => {
     for (const nodeId of world.ids) world.powerOff(nodeId);
     await startsNothing(world);
     await world.cluster.until(() => world.fencings.length > 0, 'the startup fencing');
-    await world.settle();
+    await world.cluster.run(8000);
     expect(world.actions).to.deep.equal([]);
     world.start(1);
     await world.reaches('web', 'started');

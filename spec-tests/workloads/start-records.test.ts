@@ -1,3 +1,4 @@
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -69,6 +70,28 @@ describe('start records on a real disk', () => {
     const records = await open();
     expect(records.has('web')).to.equal(true);
     expect(records.errorOf('web')).to.equal(`${path('started/first/web.json')} cannot be read (it is damaged)`);
+  });
+
+  it('are written, replaced and removed on a full disk, more often than it has spare files', async function () {
+    if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'records', directory]).status !== 0) this.skip();
+    try {
+      writeFileSync(path('boot_id'), 'first\n');
+      const records = await open();
+      const fill = () =>
+        expect(() => writeFileSync(path('other'), Buffer.alloc(2 ** 20), { flag: 'a' })).to.throw('ENOSPC');
+      const save = (name: string, value: unknown) => new Promise((resolve) => records.save(name, value, resolve));
+      for (let round = 0; round < 150; round++) {
+        fill();
+        expect(await save('web', { text: 'x'.repeat(300 - round) })).to.equal(undefined);
+        records.remove('web');
+        await idle(records);
+      }
+      for (const version of [1, 2]) expect(await save('db', { version })).to.equal(undefined);
+      const next = await open();
+      expect([next.names, next.get('db')]).to.deep.equal([['db'], { version: 2 }]);
+    } finally {
+      execFileSync('umount', [directory]);
+    }
   });
 
   it('fail until their directory can be read', async () => {
