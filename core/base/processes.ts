@@ -119,4 +119,9 @@ export interface Processes {
    * only if the daemon then hangs for `limitMs`. Each call replaces the previous one.
    */
   exemptFromLease?(names: readonly string[], limitMs: number): void;
+  /**
+   * @internal At this time of the node's clock, the engine's programs end as at an expiry of the lease, even if the daemon hangs. So do
+   * those that start later. Each call replaces the previous one, and Infinity cancels it.
+   */
+  killAt?(timeMs: number): void;
 }

@@ -6,13 +6,15 @@ import type { FoundEvent } from './events.js';
 const PATIENT_POLLS = 3;
 
 const DOWN = { code: 'workload-down', severity: WORKLOADS.rows['workload-down'].severity };
+const UNCONFIRMED = { code: 'workload-unconfirmed', severity: WORKLOADS.rows['workload-unconfirmed'].severity };
 
 interface Outage {
   polls: number;
   reported?: 'plain' | 'with error';
+  condition?: typeof DOWN;
 }
 
-/** Reports the workloads that are wanted, but running nowhere, and their return. */
+/** Reports the workloads that are wanted, but not known to run, and their return. */
 export class Outages {
   /** By service and name. */
   private readonly known = new Map<string, Outage>();
@@ -21,7 +23,7 @@ export class Outages {
 
   update(plugins: Overview['plugins']): void {
     const workloads = new Map(workloadsOf({ plugins }).map((one) => [`${one.service} ${one.name}`, one]));
-    for (const [key, { service, name, outage, lastError }] of workloads) {
+    for (const [key, { service, name, outage, lastError, isUnconfirmed }] of workloads) {
       if (outage === '') continue;
       const known = this.known.get(key) ?? { polls: 0 };
       this.known.set(key, known);
@@ -29,9 +31,11 @@ export class Outages {
       const isDue = kind === 'plain' ? ++known.polls >= PATIENT_POLLS && !known.reported : known.reported !== kind;
       if (!isDue) continue;
       known.reported = kind;
-      this.report({ service, state: 'running nowhere', nodeId: 0, name, condition: DOWN, cause: outage });
+      known.condition = isUnconfirmed ? UNCONFIRMED : DOWN;
+      const state = isUnconfirmed ? 'unconfirmed' : 'running nowhere';
+      this.report({ service, state, nodeId: 0, name, condition: known.condition, cause: outage });
     }
-    for (const [key, { reported }] of this.known) {
+    for (const [key, { reported, condition = DOWN }] of this.known) {
       const [service, name] = [key.slice(0, key.indexOf(' ')), key.slice(key.indexOf(' ') + 1)];
       const now = workloads.get(key);
       // A service that is starting lists nothing yet, which does not end an outage.
@@ -44,7 +48,7 @@ export class Outages {
           state: 'outage ended',
           nodeId: 0,
           name,
-          condition: DOWN,
+          condition,
           ...(now && { cause: now.state }),
         });
     }

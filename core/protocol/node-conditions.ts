@@ -10,6 +10,13 @@ export const WORKLOADS = defineConditions({
       'locked, disabled or stopped is not wanted, nor is a frozen service; a locked or drained node does not change that. At most ' +
       'ten are listed.',
   },
+  'workload-unconfirmed': {
+    severity: 'critical',
+    text: '{subject} may still run on {nodes}: {cause}; {remedy}',
+    notes:
+      'It takes the place of `workload-down` while a [lost node](failover/applications.md#nodes-and-fencing) may have the work. ' +
+      'Switch that node off before you run `chorale fence ack`.',
+  },
 });
 
 export const MEMBERSHIP = defineConditions({
@@ -311,6 +318,7 @@ type Code = keyof (typeof WORKLOADS.rows & typeof MEMBERSHIP.rows & typeof NODE.
 /** `chorale notify` reports these as events of workloads, quorum, nodes and links, and so not again as warnings. */
 export const WITH_OWN_EVENT: ReadonlySet<string> = new Set<Code>([
   'workload-down',
+  'workload-unconfirmed',
   'quorum-lost',
   'quorum-awaits-all-nodes',
   'quorum-lost-in-plugin',

@@ -1,7 +1,7 @@
 import { bySeverity, type Condition } from '../base/conditions.js';
 import { duration } from '../base/duration.js';
 import { conditionsIn } from './condition-views.js';
-import { MEMBERSHIP, NETWORK, NODE } from './node-conditions.js';
+import { MEMBERSHIP, NETWORK, NODE, WORKLOADS } from './node-conditions.js';
 import { MAX_CONTINUOUS_GATHER } from './node-status.js';
 import { quorumPluginOf, type Overview } from './overview.js';
 
@@ -20,7 +20,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     conditionsIn(view).map((one) => ({ ...one, service: view.service })),
   );
   return bySeverity([
-    ...ofPlugins.filter(({ code }) => code === 'workload-down'),
+    ...ofPlugins.filter(({ code }) => code in WORKLOADS.rows),
     ...stateWarnings(overview),
     ...parentWarnings(overview),
     ...quorumWarnings(overview),
@@ -35,7 +35,7 @@ export function conditionsOf(overview: Overview): NodeCondition[] {
     ...serviceWarnings(overview),
     ...configWarnings(overview),
     ...conditionsIn({ ...overview, warnings: [] }),
-    ...ofPlugins.filter(({ code }) => code !== 'workload-down'),
+    ...ofPlugins.filter(({ code }) => !(code in WORKLOADS.rows)),
     ...clientWarnings(overview),
   ]);
 }

@@ -2,6 +2,7 @@ import { clearanceOf } from 'chorale/sdk/internal';
 import type { Clock, Fencing, QuorumView, Timer } from 'chorale/sdk/engine';
 
 const POLL_MS = 10;
+const OPERATOR_POLL_MS = 200;
 
 export interface FenceWatchDependencies {
   readonly clock: Clock;
@@ -12,6 +13,8 @@ export interface FenceWatchDependencies {
   held(): readonly number[];
   /** `unknown`: the node was lost before it had reported whether it runs anything. */
   statusOf(nodeId: number): 'present' | 'lost' | 'unknown';
+  /** Without the fence service: an operator has declared that the node is off, or has removed it from the cluster. */
+  isGivenUp(nodeId: number): boolean;
   /** Multicasts that the node is fenced, or has left the fence domain gracefully. */
   release(nodeId: number, hasLeft: boolean): void;
 }
@@ -33,11 +36,11 @@ export class FenceWatch {
 
   /** Call it when a node may have become held, or ceased to be. */
   wake(): void {
-    if (!this.timer.running) this.timer.start(0);
+    this.timer.start(0);
   }
 
   private check(): void {
-    const { quorum, fencing, held, statusOf, release } = this.dependencies;
+    const { quorum, fencing, held, statusOf, isGivenUp, release } = this.dependencies;
     const nodes = held();
     for (const nodeId of this.reported) if (!nodes.includes(nodeId)) this.reported.delete(nodeId);
     const waiting = nodes.filter((nodeId) => !this.reported.has(nodeId));
@@ -46,11 +49,12 @@ export class FenceWatch {
       const status = statusOf(nodeId);
       if (status === 'lost' && fence?.hasStopped?.(nodeId) !== true) fence?.demand(nodeId);
       const hasLeft = status === 'unknown' && fence?.mayTakeOver !== false && fence?.stateOf(nodeId) === 'outside';
-      const clearance = hasLeft ? 'stopped' : clearanceOf(fence, nodeId);
+      const isOff = status === 'lost' && quorum.quorate && isGivenUp(nodeId);
+      const clearance = hasLeft ? 'stopped' : isOff ? 'fenced' : clearanceOf(fence, nodeId);
       if (clearance === undefined) continue;
       this.reported.add(nodeId);
       release(nodeId, clearance === 'stopped');
     }
-    if (waiting.length > 0) this.timer.start(POLL_MS);
+    if (waiting.length > 0) this.timer.start(fencing() === undefined ? OPERATOR_POLL_MS : POLL_MS);
   }
 }

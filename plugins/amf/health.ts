@@ -70,7 +70,12 @@ export function workloadOf(
     if (cause === undefined) continue;
     const { lastError } = instance.group.state;
     const part = instances.length > 1 ? { part: `SI ${instance.configuration.name}` } : {};
-    return { name, state, outage: { ...part, cause, remedy: 'see chorale amf', ...(lastError && { lastError }) } };
+    const outage = { ...part, cause, remedy: 'see chorale amf', ...(lastError && { lastError }) };
+    const absent = circumstances.unconfirmedOf(instance);
+    if (absent.length === 0) return { name, state, outage };
+    const unconfirmed = { nodes: absent.map(({ host }) => host), lostMs: absent[0]!.lostMs };
+    const last = `may still run on ${unconfirmed.nodes.join(', ')}`;
+    return { name, state: nodes.length > 0 ? state : last, outage: { ...outage, unconfirmed } };
   }
   return { name, state };
 }

@@ -72,6 +72,12 @@ export class Leftovers {
     this.change(node, { host, groups: [...groups], assigned: components.map(({ name }) => name) });
   }
 
+  /** An absent node keeps just these SGs. */
+  keep(node: number, host: string, groups: readonly Group[]): void {
+    if (groups.length === 0) this.nodes.delete(node);
+    else this.change(node, { host, groups: groups.map(({ name }) => name), isPartial: false });
+  }
+
   reported(node: number, host: string, report: LeftoverReport): void {
     if (isEmptyReport(report)) this.nodes.delete(node);
     else this.change(node, { ...report, host, assigned: [] });

@@ -1,5 +1,6 @@
 import {
   LATER,
+  authorityOf,
   jsonInSteps,
   type OrderedContext,
   type OwnerId,
@@ -140,6 +141,7 @@ function editable(dependencies: Dependencies): Editable {
     throw new SaError('ERR_BAD_OPERATION', `the configuration was loaded without its text: ${remedy}`);
   }
   const { file = '', text = '' } = definition.source ?? {};
+  const { caveat } = authorityOf(context);
   const { nodes, unfenced } = dependencies.candidates();
   return {
     file,
@@ -148,6 +150,7 @@ function editable(dependencies: Dependencies): Editable {
     candidates: [...nodes],
     unfenced: [...unfenced],
     hasQuorum,
+    ...(caveat !== undefined && { caveat }),
     canTry: true,
     ...(storage.outdatedCause !== undefined && { outdated: storage.outdatedCause }),
   };

@@ -5,9 +5,19 @@ import { hasFailedToStop, isFailed } from './model/life-cycle.js';
 import { workersOf } from './model/work-state.js';
 import { AdminState, HaState } from './states.js';
 
+/** An absent node that may still do the work of an SI. */
+export interface Unconfirmed {
+  readonly host: string;
+  readonly awaits: 'fencing' | 'operator' | 'lease';
+  /** Milliseconds since 1970, if this node has seen the loss. */
+  readonly lostMs: number | undefined;
+}
+
 /** The facts about an outage that the model lacks. */
 export interface Circumstances {
   readonly quorate: boolean;
+  /** See `Permission.obstacle`. */
+  readonly obstacle?: string | undefined;
   /** The lost nodes that keep their assignments until they are fenced. */
   readonly awaitingFence: readonly number[];
   /** The fence service lets this node take no work yet, as during startup fencing. */
@@ -15,6 +25,7 @@ export interface Circumstances {
   /** See `Storage.outdatedCause`. */
   readonly outdatedCause?: string | undefined;
   hasLeftovers(instance: Instance): boolean;
+  unconfirmedOf(instance: Instance): readonly Unconfirmed[];
 }
 
 /** The SUs that do the work of an SI, as far as this node knows. */
@@ -29,15 +40,18 @@ export function isWanted(instance: Instance): boolean {
   return works.length > 0 && owners.every(({ state }) => state.admin === AdminState.UNLOCKED);
 }
 
-/** Why an SI that is wanted runs nowhere; undefined if it runs, is locked, or is being removed. */
+/** Why an SI that is wanted is not known to run; undefined if it runs, is locked, or is being removed. */
 export function outageOf(instance: Instance, circumstances: Circumstances): string | undefined {
   if (!isWanted(instance) || instance.state.leaves || runningUnitsOf(instance, circumstances).length > 0)
     return undefined;
+  if (circumstances.obstacle !== undefined) return circumstances.obstacle;
   if (!circumstances.quorate) return 'this node is not quorate, and knows nothing of the other partitions';
   if (instance.application.state.frozen === 'yes') return 'it is frozen, and starts after chorale amf unfreeze';
   const { units } = instance.group;
   const lost = units.find(({ node }) => circumstances.awaitingFence.includes(node.state.member!));
   if (lost !== undefined) return `it waits until ${hostOf(lost)} is fenced`;
+  const [unconfirmed] = circumstances.unconfirmedOf(instance);
+  if (unconfirmed !== undefined) return confirmationOf(unconfirmed);
   const hasNoNode = !units.some(({ node }) => node.isUp);
   if (circumstances.outdatedCause !== undefined && hasNoNode) return circumstances.outdatedCause;
   if (circumstances.isHeldByFencing && hasNoNode) return 'it waits for fencing, see "chorale fence status"';
@@ -46,6 +60,12 @@ export function outageOf(instance: Instance, circumstances: Circumstances): stri
     return `it has failed to stop on ${hostOf(stuck)}, and waits for a stop or for chorale fence node ${hostOf(stuck)}`;
   if (circumstances.hasLeftovers(instance)) return 'a node has yet to confirm that it is stopped there';
   return waitOf(instance) ?? unavailabilityOf(units);
+}
+
+function confirmationOf({ host, awaits }: Unconfirmed): string {
+  if (awaits === 'lease') return `it waits until the lease of ${host} has ended`;
+  if (awaits === 'fencing') return `it waits until ${host} is fenced`;
+  return `it waits until ${host} returns, or until you switch that off and run chorale fence ack ${host}`;
 }
 
 function waitOf(instance: Instance): string | undefined {

@@ -9,7 +9,7 @@ const OPERATIONS = {
   safSi: [...SERVING, 'SI_SWAP'],
   safComp: ['RESTART'],
 };
-const BADGES = { running: 'good', down: 'bad', locked: 'plain' };
+const BADGES = { running: 'good', unconfirmed: 'bad', down: 'bad', locked: 'plain' };
 const WORDS = { SI_SWAP: 'swap', SG_ADJUST: 'adjust' };
 
 /** The page's helpers, which come with each call. */
@@ -86,8 +86,9 @@ function adminOf({ admin }) {
   return admin === 'UNLOCKED' ? [] : [state('warning', plain(admin))];
 }
 
-function workOf({ assignment, active, standby, admin, outage }) {
-  if (outage !== undefined) return [el('small', {}, 'SI '), state('bad', 'running nowhere'), ` ${outage} `];
+function workOf({ assignment, active, standby, admin, outage, unconfirmed }) {
+  const down = unconfirmed === undefined ? 'running nowhere' : `may still run on ${unconfirmed.join(', ')}`;
+  if (outage !== undefined) return [el('small', {}, 'SI '), state('bad', down), ` ${outage} `];
   const kind = assignment === 'FULLY_ASSIGNED' ? 'good' : assignment === 'UNASSIGNED' ? 'bad' : 'warning';
   const roles = [
     ['active', active],

@@ -22,7 +22,6 @@ export function conditionsOf(
   const warnings: Condition[] = [];
   const obstacle = quorum?.obstacle ?? recordFailure;
   if (obstacle !== undefined) warnings.push(AMF.raise('amf-starts-nothing', { obstacle }));
-  if (quorum?.condition !== undefined) warnings.push(quorum.condition);
   if (unsavedCause !== undefined) warnings.push(AMF.raise('amf-change-not-stored', { cause: unsavedCause }));
   if (failed.length > 0) {
     warnings.push(AMF.raise('amf-component-failed', { components: listOf(failed) }));

@@ -144,6 +144,8 @@ function outageOf(
   const remedy = `see chorale rgmanager explain ${name}`;
   if (!view.quorate) return { cause: 'this node is not quorate, and knows nothing of the other partitions', remedy };
   if (state === 'started' || state === 'migrating') return undefined;
+  if (state === 'recovering' && record.owner !== 0 && !cluster.isPresent(record.owner))
+    return { cause: reason, remedy, unconfirmed: { nodes: [cluster.nameOf(record.owner)] } };
   const isBusy = state === 'starting' || state === 'stopping';
   const lastError = lastErrorOf(record);
   const error = lastError === undefined ? {} : { lastError };

@@ -36,7 +36,8 @@ describe('a stale node that meets the rest of the last quorate side', () => {
   it('does not unlock what AMF has locked', async () => {
     const all = await AmfCluster.of({ units: 3 }, { votes });
     await cutOffFirst(all.ais.cluster);
-    await all.quiet();
+    // The work of node 1 moves when its lease has ended.
+    await all.quiet(15_000);
     const operator = await all.client({}, 2);
     await all.ais.settled(operator.administer(AdminOperation.LOCK, unit('U2')));
     await all.quiet();

@@ -30,7 +30,7 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect(wrong.code).to.equal(0);
     const { stdout, stderr } = await amf('add', 'shop', DUMMY, `state=${path('a')}`, 'fake=x,password=hunter2');
     expect(stdout).to.include('shop runs on n1.');
-    expect(stderr).to.include('no fencing').and.not.include('not stored');
+    expect(stderr).to.include('waits for "chorale fence ack"').and.not.include('not stored');
     expect(existsSync(path('a'))).to.equal(true);
     expect((await amf('repaired', 'shop')).stderr).to.include('has no failures to forget');
   });

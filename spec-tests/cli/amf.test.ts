@@ -39,10 +39,8 @@ describe('cli: chorale amf', function () {
   it('loads what is kept up, and shows it', async () => {
     const plan = 'AMF gets its first configuration\n1 application will start: "chorale amf watch" shows the progress';
     expect((await amf('load', file, '--preview')).stdout.trim()).to.equal(plan);
-    const { stdout, stderr } = await amf('load', file);
+    const { stdout } = await amf('load', file);
     expect(stdout.trim()).to.equal(plan);
-    for (const output of [stderr, (await cluster.command(1, 'doctor')).stdout])
-      expect(output).to.include('the cluster has no fencing');
     const text = await shown(/shop +fully assigned/);
     expect(text).to.match(/shop\/n1 +n1 +in service +active shop +web/);
     expect(text).to.match(/shop\/n2 +n2 +in service +standby shop +web/);

@@ -96,7 +96,7 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
         `state=${path('missing/shop')}`,
         ...['op', 'monitor', 'interval=1s'],
       ]);
-      expect([added.code, added.stderr.includes('no fencing')], added.stderr).to.deep.equal([0, false]);
+      expect([added.code, added.stderr.includes('cannot be fenced')], added.stderr).to.deep.equal([0, false]);
       rmSync(path('missing'), { recursive: true });
       await eventually(
         'a failure on each node',

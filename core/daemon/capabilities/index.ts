@@ -57,6 +57,7 @@ export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilitie
       },
       end: (name, ended, failed) => void ports.open(user, `end of ${name}`, endListener(ended, failed)),
       exemptFromLease: noop,
+      killAt: noop,
       follow: ({ name }, changed) => {
         ports.open(user, `program ${name}`, changed);
         return { stop: noop };

@@ -9,6 +9,7 @@ import type {
 } from '../../base/processes.js';
 import type { CapabilityUser } from '../../host/capabilities.js';
 import { loadNative } from '../../platform/native.js';
+import { nodeClock } from '../../platform/node-clock.js';
 import type { ProcessHelper } from '../process-helper/helper.js';
 import type { EndEvent } from '../process-helper/messages.js';
 import { signalGroup } from '../process-helper/signals.js';
@@ -23,6 +24,9 @@ export class LocalProcesses implements Processes {
   private exemption: { readonly marks: readonly string[]; readonly limitMs: number } | undefined;
   /** The request by which the current helper knows it. */
   private exemptionId: number | undefined;
+  private deadlineMs = Infinity;
+  /** The request by which the current helper knows it. */
+  private deadlineId: number | undefined;
   private readonly watches = new Set<number>();
 
   constructor(
@@ -34,6 +38,7 @@ export class LocalProcesses implements Processes {
     loadNative();
     user.onEnd(() => {
       this.exemptFromLease([], 0);
+      this.killAt(Infinity);
       for (const id of this.watches) this.helper.forget(id);
       if (!this.hasStarted) return;
       // Kill immediately: other nodes may take over their work.
@@ -47,6 +52,7 @@ export class LocalProcesses implements Processes {
   start(command: ProcessCommand, listener: (event: ProcessEvent) => void): RunningProcess {
     this.hasStarted = true;
     if (this.exemptionId === undefined) this.sendExemption();
+    if (this.deadlineId === undefined) this.sendDeadline();
     const port = this.ports.open(this.user, `process ${command.program}`, listener);
     let group: number | undefined;
     let hasEnded = false;
@@ -154,6 +160,23 @@ export class LocalProcesses implements Processes {
   exemptFromLease(names: readonly string[], limitMs: number): void {
     this.exemption = names.length === 0 ? undefined : { marks: names.map((name) => this.markOf(name)), limitMs };
     this.sendExemption();
+  }
+
+  killAt(timeMs: number): void {
+    this.deadlineMs = timeMs;
+    if (this.hasStarted) this.sendDeadline();
+  }
+
+  private sendDeadline(): void {
+    const { deadlineMs, deadlineId: previous, engineMark: mark } = this;
+    this.deadlineId = undefined;
+    if (deadlineMs < Infinity) {
+      // In this order, a pause between the two readings makes the deadline earlier.
+      const atNs = process.hrtime.bigint() + BigInt(Math.floor(1e6 * (deadlineMs - nodeClock.now())));
+      // The only event is the helper's death. Its successor is told before it starts a program.
+      this.deadlineId = this.helper.ask({ kind: 'deadline', mark, atNs }, () => (this.deadlineId = undefined));
+    }
+    if (previous !== undefined) this.helper.forget(previous);
   }
 
   private sendExemption(): void {

@@ -10,7 +10,7 @@ interface Exemption {
 export class Exemptions {
   private readonly byRequest = new Map<number, Exemption>();
 
-  constructor(private readonly killAllBut: (marks: readonly string[]) => void) {}
+  constructor(private readonly killAllBut: (marks: readonly string[], prefix: string) => void) {}
 
   add(id: number, exemption: Exemption): void {
     this.byRequest.set(id, exemption);
@@ -21,11 +21,15 @@ export class Exemptions {
     this.byRequest.delete(id);
   }
 
-  leaseExpired(): void {
-    const all = [...this.byRequest.values()];
-    this.killAllBut(all.flatMap(({ marks }) => marks));
+  /** `prefix`: the lease is that of the engine with this mark, and not that of the ring. */
+  leaseExpired(prefix = ''): void {
+    const all = [...this.byRequest.values()].filter(({ marks }) => marks.some((mark) => mark.startsWith(prefix)));
+    this.killAllBut(
+      all.flatMap(({ marks }) => marks),
+      prefix,
+    );
     for (const one of all) {
-      one.timer ??= setTimeout(() => this.killAllBut([]), one.limitMs);
+      one.timer ??= setTimeout(() => this.killAllBut([], prefix), one.limitMs);
       one.expired();
     }
   }

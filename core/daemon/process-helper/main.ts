@@ -3,6 +3,7 @@ import { loadNative } from '../../platform/native.js';
 import { watchLeaseExpiry } from '../leases/expiry-watch.js';
 import { SharedTable } from '../leases/shared-table.js';
 import { Cgroups } from './cgroups.js';
+import { Deadlines } from './deadlines.js';
 import { Exemptions } from './exemptions.js';
 import { FollowedPrograms } from './followed-programs.js';
 import type { HelperAnswer, HelperRequest } from './messages.js';
@@ -11,7 +12,8 @@ import { WatchedProcesses } from './watched-processes.js';
 
 /*
  * The process helper starts programs on behalf of the daemon, so that the real-time daemon never forks. When the daemon exits for any
- * reason, the helper kills those programs and exits. When the node's lease expires, it kills all but the exempt ones, and keeps running.
+ * reason, the helper kills those programs and exits. When the node's ring lease expires, it kills all but the exempt ones, and keeps
+ * running. An engine's deadline does the same to the programs of that engine.
  */
 
 const [socket = '', daemon = '', leaseTable] = process.argv.slice(2);
@@ -27,7 +29,8 @@ const programs = new Programs({
   ended: (pid, how) => watched.ended(pid, how),
 });
 const followed = new FollowedPrograms();
-const exemptions = new Exemptions((marks) => programs.killAllPrograms(marks));
+const exemptions = new Exemptions((marks, prefix) => programs.killAllPrograms(marks, prefix));
+const deadlines = new Deadlines((mark) => exemptions.leaseExpired(mark));
 
 const daemonPid = process.ppid;
 let isOrphaned = false;
@@ -43,10 +46,14 @@ function take(request: HelperRequest): void {
   const answer = (event: HelperAnswer['event']): void => {
     if (process.connected) process.send!({ id, event } satisfies HelperAnswer, undefined, undefined, () => undefined);
   };
-  if (request.kind === 'start') programs.start(request.command, request.mark, answer, request.guarded);
+  if (request.kind === 'start') {
+    programs.start(request.command, request.mark, answer, request.guarded);
+    deadlines.started(request.mark);
+  } else if (request.kind === 'deadline') deadlines.set(id, request.mark, request.atNs);
   else if (request.kind === 'end') programs.end(request.mark, answer, request.graceMs);
   else if (request.kind === 'exempt') exemptions.add(id, { ...request, expired: () => answer({ kind: 'expired' }) });
-  else if (request.kind === 'forget') for (const requests of [watched, followed, exemptions]) requests.forget(id);
+  else if (request.kind === 'forget')
+    for (const requests of [watched, followed, exemptions, deadlines]) requests.forget(id);
   else if (request.kind === 'follow') {
     const { startCommand, outlives = false } = request.program;
     followed.follow(id, programs.treeOf(request.mark, outlives), startCommand, (state) =>

@@ -21,6 +21,8 @@ export type HelperRequest =
   | { readonly kind: 'watch'; readonly id: number; readonly pid: number; readonly depth: number }
   | { readonly kind: 'follow'; readonly id: number; readonly mark: string; readonly program: BackgroundProgram }
   | { readonly kind: 'exempt'; readonly id: number; readonly marks: readonly string[]; readonly limitMs: number }
+  /** For the programs whose mark has this prefix. */
+  | { readonly kind: 'deadline'; readonly id: number; readonly mark: string; readonly atNs: bigint }
   | { readonly kind: 'forget'; readonly id: number };
 
 /** `closed` comes last: the program has ended, and nothing holds its output open. */

@@ -87,10 +87,11 @@ export class Programs {
    * Sends SIGKILL to every program and its descendants at once, except to programs that outlive the daemon. It waits for nothing and
    * scans nothing. Each program is reported as ended by SIGKILL, and later ones start as usual.
    * @param exempt the marks of programs that keep running, with their guards
+   * @param prefix only the programs whose mark begins with it are meant
    */
-  killAllPrograms(exempt: readonly string[] = []): void {
+  killAllPrograms(exempt: readonly string[] = [], prefix = ''): void {
     const guards = exempt.flatMap((mark) => this.guards.get(mark)?.launch.inputMark ?? []);
-    this.kill('', isAbortable, new Set([...exempt, ...guards]));
+    this.kill(prefix, isAbortable, new Set([...exempt, ...guards]));
   }
 
   /** The processes that the ended programs with this mark have left. */

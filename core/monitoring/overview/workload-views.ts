@@ -18,6 +18,7 @@ export function workloadViews(workloads: readonly Workload[], line: (text: strin
       state: line(state),
       outage: line(warning),
       lastError: line(outage?.lastError ?? ''),
+      ...(outage?.unconfirmed && { isUnconfirmed: true }),
     };
     if (summarize === undefined) return view;
     const summary = summarize();
@@ -33,6 +34,6 @@ export function outageConditions(workloads: readonly Workload[]): Condition[] {
 }
 
 /** Errors are long, and the overview has to fit into a response. */
-function withoutError({ cause, remedy }: WorkloadOutage): WorkloadOutage {
-  return { cause, remedy };
+function withoutError({ cause, remedy, unconfirmed }: WorkloadOutage): WorkloadOutage {
+  return { cause, remedy, ...(unconfirmed && { unconfirmed }) };
 }

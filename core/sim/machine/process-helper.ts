@@ -16,6 +16,9 @@ interface Owner {
   /** One that has ended stays while its descendants run. */
   readonly processes: Set<SimulatedProcess>;
   exemption?: { readonly names: readonly string[]; readonly limitMs: number };
+  deadlineMs: number;
+  /** The time at which the helper next looks at that deadline. */
+  checkAt: number;
 }
 
 /** The shell of core/supervision/agents/guard.ts. Its arguments are `-s`, `--`, a timeout, and the command that stops a resource. */
@@ -41,11 +44,12 @@ export class SimProcessHelper {
 
   readonly capability = (user: CapabilityUser): Processes => {
     const { machine } = this;
-    const owner: Owner = { processes: new Set() };
+    const owner: Owner = { processes: new Set(), deadlineMs: Infinity, checkAt: Infinity };
     const report = (what: string, callback: () => void): void => this.inDaemon(() => user.run(what, callback));
     this.owners.add(owner);
     user.onEnd(() => {
       this.owners.delete(owner);
+      owner.deadlineMs = Infinity;
       this.killAllBut(owner, []);
     });
     return {
@@ -59,6 +63,7 @@ export class SimProcessHelper {
         owner.processes.add(process);
         starters.set(process, user.service);
         if (this.leases && !this.isWatching) this.watchLease(this.leases, this.leases.lastExpiry(machine.clock.now()));
+        if (machine.clock.now() >= owner.deadlineMs) this.leaseExpired(owner);
         return process;
       },
       end: (name, ended, _failed, graceMs) => {
@@ -74,8 +79,25 @@ export class SimProcessHelper {
         return { stop: () => void (isStopped = true) };
       },
       exemptFromLease: (names, limitMs) => void (owner.exemption = { names, limitMs }),
+      killAt: (timeMs) => {
+        owner.deadlineMs = timeMs;
+        this.watchDeadline(owner);
+      },
     };
   };
+
+  private watchDeadline(owner: Owner): void {
+    const { machine } = this;
+    const checkAt = owner.deadlineMs;
+    if (checkAt >= owner.checkAt) return;
+    owner.checkAt = checkAt;
+    machine.after(Math.max(0, checkAt - machine.clock.now()), () => {
+      if (owner.checkAt !== checkAt) return;
+      owner.checkAt = Infinity;
+      if (owner.deadlineMs <= checkAt) this.leaseExpired(owner);
+      else this.watchDeadline(owner);
+    });
+  }
 
   private watchLease(leases: LeaseTable, handledExpiry: number): void {
     const { machine, owners } = this;

@@ -3,7 +3,6 @@ import { ALL_NODES } from '../configuration/short-forms.js';
 import type { GroupConfiguration } from '../configuration/types.js';
 import { isSameJson } from '../reconfiguration.js';
 import { editConfiguration, groupsIn, reviewIn, type Current, type Edit, type EditOptions } from './edit.js';
-import { NO_FENCING } from './hazards.js';
 import { withShortNames } from './identity.js';
 import { untilRunning } from './outcome.js';
 import { review } from './review.js';
@@ -95,7 +94,7 @@ async function added(
   return {
     document: document.with(['applications', name], application),
     summary: [summaryOf(name, resources, options)],
-    warnings: [...notes, ...warnings, ...fencingWarnings(chosen, current)],
+    warnings: [...notes, ...warnings, ...fencingWarnings(chosen, current), ...(current.caveat ? [current.caveat] : [])],
     trial: { application: name, spared },
     hasOutsideCopy,
   };
@@ -142,11 +141,10 @@ function assertRoom(apartFrom: readonly string[], nodes: readonly string[], curr
 }
 
 function fencingWarnings(chosen: readonly string[] | undefined, { candidates, unfenced }: Current): string[] {
-  if (candidates.every((node) => unfenced.includes(node))) return [NO_FENCING];
   const risky = unfenced.filter((node) => chosen?.includes(node) ?? true);
   if (risky.length === 0) return [];
   const isUsed = risky.some((node) => (chosen ?? candidates).includes(node));
-  const effect = isUsed ? 'a failover from there waits for you' : 'is no candidate yet';
+  const effect = isUsed ? 'a failover from there waits for "chorale fence ack"' : 'is no candidate yet';
   return [`${risky.join(', ')} cannot be fenced, and ${effect}: see "chorale fence add"`];
 }
 

@@ -25,7 +25,7 @@ import { Operations } from '../operations.js';
 import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
 import { assertInactiveElsewhere, notStored } from './edit.js';
-import { recordingHazard, takeoverHazard } from './hazards.js';
+import { recordingHazard } from './hazards.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { addSupervisionCommands } from './supervision.js';
 import { treeLines } from './tree-lines.js';
@@ -160,8 +160,8 @@ async function sourceOf(
 ) {
   const { io } = context;
   const configuration = readConfiguration(text, file);
-  for (const hazard of [await takeoverHazard(configuration, context), await recordingHazard(configuration, amf)])
-    if (hazard !== undefined) io.err(`Warning: ${hazard}`);
+  const hazard = await recordingHazard(configuration, amf);
+  if (hazard !== undefined) io.err(`Warning: ${hazard}`);
   const hasAgents = usesAgents(configuration);
   text = withoutOtherSections(text);
   if (hasMaskedPassword(text)) {

@@ -2,7 +2,14 @@ import { printable, tableLines, type Style } from 'chorale/sdk/cli';
 import { shortOf } from './names.js';
 import type { Application } from './outcome.js';
 
-const COLORS = { running: 'green', degraded: 'yellow', frozen: 'yellow', locked: 'yellow', down: 'red' } as const;
+const COLORS = {
+  running: 'green',
+  degraded: 'yellow',
+  frozen: 'yellow',
+  locked: 'yellow',
+  unconfirmed: 'red',
+  down: 'red',
+} as const;
 
 /** Whether its row says all about an application. That holds for a stack of agents, whose author has written no SU or SI. */
 export function isPlain({ summary, groups }: Application): boolean {

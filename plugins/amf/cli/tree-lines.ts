@@ -17,6 +17,7 @@ export function treeLines(
   }
   const down = nodes.filter(({ isUp }) => !isUp).map(({ name }) => shortOf(name));
   const locked = nodes.filter(({ admin }) => admin !== 'UNLOCKED').map(({ name }) => shortOf(name));
+  const lost = nodes.filter(({ awaitsFencing }) => awaitsFencing).map(({ name }) => name);
   const waits = started
     ? []
     : [style.yellow('SIs are assigned when all nodes have joined, or the startup timeout expires')];
@@ -26,26 +27,28 @@ export function treeLines(
       : []),
     ...(down.length > 0 && down.length < nodes.length ? [style.yellow(`nodes down: ${down.join(', ')}`)] : []),
     ...(locked.length > 0 ? [style.yellow(`nodes locked: ${locked.join(', ')}`)] : []),
-    ...nodes
-      .filter(({ awaitsFencing }) => awaitsFencing)
-      .map(({ name }) =>
-        style.red(`${shortOf(name)} is lost; its work moves when it is fenced, see "chorale fence status"`),
-      ),
+    ...lost.map((name) =>
+      style.red(`${shortOf(name)} is lost; its work moves when it is fenced, see "chorale fence status"`),
+    ),
     ...leftovers.flatMap(({ host, components }) =>
       components.map((name) => style.red(`${name} may still be active on ${host}, see "chorale status"`)),
     ),
     ...waits,
     ...summaryLines(applications, style),
-    ...applications.flatMap((one) => ['', ...applicationLines(one, style)]),
+    ...applications.flatMap((one) => ['', ...applicationLines(one, lost, style)]),
   ];
 }
 
-function applicationLines({ name, admin, groups, instances, summary }: Application, style: Style): string[] {
+function applicationLines(
+  { name, admin, groups, instances, summary }: Application,
+  lost: readonly string[],
+  style: Style,
+): string[] {
   const units = groups.flatMap((group) =>
     group.units.map((unit) => [
       `${shortOf(group.name)}/${shortOf(unit.name)}`,
       shortOf(unit.node),
-      stateOf(unit, group.admin, style),
+      lost.includes(unit.node) ? style.red('unknown') : stateOf(unit, group.admin, style),
       workOf(unit, style),
       unit.components.map((one) => componentText(one, style)).join(' '),
     ]),
@@ -64,9 +67,10 @@ function applicationLines({ name, admin, groups, instances, summary }: Applicati
     ...(summary?.state === 'degraded' || summary?.state === 'frozen'
       ? [indented(style.yellow(`${summary.state}: ${printable(summary.reason)}`))]
       : []),
-    ...instances.flatMap(({ name: si, outage }) =>
-      outage === undefined ? [] : indented(style.red(`${shortOf(si)} is running nowhere: ${printable(outage)}`)),
-    ),
+    ...instances.flatMap(({ name: si, outage, unconfirmed }) => {
+      const state = unconfirmed === undefined ? 'is running nowhere' : `may still run on ${unconfirmed.join(', ')}`;
+      return outage === undefined ? [] : indented(style.red(`${shortOf(si)} ${state}: ${printable(outage)}`));
+    }),
   ];
 }
 

@@ -14,8 +14,13 @@ const WITHOUT_EFFECT = new Set([
   ...['clmCluster', 'external', 'works', 'path', 'commandTimeout', 'callbackTimeout'],
   ...AGENT_KEYS,
 ]);
-/** These settings are left out while they are off, so that the JSON is the same as on 0.7.0. */
-const OPTIONAL = new Set(['retry', 'fenceOnStopFailure', 'apartFrom']);
+/** These settings are left out while they have their defaults, so that the JSON is the same as on 0.7.0. */
+const OPTIONAL = new Map<string, unknown>([
+  ['retry', false],
+  ['fenceOnStopFailure', false],
+  ['apartFrom', undefined],
+  ['fencing', true],
+]);
 
 /** Builds the configuration from entries. With `strict`, the settings that openais requires must be present. */
 export class Builder {
@@ -77,7 +82,8 @@ export class Builder {
     if (of.name === 'component') this.commands(entity, entries, commandPath);
     const used: Entity = {};
     for (const key in entity)
-      if (!WITHOUT_EFFECT.has(key) && (entity[key] || !OPTIONAL.has(key))) used[key] = entity[key];
+      if (!WITHOUT_EFFECT.has(key) && (!OPTIONAL.has(key) || entity[key] !== OPTIONAL.get(key)))
+        used[key] = entity[key];
     if (ESCALATION_KEYS.some((key) => given.has(key))) this.escalating.push(used);
     if (of.name !== 'component') return used;
     Object.assign(

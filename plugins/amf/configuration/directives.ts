@@ -238,6 +238,13 @@ const GROUP: EntityClass = {
     row('autoRepair', 'saAmfSGAutoRepair', 'flag', true, 'failed SUs are started again'),
     row('retry', undefined, 'flag', false, 'a start or stop that has failed for good is retried with growing pauses'),
     row('fenceOnStopFailure', undefined, 'flag', false, 'a node that cannot stop a component is fenced'),
+    row(
+      'fencing',
+      undefined,
+      'flag',
+      true,
+      'resources of agents move from a lost node only when it is known to be off',
+    ),
     row('apartFrom', undefined, 'list', undefined, 'applications that it never shares a node with, and gives way to'),
     PATH,
   ],

@@ -80,6 +80,8 @@ export interface GroupConfiguration {
   /** These two are missing unless they are on. */
   readonly retry?: true;
   readonly fenceOnStopFailure?: true;
+  /** It is missing unless it is off. */
+  readonly fencing?: false;
   /** @internal A file with agents writes one of its limits of escalation. */
   readonly escalates?: true;
   /** The applications whose nodes it keeps away from. It is missing unless it is written. */

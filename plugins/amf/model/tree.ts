@@ -25,8 +25,11 @@ export interface AmfTree {
 
 /** An application in one row. */
 export interface ApplicationSummary {
-  /** `degraded`: it runs, but has failed recently, or one of its nodes lacks a carrier or cannot start it. */
-  readonly state: 'running' | 'degraded' | 'down' | 'frozen' | 'locked';
+  /**
+   * `degraded`: it runs, but has failed recently, or one of its nodes lacks a carrier or cannot start it. `unconfirmed`: it may still
+   * run on `nodes`, which are lost.
+   */
+  readonly state: 'running' | 'degraded' | 'unconfirmed' | 'down' | 'frozen' | 'locked';
   readonly nodes: readonly string[];
   /** Milliseconds since 1970, if the history has the event. */
   readonly sinceMs?: number;
@@ -39,6 +42,7 @@ export function* treeOf(
   awaitingFence: readonly number[],
   leftovers: readonly FailedLeftovers[],
   outageOf: (instance: Instance) => string | undefined,
+  unconfirmedOf: (instance: Instance) => readonly string[],
   summaryOf?: (application: Application) => ApplicationSummary,
 ): Steps<AmfTree> {
   const applications: ReturnType<typeof applicationTree>[] = [];
@@ -48,7 +52,8 @@ export function* treeOf(
       groups.push(groupTree(group));
       yield;
     }
-    applications.push(applicationTree(application, groups, assignmentOf, outageOf, summaryOf?.(application)));
+    const outage = (one: Instance): OutageTree => outageTree(one, outageOf(one), unconfirmedOf);
+    applications.push(applicationTree(application, groups, assignmentOf, outage, summaryOf?.(application)));
   }
   return {
     name: cluster.name,
@@ -76,7 +81,7 @@ function applicationTree(
   application: Application,
   groups: ReturnType<typeof groupTree>[],
   assignmentOf: (instance: Instance) => Assignment,
-  outageOf: (instance: Instance) => string | undefined,
+  outageOf: (instance: Instance) => OutageTree,
   summary: ApplicationSummary | undefined,
 ) {
   const { name, state, instances } = application;
@@ -93,14 +98,26 @@ function applicationTree(
       assignment: nameOf(AssignmentState, assignmentOf(instance)),
       active: instance.holders(HaState.ACTIVE).map((unit) => unit.name),
       standby: instance.holders(HaState.STANDBY).map((unit) => unit.name),
-      ...outageTree(instance, outageOf(instance)),
+      ...outageOf(instance),
     })),
   };
 }
 
-function outageTree({ group }: Instance, cause: string | undefined): { outage?: string } {
-  const { lastError } = group.state;
-  return cause === undefined ? {} : { outage: lastError === undefined ? cause : `${cause}. Last error: ${lastError}` };
+interface OutageTree {
+  readonly outage?: string;
+  /** The lost nodes on which it may still run. */
+  readonly unconfirmed?: readonly string[];
+}
+
+function outageTree(
+  instance: Instance,
+  cause: string | undefined,
+  unconfirmedOf: (instance: Instance) => readonly string[],
+): OutageTree {
+  if (cause === undefined) return {};
+  const [{ lastError }, unconfirmed] = [instance.group.state, unconfirmedOf(instance)];
+  const outage = lastError === undefined ? cause : `${cause}. Last error: ${lastError}`;
+  return { outage, ...(unconfirmed.length > 0 && { unconfirmed }) };
 }
 
 function groupTree({ name, state, configuration, units, isIndependent }: Group) {

@@ -1,4 +1,3 @@
-import type { TakeoverGate } from 'chorale/sdk/internal';
 import type { Application, Component } from '../model/entities.js';
 import { HaState, Presence } from '../states.js';
 
@@ -23,13 +22,13 @@ export function* instancesOn(
   }
 }
 
-/** Whether the component's next order or call would activate an SI that has to wait for fencing. */
-export function awaitsFencing({ unit, isAware, state }: Component, gate: TakeoverGate): boolean {
+/** Whether the component's next order or call would activate an SI that passes the test. */
+export function activates({ unit, isAware, state }: Component, test: (instance: string) => boolean): boolean {
   const starts = !isAware && state.order?.kind === 'instantiate';
   const isCalled = (instance: string): boolean =>
     state.calls.some(({ ha, works }) => ha === HaState.ACTIVE && works.some((work) => work.endsWith(`,${instance}`)));
   if (!starts && (state.order !== undefined || state.calls.length === 0)) return false;
   return unit.assignments.some(
-    ([instance, { ha }]) => (starts ? ha !== HaState.STANDBY : isCalled(instance)) && !gate.allows(instance),
+    ([instance, { ha }]) => (starts ? ha !== HaState.STANDBY : isCalled(instance)) && test(instance),
   );
 }

@@ -50,6 +50,11 @@ export function summaryOf(
   const change = last('started', 'stopped');
   const stop = change?.kind === 'stopped' ? change : undefined;
   const { outage } = workloadOf(application, circumstances);
+  if (outage?.unconfirmed !== undefined) {
+    const { nodes: last, lostMs } = outage.unconfirmed;
+    const reason = `it may still run there: ${outage.cause}`;
+    return { state: 'unconfirmed', nodes: last, reason, ...(lostMs !== undefined && { sinceMs: lostMs }) };
+  }
   if (outage !== undefined)
     return summary('down', stop, outage.cause + (outage.lastError ? `. Last error: ${outage.lastError}` : ''));
   if (application.isFrozen) return summary('frozen', last('frozen'));

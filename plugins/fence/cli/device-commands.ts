@@ -82,7 +82,9 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
         isLoaded = file.remove(name, nodes);
       });
       if (!isLoaded)
-        context.io.err('Warning: the cluster has no fencing now, so the work of a hung node can run twice.');
+        context.io.err(
+          'Warning: the cluster has no fencing now, so applications with agents move from a lost node only after "chorale fence ack".',
+        );
       done(
         context.io,
         options,

@@ -72,7 +72,7 @@ class AbsenceRun extends ClusterRun {
     private readonly absence: (typeof ABSENCES)[number],
   ) {
     super();
-    const [rule, ending] = absence;
+    const [rule] = absence;
     this.nodeIds = range(1, rule === 'majority' ? 3 : 2);
     const votes = new Map(this.nodeIds.map((node) => [node, 1]));
     this.lab = new FencedAgents(fileOf(this.nodeIds, 'old'), seed, {

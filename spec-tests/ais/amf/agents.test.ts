@@ -11,11 +11,15 @@ import { quorumPlugins } from '../quorum-plugins.js';
 import { AgentMachine } from './agent-machine.js';
 
 const NODES = [1, 2, 3];
+const UNFENCED = { fencing: false };
 
-function fileOf(settings: object = {}, cluster: object = {}): string {
+function fileOf(settings: object = {}, cluster: object = {}, application: object = {}): string {
   const defaults = { agent: 'ocf:test:Address', monitorInterval: 500, commandTimeout: 3000, ...settings };
   const components = { a: { parameters: { name: 'a' }, ...defaults } };
-  return JSON.stringify({ ...cluster, applications: { app: { nodes: NODES.map(String), components } } });
+  return JSON.stringify({
+    ...cluster,
+    applications: { app: { nodes: NODES.map(String), components, ...application } },
+  });
 }
 
 interface Setup {
@@ -78,21 +82,23 @@ describe('AMF components with an agent', () => {
     }
   });
 
-  it("wait for the guard's stop after the daemon has died", async () => {
-    const { first, holders, run, kill } = await threeNodes({ file: fileOf({ cleanupTimeout: 12_000 }) });
+  it("wait for the guard's stop after the daemon has died, if they need no fencing", async () => {
+    const { first, holders, run, kill } = await threeNodes({ file: fileOf({ cleanupTimeout: 12_000 }, {}, UNFENCED) });
     first.delayMs = () => 11_000;
     kill(1);
-    await run(25_000);
+    await run(40_000);
     expect(holders()).to.deep.equal([2]);
   });
 
   it('wait as long as the agent advises for that stop, unless takeoverDelay is written', async () => {
-    const advised = await threeNodes({ file: fileOf({ commandTimeout: undefined }) });
+    const advised = await threeNodes({ file: fileOf({ commandTimeout: undefined }, {}, UNFENCED) });
     advised.first.delayMs = () => 50_000;
     advised.kill(1);
-    await advised.run(70_000);
+    await advised.run(80_000);
     expect(advised.holders()).to.deep.equal([2]);
-    const written = await threeNodes({ file: fileOf({ commandTimeout: undefined }, { takeoverDelay: 1000 }) });
+    const written = await threeNodes({
+      file: fileOf({ commandTimeout: undefined }, { takeoverDelay: 1000 }, UNFENCED),
+    });
     written.kill(1);
     await written.run(15_000);
     expect(written.holders()).to.deep.equal([2]);
@@ -121,7 +127,7 @@ describe('AMF components with an agent', () => {
   });
 
   it('are stopped by a node that loses quorum, which retries until that succeeds', async () => {
-    const { ais, first, holders, run } = await threeNodes({ file: fileOf({}, { takeoverDelay: 15_000 }) });
+    const { ais, first, holders, run } = await threeNodes({ file: fileOf({}, { takeoverDelay: 15_000 }, UNFENCED) });
     let failures = 1;
     first.fault = (action) => (action === 'stop' && failures-- > 0 ? 1 : undefined);
     ais.cluster.partition([1], [2, 3]);
@@ -173,7 +179,7 @@ describe('AMF components with an agent', () => {
       const random = new Random(seed);
       const prepare = (machine: AgentMachine): unknown => (machine.delayMs = () => random.pick([20, 200, 900]));
       const { ais, machines, holders, run, kill } = await threeNodes({
-        file: fileOf({}, { takeoverDelay: 12_000 }),
+        file: fileOf({}, { takeoverDelay: 12_000 }, seed % 2 === 0 ? UNFENCED : {}),
         prepare,
       });
       for (let round = 0; round < 6; round++) {

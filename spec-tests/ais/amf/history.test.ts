@@ -4,7 +4,7 @@ import { AmfCluster } from './cluster.js';
 
 describe("AMF: the history's reason for the loss of a registered component", () => {
   async function reasonsAfter(fault: (amf: AmfCluster) => void): Promise<string[]> {
-    const amf = await AmfCluster.of();
+    const amf = await AmfCluster.of({ units: 3 });
     try {
       fault(amf);
       await amf.quiet(15_000);

@@ -18,9 +18,19 @@ export function summary({ overview }) {
   const [kind, text] = STATES[status.state] ?? ['bad', `is looking for other nodes (${status.state})`];
   const there = nodes.filter(({ member }) => member).length;
   const down = overview.plugins.flatMap(({ workloads }) => workloads?.shown.filter(({ outage }) => outage) ?? []);
-  const subject = down.length === 1 ? `${down[0].name} is` : `${down.length} applications are`;
+  const headline = (workloads, words) => {
+    const subject = workloads.length === 1 ? `${workloads[0].name} is` : `${workloads.length} applications are`;
+    return workloads.length === 0 ? [] : [state('bad', `${subject} ${words}`)];
+  };
   return [
-    ...(down.length === 0 ? [] : [state('bad', `${subject} running nowhere`)]),
+    ...headline(
+      down.filter(({ isUnconfirmed }) => isUnconfirmed),
+      'possibly still running on a lost node',
+    ),
+    ...headline(
+      down.filter(({ isUnconfirmed }) => !isUnconfirmed),
+      'running nowhere',
+    ),
     state(kind, `${nameOf({ overview }, status.nodeId)} ${text}`),
     state(quorum.quorate ? 'good' : 'bad', quorum.quorate ? 'quorate' : 'not quorate'),
     state(there === nodes.length ? 'good' : 'warning', `${there} of ${nodes.length} nodes`),

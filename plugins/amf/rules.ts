@@ -1,0 +1,7 @@
+/** The first generation of each rule. Members announce the latest, and 0.7.0 selects its own rules by the lowest, which is 5. */
+export const RULES = {
+  /** Without the fence service too, a lost node keeps the SGs that `needsFencing`. */
+  awaitsConfirmation: 6,
+} as const;
+
+export type Rule = keyof typeof RULES;
