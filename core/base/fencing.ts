@@ -46,6 +46,10 @@ export interface Fencing {
   readonly failures?: number;
   /** @internal */
   readonly fabricPort?: FabricPort;
+  /** @internal This node can be fenced by closing its ports, after which it keeps running. */
+  readonly hasFabricPorts?: boolean;
+  /** @internal The node is `fenced` because an operator has said that it is off. */
+  isAcknowledged?(nodeId: number): boolean;
   /** @internal The node's watchdog is armed, and a graceful stop leaves it so while work remains. */
   keepsWatchdog?(nodeId: number): boolean;
   /** @internal The node is absent, and has left the domain with nothing running. */

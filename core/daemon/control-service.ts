@@ -26,6 +26,7 @@ import {
   LongResponse,
   OverviewReply,
   AcceptLossRequest,
+  AcknowledgeRequest,
   DurableStateRequest,
   RepairRequest,
   SkipRequest,
@@ -64,6 +65,8 @@ export interface ControlActions {
   skip(service: string, revision: number): Promise<string>;
   repair(service: string, options: RepairOptions): Promise<string>;
   acceptLoss(service: string, keep: boolean): Promise<string>;
+  /** The operator says that a node, given by name or id, is off. */
+  acknowledge?(node: string): Promise<string>;
   /** Changes the cluster's nodes or configuration. Resolves to the reply. */
   manage(request: ManageRequest, closed: AbortSignal): Promise<unknown>;
   rotateKey?(request: RotationRequest): Promise<RotationReply>;
@@ -84,6 +87,7 @@ const ADMINISTRATIVE: Readonly<Record<number, string>> = {
   [ControlRequest.UNLOAD]: 'unload a service',
   [ControlRequest.RESTART]: 'restart a service',
   [ControlRequest.ACCEPT_LOSS]: 'accept a loss',
+  [ControlRequest.ACKNOWLEDGE]: 'acknowledge that a node is off',
   [ControlRequest.SKIP]: 'skip a log entry',
   [ControlRequest.REPAIR]: 'repair a service',
   [ControlRequest.LEAVE]: 'leave',
@@ -131,6 +135,8 @@ export class ControlService extends LocalService {
         const { service, keep } = decode(AcceptLossRequest, request);
         return this.answer(client, id, this.actions.acceptLoss(service, keep));
       }
+      case ControlRequest.ACKNOWLEDGE:
+        return this.answer(client, id, this.actions.acknowledge!(decode(AcknowledgeRequest, request).node));
       case ControlRequest.SKIP: {
         const { service, revision } = decode(SkipRequest, request);
         return this.answer(client, id, this.actions.skip(service, revision));

@@ -62,6 +62,8 @@ export interface DaemonCommands {
   relays: readonly (readonly [number, number])[] | null;
   /** The operator lets a durable service go on. */
   acceptLoss: { readonly service: string; readonly keep: boolean };
+  /** The operator says that a node is off. */
+  acknowledge: { readonly nodeId: number };
   skip: { readonly service: string; readonly revision: number };
   repair: { readonly service: string; readonly from?: number; readonly keep?: boolean };
   /** A durable service is about to get new code. */

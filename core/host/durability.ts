@@ -22,6 +22,8 @@ export interface QuorumRules {
   readonly quorumVotes?: number;
   /** @internal The same after a restart of this node. */
   readonly restartQuorumVotes?: number;
+  /** @internal Whether a fencer has told the provider that it has fenced this absent node. */
+  readonly isFenced?: (nodeId: number) => boolean;
   /** @internal The rule in detail. */
   readonly voting?: () => LiveVoting;
 }
@@ -31,8 +33,25 @@ export function hasDisjointQuorums(rules: QuorumRules | undefined): boolean {
   return rules?.disjoint === true && rules.tieBreaker?.by !== 'fencing';
 }
 
+/** @internal Whether the nodes are a pair, each half of which is quorate, or can become one because no nodelist says otherwise. */
+export function mayBePair({ tieBreaker, lacksProvider, votes }: QuorumRules): boolean {
+  return tieBreaker?.by === 'fencing' || (lacksProvider === true && (votes.size === 0 || votes.size === 2));
+}
+
+/** @internal Who says that an absent node has stopped. */
+export type StopProof = 'fencing' | 'operator';
+
+/** @internal What this node knows about the nodes that are not on its ring. */
+export interface AbsentNodes {
+  /** Something fences the nodes: the fence service with a method or a watchdog, Pacemaker, or fenced. */
+  readonly hasFencer: boolean;
+  /** A fencing of this node ends its programs, and does not just close its ports. */
+  readonly endsWithFencing: boolean;
+  proofOf(nodeId: number): StopProof | undefined;
+}
+
 export interface TieBreaker {
-  /** With `fencing` both halves go on, as with `two_node`. */
+  /** With `fencing` both halves stay quorate, as with `two_node`. */
   readonly by: 'node' | 'device' | 'fencing';
   /** The voter with the lowest rank, a u32, breaks ties; among equal ranks, the one with the lowest id. */
   readonly rankOf?: (nodeId: number) => number;
@@ -59,6 +78,8 @@ export interface AuthorityLease {
   readonly exclusiveAt: number;
   /** False if the cluster has never had an epoch, because too few of its nodes run the service. */
   readonly isSupported: boolean;
+  /** @internal This node can tell by itself that no other ring has succeeded its last epoch. */
+  readonly isUncontested?: boolean;
   /** @internal The last round's rule relies on leases. This node's own may differ until its quorum device has registered. */
   readonly isInUse?: boolean;
 }
@@ -67,8 +88,10 @@ export interface AuthorityLease {
 export interface ClusterView {
   /** The quorum provider's rules. Without a provider, every node of the cluster has one vote. */
   rules(): QuorumRules;
-  /** Calls `listener` at each report of the quorum provider, until the engine stops. */
+  /** Calls `listener` whenever `context.quorum` may have changed, until the engine stops. */
   followQuorum(listener: () => void): void;
+  /** @internal */
+  readonly absent?: AbsentNodes;
   /** @internal Tells the node's authority that a replica's lease or availability may have changed. */
   leaseChanged?(): void;
   /** @internal The members that have not announced a planned stop. Undefined without the maintenance service. */
@@ -149,6 +172,8 @@ export interface Durability {
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
   readonly lease: AuthorityLease;
+  /** @internal What the service waits for, unless that passes by itself. */
+  readonly obstacle?: string | undefined;
   prepareStop(done: () => void): void;
   /** @internal */
   checkDeparture(departure: Departure): DepartureAnswer;

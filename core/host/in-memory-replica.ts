@@ -27,8 +27,6 @@ export interface CopyComparisons {
 export interface InMemoryReplica {
   /** Other members are fetching the state from this engine. If it is unloaded now, the ring is re-formed. */
   readonly isDonor: boolean;
-  /** The service requires quorum, and a program has used it. */
-  readonly reliesOnQuorum?: boolean;
   /** `acceptLoss` ends the wait for absent nodes, and returns the reason if it refuses. The SDK of release 0.7.0 lacks it. */
   readonly quorum?: { acceptLoss?(): string | undefined };
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */

@@ -1,5 +1,6 @@
 import type { ConfigurationView } from '../base/configuration.js';
 import { toBytes } from '../base/bytes.js';
+import type { Authority } from './authority/authority.js';
 import type { NodeAuthority } from './authority/node-authority.js';
 import { Container } from './container.js';
 import { watched, type CallWatch } from './call-watch.js';
@@ -124,6 +125,7 @@ export function createInstance(
       container.bind(capability(wanted)).toConstantValue(capabilities[wanted]!(user));
     }
     const disk = capabilities['disk']?.(user) as ServiceDisk | undefined;
+    const authority = node.authority.viewFor(user);
     const context: PluginContext = {
       nodeId: identity.nodeId,
       clock,
@@ -135,9 +137,10 @@ export function createInstance(
       log,
       ring,
       settings: request.settings ?? {},
-      quorum: node.authority.provider,
-      authority: node.authority.viewFor(user),
-      cluster: clusterOf(node, user),
+      // The bundled plugins ask the authority themselves, unless they behave like those of Corosync and cman.
+      quorum: isThirdParty ? node.authority.asQuorum() : authority.provider,
+      authority,
+      cluster: clusterOf(node, user, isThirdParty ? authority : undefined),
       replaced: request.replaced,
       configuration: capabilities['configuration']?.(user) as ConfigurationView | undefined,
       serviceEnvironment: capabilities['serviceEnvironment']?.(user),
@@ -271,17 +274,19 @@ function scopedStore(store: Store, name: string): Store {
   };
 }
 
-function clusterOf(environment: PluginEnvironment, user: CapabilityUser): ClusterView {
+function clusterOf(environment: PluginEnvironment, user: CapabilityUser, followed: Authority | undefined): ClusterView {
   const { container: node, rules, authority, capabilities } = environment;
   const service = capability<{ onReport?(listener: () => void): (() => void) | undefined }>('quorum');
   const maintenance = capability<{ [STOP_PEERS]?: StopPeers }>('maintenance');
   return {
     rules,
+    absent: authority.absences,
     leaseChanged: () => authority.changed(),
     runningMembers: () => (node.isBound(maintenance) ? node.get(maintenance)[STOP_PEERS]?.running : undefined),
     peerStates: capabilities?.['peerStates']?.(user) as ClusterView['peerStates'],
     label: capabilities?.['clusterLabel']?.(user) as ClusterView['label'],
     followQuorum: (listener) => {
+      followed?.follow(listener);
       const end = node.isBound(service) && node.get(service).onReport?.(() => user.run('a change of quorum', listener));
       if (typeof end === 'function') user.onEnd(end);
     },

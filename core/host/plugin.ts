@@ -27,8 +27,8 @@ export type PluginSettings = Readonly<Record<string, string>>;
 /** The quorum state of this node. */
 export interface QuorumView {
   /**
-   * Whether this node's partition is quorate. It becomes true at the end of a synchronization, and false as soon as the surviving
-   * members have too few votes. Always true without a quorum provider.
+   * Whether this node's partition may act. It becomes true at the end of a synchronization, and false as soon as the surviving members
+   * are too few. In a plugin's context it follows the `Authority`, so at most one partition has it, also without a quorum provider.
    */
   readonly quorate: boolean;
   /** Whether the last synchronized ring was quorate when it ended. This ranks its state when partitions merge. Default: `quorate`. */

@@ -35,6 +35,8 @@ export const ControlRequest = {
   DEPLOY: 32,
   /** AcceptLossRequest; TextReply. */
   ACCEPT_LOSS: 13,
+  /** AcknowledgeRequest; TextReply. */
+  ACKNOWLEDGE: 14,
   /** SkipRequest; TextReply. */
   SKIP: 20,
   /** RepairRequest; TextReply. */

@@ -40,13 +40,6 @@ export const MEMBERSHIP = defineConditions({
     text: 'the configuration is unsafe: {hazard}',
     notes: 'The running file [allows two quorums](node/daemon.md#validation). Correct it, and push it.',
   },
-  'two-node-without-fencing': {
-    severity: 'warning',
-    text: 'with two_node and no fencing, a partition loses acknowledged changes of service {names}; use a quorum device, or set up fencing',
-    notes:
-      'It appears once [durable state](../concepts/guarantees.md#two_node-can-lose-changes) or a service that ' +
-      "requires quorum is in use, unless the fence service, fenced or Pacemaker's fencer runs.",
-  },
   'packets-unlisted': {
     severity: 'critical',
     text: 'packets from {addresses} are rejected, as the nodelist has no such address: a removed node that is still quorate means split brain, so power one side off; otherwise add that node and reload, or stop the sender',

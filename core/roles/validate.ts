@@ -11,6 +11,7 @@ import { thisHost } from '../config/host.js';
 import type { ClusterConfig } from '../config/model.js';
 import { isLocalAddress } from '../config/node-addresses.js';
 import { Source, type Fault } from '../config/validation/faults.js';
+import { pairNotice } from '../config/validation/pair.js';
 import type { Candidate } from '../config/validation/validator-process.js';
 import { claimantOf } from '../daemon/claimant.js';
 import { LocalMachine } from '../daemon/machine/local-machine.js';
@@ -24,6 +25,7 @@ import { StartError } from '../host/errors.js';
 import type { BundledHostCheck } from '../host/plugin.js';
 import type { Logging } from '../log/logging.js';
 import { FileDisk } from '../platform/file-disk.js';
+import { findProcess } from '../platform/find-process.js';
 import { ForeignState, ownershipOf } from '../state/ownership.js';
 import { tryDaemonNode } from './compose.js';
 import { roleOf } from './index.js';
@@ -50,6 +52,9 @@ export async function validate(candidate: Candidate, installed?: Installed): Pro
     const text = `${config.file}: the node cannot start: this machine does not have its address, ${address}`;
     faults.push(...fatal(Source.HOST, [new StartError(DaemonExit.TRANSPORT, text)]));
   }
+  // Pacemaker's fencing is not in the file.
+  const notice = findProcess('pacemakerd') === undefined ? pairNotice(config) : undefined;
+  if (notice !== undefined) faults.push({ severity: 'warning', source: 'nodelist', text: notice });
   // The import of a defined service starts a thread, so both checks share one.
   const services = importServices(importContained, config, config.services).then(withImpliedOptional);
   // A plugin that cannot be imported is reported by the dry run as a start error.

@@ -24,6 +24,7 @@ export type { LiveVoting, Voting, VotingDevice } from '../base/voting.js';
 export { withCallerStack } from '../client/ais/library.js';
 export { stays } from '../host/departure.js';
 export { MISREAD_FILE, SharedFlagsImport, UpgradedFile } from '../migrations/files/plugins.js';
+export { hasDisjointQuorums } from '../host/durability.js';
 export type { Spelling } from '../migrations/files/plugins.js';
 export { isReleasedFailure } from '../migrations/log-rules/recorded-texts.js';
 export { AgreedLimits, defaultCapacity } from '../replication/agreed-limits.js';

@@ -2,12 +2,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { LckLibrary } from 'chorale/lck';
-import { B_01_01, SA_TIME_END } from 'chorale/sdk';
-import { connect } from 'chorale';
 import { openCpg } from 'chorale/cpg';
 import { ControlClient } from '../../core/client/control-client.js';
-import { conditionsOf } from '../../core/protocol/node-warnings.js';
 import { reservePort } from '../../core/platform/free-port.js';
 import { CHORALE, TestCluster, start } from '../cli/processes.js';
 import { eventually } from '../support/wait.js';
@@ -116,23 +112,6 @@ describe('two nodes with two_node and host_timeout', () => {
     await cpg.join(group);
     await eventually(`the effect of ${group}`, async () => !(await holds())).finally(() => cpg.close());
   }
-
-  it('warn only of durable state that nothing fences for', async () => {
-    const warns = async () =>
-      conditionsOf(await control.overview()).some(({ code }) => code === 'two-node-without-fencing');
-    expect(await warns()).to.equal(false);
-    const client = await connect({ path });
-    await client.map.set('color', 'red').finally(() => client.close());
-    await endsWithGroup('stonith-ng\0', warns);
-  });
-
-  it('warn of a service that requires quorum, once it is used', async () => {
-    const warns = async () => conditionsOf(await control.overview()).some(({ text }) => /two_node.*\blck\b/.test(text));
-    expect(await warns()).to.equal(false);
-    await using lck = await new LckLibrary({ path }).initialize({}, B_01_01);
-    await lck.resourceOpen('R', 1, SA_TIME_END);
-    await eventually('the warning', warns);
-  });
 
   it('leave a killed daemon to the timeouts beside sbd', () =>
     endsWithGroup('sbd:cluster\0', async () => (await control.overview()).failover!.detectsExits));

@@ -575,6 +575,9 @@ describe('a durable service', () => {
       await cluster.append(1, 'b');
       await cluster.together(1, 2);
       crash(1);
+      await cluster.formed(2);
+      cluster.node(2).authority.acknowledge(1);
+      await cluster.until(() => statusOf(2).state === 'serving', 'the failover');
       await cluster.append(2, 'c');
       expect(cluster.engine(2).texts).to.deep.equal(['a', 'b', 'c']);
     });
@@ -601,14 +604,13 @@ describe('a durable service', () => {
       expect(statusOf(1).voters).to.deep.equal([1, 2]);
     });
 
-    it("keeps the survivor's changes when the other side of a partition is fenced", async () => {
+    it('takes changes on only one side of a partition', async () => {
       await begin(options);
       cluster.partition([1], [2]);
       await cluster.append(1, 'survives');
-      await appendMany(2, 5);
-      cluster.node(2).reform();
-      await cluster.append(2, 'in a later epoch');
-      crash(2);
+      await cluster.formed(2);
+      await cluster.run(100);
+      expect(await refusal(2)).to.match(/waiting for node 1, which may have gone on alone/);
       cluster.partition();
       await cluster.together(1, 2);
       expect(cluster.engine(2).texts).to.deep.equal(['survives']);

@@ -7,6 +7,7 @@ import { convertedOpenaisSections } from '../openais/read.js';
 import type { ListedNode } from '../openais/rings.js';
 import { sourceOf } from '../sources/choose.js';
 import { sectionsOf } from '../sources/sections.js';
+import { pairNotice } from '../validation/pair.js';
 import { clusterOf } from './cluster-conf.js';
 import { corosyncConfText } from './corosync-conf.js';
 import { ldifText } from './ldif.js';
@@ -57,14 +58,15 @@ export async function convertConfig(
   }
   const root = await sectionsOf(content, environment, report);
   const config = await buildConfig(collect(root, report), source.name, environment, report);
+  const remarks = (): string[] => [...report.warnings, ...[pairNotice(config)].filter((text) => text !== undefined)];
   if (format === 'corosync.conf') {
     if ('cluster' in content) warnOfOmittedElements(content.cluster, report);
-    return { text: corosyncConfText('root' in content ? content.root : root, report), remarks: report.warnings };
+    return { text: corosyncConfText('root' in content ? content.root : root, report), remarks: remarks() };
   }
   const cluster = 'cluster' in content ? content.cluster : clusterOf(root, config, report);
   return {
     text: clusterConfText(cluster),
     ...(format === 'ldif' && { ldif: ldifText(cluster, base) }),
-    remarks: report.warnings,
+    remarks: remarks(),
   };
 }

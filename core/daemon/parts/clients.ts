@@ -73,6 +73,16 @@ export const controlPart = definePart('control', (daemon): Part & { overview(): 
               .get(recorderPart)
               .command('acceptLoss', { service, keep }, () => settle(acceptLoss(node.host, service, keep))),
           ),
+        acknowledge: async (name) => {
+          const nodeId = daemon.config.nodes.find((one) => one.name === name)?.nodeId ?? (Number(name) || 0);
+          const refusal = await new Promise<string | undefined>((settle) =>
+            daemon
+              .get(recorderPart)
+              .command('acknowledge', { nodeId }, () => settle(node.authority.acknowledge(nodeId))),
+          );
+          if (refusal !== undefined) throw new Error(`${name} is not waiting to be fenced: ${refusal}`);
+          return `${name} counts as fenced`;
+        },
         manage: () => Promise.reject(new Refusal('not-managed', NOT_MANAGED)),
         stateDirIdentity: () => identityOf(daemon.config.system.stateDir),
         durableState: async (waitMs) => {

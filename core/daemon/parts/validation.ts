@@ -1,8 +1,5 @@
-import type { Condition } from '../../base/conditions.js';
-import { KNOWN_GROUPS } from '../../base/known-groups.js';
 import { overlapOf, type Overlap } from '../../base/quorum-overlap.js';
 import type { ClusterConfig } from '../../config/model.js';
-import { discoversNodes } from '../../config/nodes.js';
 import { isWarning, textsOf, type Fault } from '../../config/validation/faults.js';
 import { quorumFaults, votingIn } from '../../config/validation/quorum-faults.js';
 import {
@@ -11,13 +8,10 @@ import {
   type Candidate,
   type Restart,
 } from '../../config/validation/validator-process.js';
-import { inMemoryReplicaOf } from '../../host/in-memory-replica.js';
-import { MEMBERSHIP } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import { basicFaults } from '../process/basic-faults.js';
 import { dependencies } from './dependencies.js';
 import { helperPart } from './machine.js';
-import { nodesIn } from './network.js';
 import { definePart, type Composition, type Part } from './part.js';
 import { pluginsPart } from './reload.js';
 
@@ -54,10 +48,6 @@ export class Validation implements Part {
     };
   }
 
-  conditions(): Condition[] {
-    return unfencedTwoNode(this.daemon);
-  }
-
   basicFaults(config: ClusterConfig): Fault[] {
     return basicFaults(config, { role: { isInNodelist: true, isLatencyCritical: true } });
   }
@@ -91,18 +81,4 @@ export class Validation implements Part {
       });
     });
   }
-}
-
-/** The file alone cannot tell this: Pacemaker may fence, and most clusters with `two_node` store nothing in Chorale. */
-function unfencedTwoNode(daemon: Composition): Condition[] {
-  const { config, node } = daemon;
-  const isAlone = config.nodes.length === 1 && !discoversNodes(config);
-  if (!config.quorum.twoNode || isAlone || node.host.service('fence') !== undefined) return [];
-  if ([KNOWN_GROUPS.pacemakerFencer, KNOWN_GROUPS.fenced].some((group) => nodesIn(group, daemon).length > 0)) return [];
-  const used = node.host.services.filter(
-    ({ running, durability, engine }) =>
-      running && (durability?.status.isUsed ?? inMemoryReplicaOf(engine)?.reliesOnQuorum),
-  );
-  const names = used.map(({ name }) => name).join(', ');
-  return names === '' ? [] : [MEMBERSHIP.raise('two-node-without-fencing', { names })];
 }

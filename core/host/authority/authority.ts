@@ -11,14 +11,18 @@ export interface Authority {
   readonly mayDecide: boolean;
   /** Besides, the leases of all absent nodes ended at least `delayMs` ago, so their work may start here. */
   mayTakeOver(delayMs?: number): boolean;
+  /** Whether an absent node has been fenced since it left, or an operator has said on this node that it is off. It has no event. */
+  isFenced(nodeId: number): boolean;
   /** The time for which no other node takes this node's work over. */
   readonly lease: HolderLease;
   /** Whether the last synchronized ring has had `mayDecide`. This ranks its state when partitions merge. */
   readonly hasDecided: boolean;
   /** What this node waits for, and the remedy. Undefined with `mayDecide`, and during a wait that ends by itself. */
   readonly obstacle: string | undefined;
-  /** For a pair: the failures after which the survivor will have to wait, and for what. */
+  /** For a pair without fencing: the failures after which the survivor will have to wait, and for what. */
   readonly caveat: string | undefined;
+  /** @internal Two rings can be quorate, and too few nodes can record the voters, as beside Corosync. Only the provider decides then. */
+  readonly isUnprotected?: boolean;
   /** Calls `listener` when `mayAct`, `mayDecide` or `obstacle` has changed, until the engine stops. The end of a lease has no event. */
   follow(listener: () => void): void;
   /** The quorum provider's own flag, which Corosync's libraries report. Always set without a provider. */
@@ -40,6 +44,11 @@ export function authorityOf(context: PluginContext): Authority {
   return context.authority ?? authorityOfFlag(context);
 }
 
+/** @internal The context in which `quorum` is the provider's own flag, for an engine that establishes its authority itself. */
+export function withProviderQuorum(context: PluginContext): PluginContext {
+  return Object.create(context, { quorum: { value: authorityOf(context).provider } }) as PluginContext;
+}
+
 function authorityOfFlag({ quorum, clock, cluster }: PluginContext): Authority {
   return {
     get mayAct() {
@@ -49,6 +58,7 @@ function authorityOfFlag({ quorum, clock, cluster }: PluginContext): Authority {
       return quorum.quorate;
     },
     mayTakeOver: () => quorum.quorate,
+    isFenced: () => false,
     get lease() {
       return { confirmedAt: clock.now(), lengthMs: Infinity, exclusiveAt: quorum.quorate ? -Infinity : Infinity };
     },

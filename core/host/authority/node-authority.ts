@@ -1,21 +1,21 @@
-import type { Clock } from '../../base/clock.js';
+import { KNOWN_GROUPS } from '../../base/known-groups.js';
+import type { Logger } from '../../base/logger.js';
 import { nodeList } from '../../base/node-list.js';
-import type { RingContact } from '../../base/ring.js';
+import { pairCaveat } from '../../base/pair-caveat.js';
 import type { CapabilityUser } from '../capabilities.js';
-import type { AuthorityLease, Durability, QuorumRules } from '../durability.js';
+import { mayBePair, type AuthorityLease, type Durability, type QuorumRules } from '../durability.js';
 import type { QuorumView } from '../plugin.js';
+import { Absences, type AbsenceSources } from './absences.js';
 import type { Authority, HolderLease } from './authority.js';
 import { UNLISTED } from './lease-times.js';
 import { MajorityLease } from './majority-lease.js';
+import { PacemakerFencer, type PacemakerSources } from './pacemaker-fencer.js';
 
 const NO_QUORUM = 'the node has no quorum';
 
-export interface AuthoritySources {
-  readonly nodeId: number;
-  readonly clock: Clock;
-  readonly contact: RingContact;
+export interface AuthoritySources extends AbsenceSources, Pick<PacemakerSources, 'epochMs' | 'processes'> {
+  readonly log: Logger;
   readonly provider: QuorumView;
-  rules(): QuorumRules;
   /** The running replica whose epochs record the voters. */
   epochs(): Durability | undefined;
 }
@@ -23,7 +23,10 @@ export interface AuthoritySources {
 /** The one `Authority` of a node. README.md has the rule and its reasons. */
 export class NodeAuthority implements Omit<Authority, 'follow'> {
   readonly provider: QuorumView;
+  readonly absences: Absences;
   hasDecided = false;
+  isUnprotected = false;
+  private readonly pacemaker: PacemakerFencer;
   private readonly majority: MajorityLease;
   private readonly listeners = new Set<() => void>();
   /** The members of the last synchronized ring, without those that have left since. */
@@ -31,14 +34,28 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
   /** All nodes that have been on a ring with this one since its start. */
   private readonly seen = new Set<number>();
   private isSynchronized = false;
-  /** These two are read for each request, and the rules are costly. */
+  /** These three are read for each request, and the rules are costly. */
   private epochs: Durability | undefined;
   private isUnopposed = false;
+  private isUncontested = true;
   private announced = '';
+  private logged: string | undefined;
 
   constructor(private readonly sources: AuthoritySources) {
     this.provider = sources.provider;
     this.majority = new MajorityLease(sources.clock, sources.contact, () => this.isUnopposed);
+    this.absences = new Absences(sources);
+    this.pacemaker = new PacemakerFencer(this.absences, {
+      ...sources,
+      isWanted: () =>
+        !this.mayDecide &&
+        mayBePair(sources.rules()) &&
+        sources.nodesIn(KNOWN_GROUPS.pacemakerFencer).includes(sources.nodeId),
+      fenced: (node) => {
+        sources.log.log('notice', `Pacemaker has fenced node ${node}`);
+        this.absences.record(node, 'fencing');
+      },
+    });
   }
 
   get mayAct(): boolean {
@@ -53,6 +70,19 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     return this.mayDecide && this.sources.clock.now() >= this.currentLease.exclusiveAt + delayMs;
   }
 
+  isFenced(nodeId: number): boolean {
+    return this.absences.proofOf(nodeId) !== undefined;
+  }
+
+  /** The operator says that a node is off. Returns the reason if that is refused. */
+  acknowledge(nodeId: number): string | undefined {
+    const { sources } = this;
+    if (!this.votersUnder(sources.rules()).includes(nodeId)) return 'it is not a node of this cluster';
+    if (!this.absences.record(nodeId, 'operator')) return 'it is on the ring';
+    sources.log.log('warning', `Node ${nodeId} counts as fenced on node ${sources.nodeId}, as an operator has asked`);
+    return undefined;
+  }
+
   get lease(): HolderLease {
     return this.currentLease;
   }
@@ -60,16 +90,33 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
   get obstacle(): string | undefined {
     if (!this.provider.quorate) return NO_QUORUM;
     if (!this.isSynchronized || this.currentLease.exclusiveAt !== Infinity) return undefined;
-    if (this.epochs !== undefined) {
-      const { state, text } = this.epochs.status;
-      return state === 'unavailable' ? `another partition may be active: ${text}` : undefined;
-    }
+    if (this.epochs !== undefined)
+      return this.epochs.obstacle && `another partition may be active: ${this.epochs.obstacle}`;
     const absent = this.votersUnder(this.sources.rules()).filter((node) => !this.members.includes(node));
     return `the ring has no majority of the nodes; start or reconnect ${nodeList(absent)}`;
   }
 
   get caveat(): string | undefined {
-    return undefined;
+    const rules = this.sources.rules();
+    const voters = this.votersUnder(rules);
+    return mayBePair(rules) && voters.length === 2 && !this.absences.hasFencer ? pairCaveat(voters) : undefined;
+  }
+
+  /**
+   * The authority as one flag, for a plugin that takes that for permission to begin work. So it is not set while both halves keep
+   * what they have until a fencing or a device decides.
+   */
+  asQuorum(): QuorumView {
+    const isQuorate = (): boolean => this.mayAct && this.isUncontested;
+    const wasQuorate = (): boolean => this.hasDecided && this.provider.wasQuorate !== false;
+    return {
+      get quorate() {
+        return isQuorate();
+      },
+      get wasQuorate() {
+        return wasQuorate();
+      },
+    };
   }
 
   /** The view of one engine, whose listeners run under its error isolation and end with it. */
@@ -87,6 +134,7 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     this.isSynchronized = false;
     this.members = this.members.filter((node) => survivors.includes(node));
     this.majority.keepOnly(survivors);
+    this.absences.membersChanged(survivors);
     this.review();
   }
 
@@ -95,15 +143,19 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     this.hasDecided = false;
     this.members = members;
     for (const node of members) this.seen.add(node);
+    this.absences.synchronized();
+    if (members.length === 1 && this.absences.unexplained().length > 0) this.pacemaker.begin();
     this.changed();
   }
 
   /** Call it when the provider has reported, the rules or the services have changed, or the replica has. */
   changed(): void {
     this.review();
-    const state = `${this.mayAct} ${this.mayDecide} ${this.obstacle}`;
+    const { obstacle } = this;
+    const state = `${this.mayAct} ${this.isUncontested} ${this.mayDecide} ${obstacle}`;
     if (state === this.announced) return;
     this.announced = state;
+    this.log(obstacle);
     for (const listener of this.listeners) listener();
   }
 
@@ -111,13 +163,24 @@ export class NodeAuthority implements Omit<Authority, 'follow'> {
     return this.epochs?.lease ?? this.majority;
   }
 
+  /** The provider logs a loss of quorum itself. */
+  private log(obstacle: string | undefined): void {
+    const { log, nodeId } = this.sources;
+    if (this.mayDecide) this.logged = undefined;
+    if (obstacle === undefined || obstacle === NO_QUORUM || obstacle === this.logged) return;
+    this.logged = obstacle;
+    log.log('notice', `Chorale's own services wait on node ${nodeId}, because ${obstacle}`);
+  }
+
   private review(): void {
     const rules = this.sources.rules();
     const replica = this.sources.epochs();
     const { lease } = replica ?? {};
     // Work that began without the epochs would end as soon as this node's quorum device registers.
-    const needsEpochs = hasChangingVoters(rules) || lease?.isInUse === true;
+    const needsEpochs = rules.disjoint || mayBePair(rules) || lease?.isInUse === true;
     this.epochs = needsEpochs && lease?.isSupported === true ? replica : undefined;
+    this.isUnprotected = rules.disjoint && this.epochs === undefined;
+    this.isUncontested = this.epochs?.lease.isUncontested !== false;
 
     const voters = this.votersUnder(rules);
     const { members, majority } = this;
@@ -157,6 +220,10 @@ class AuthorityView implements Authority {
     return this.node.mayTakeOver(delayMs);
   }
 
+  isFenced(nodeId: number): boolean {
+    return this.node.isFenced(nodeId);
+  }
+
   get lease(): HolderLease {
     return this.node.lease;
   }
@@ -172,11 +239,10 @@ class AuthorityView implements Authority {
   get caveat(): string | undefined {
     return this.node.caveat;
   }
-}
 
-/** Whether a majority of the nodelist is not the rule: less may go on, or there is no nodelist. */
-function hasChangingVoters({ disjoint, lacksProvider, votes }: QuorumRules): boolean {
-  return disjoint || (lacksProvider === true && (votes.size === 0 || votes.size === 2));
+  get isUnprotected(): boolean {
+    return this.node.isUnprotected;
+  }
 }
 
 function isMajority(members: readonly number[], voters: readonly number[]): boolean {

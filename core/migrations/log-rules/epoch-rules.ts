@@ -46,7 +46,7 @@ export function hasNodelists({ members }: EpochStart): boolean {
   return members.every(({ nodelist }) => nodelist !== undefined);
 }
 
-/** Unanimous voters from an epoch with a member of release 0.3 have no tie rule, and are succeeded like those of `two_node`. */
+/** Unanimous voters from an epoch with a member of release 0.3 have no tie rule, and are succeeded like those of a pair in 0.7.0. */
 export function lacksTieRule({ tieRule }: Voters): boolean {
   return tieRule === undefined;
 }

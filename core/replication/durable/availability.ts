@@ -22,6 +22,8 @@ export interface Availability {
   readonly reason?: UnavailableReason;
   /** @internal It waits only for changes that this ring may lack, which a recovery gives up. */
   readonly awaitsChanges?: true;
+  /** @internal With `awaitsChanges`: a fencing, which is probably under way, ends the wait. */
+  readonly awaitsFencing?: true;
   /** @internal With `awaitsChanges`: the announcements of the members that have this ring's latest log. */
   readonly latestAnnouncements?: readonly Uint8Array[];
   /** @internal The state is empty or in the middle of the replay. A node without quorum is `unavailable` even then. */

@@ -1,7 +1,5 @@
-import type { RingContact } from '../../base/ring.js';
-import { dependsOn, isUnsucceeded } from './authority.js';
+import { TieVote, dependsOn, isUnsucceeded } from './authority.js';
 import { foreignState, type Availability } from './availability.js';
-import { Continuity } from './continuity.js';
 import type { Divergence } from './divergence.js';
 import type { Plan } from './election.js';
 import type { EpochLease } from './epoch-lease.js';
@@ -16,7 +14,6 @@ import { ELECTION_VERSION, STOPPED_RUN, type Report as DecodedReport } from './w
 
 interface ReportSources<S> {
   readonly rounds: Rounds;
-  readonly contact: RingContact;
   readonly founding: Founding;
   readonly handover: Handover;
   readonly divergence: Divergence<S>;
@@ -24,24 +21,31 @@ interface ReportSources<S> {
 
 /** Writes this node's report for each election, and knows whether the last one still holds. */
 export class Candidacy<S> {
-  readonly continuity: Continuity;
   /** This node's report in the current round. */
   reported: Standing | undefined;
-  private reportedVote = 0;
+  private reportedVote = '';
   private accepted: ((error?: string) => void) | undefined;
 
   constructor(
     private readonly copy: LocalCopy<S>,
     private readonly epochLease: EpochLease,
     private readonly sources: ReportSources<S>,
-  ) {
-    const { nodeId, clock } = copy.context;
-    this.continuity = new Continuity(nodeId, clock, () => sources.contact.timeoutMs);
-  }
+  ) {}
 
   /** The nodelist has changed since this node's report, so a new round is due. */
   get hasNewNodelist(): boolean {
     return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
+  }
+
+  /** What this node can contribute in a tie. A change of it matters only to a ring without an epoch. */
+  private get vote(): Pick<Report, 'tieVote' | 'unbroken' | 'stopped'> {
+    const { epochLease, copy } = this;
+    const tieVote = epochLease.vote;
+    const voters = copy.machine.start?.voters;
+    if (tieVote === TieVote.NONE || voters === undefined || !dependsOn(voters, copy.context.nodeId))
+      return { tieVote, unbroken: false };
+    const stopped = epochLease.stoppedVoter;
+    return { tieVote, unbroken: epochLease.isUncontested, ...(stopped && { stopped }) };
   }
 
   standing(): Standing {
@@ -61,7 +65,7 @@ export class Candidacy<S> {
     const { dispute } = this.sources.divergence;
     const { sightings } = this.copy.metadata;
     this.epochLease.reporting(standing.resigns);
-    this.reportedVote = this.epochLease.vote;
+    this.reportedVote = JSON.stringify(this.vote);
     this.copy.noteNewcomer();
     return Report.encode({
       ...standing,
@@ -81,8 +85,7 @@ export class Candidacy<S> {
       },
       skipped: service.failures.skipped,
       applied: standing.hasDiverged ? 0 : this.copy.machine.completed,
-      unbroken: this.continuity.report(standing.resigns) && this.epochLease.isUncontested,
-      tieVote: this.reportedVote,
+      ...this.vote,
       electionVersion: ELECTION_VERSION,
       // Beside Corosync only the ring keeps the causal order.
       ...(context.ring.orderLog !== undefined && context.ring.supports?.('causalOrder') && { direct: true }),
@@ -96,7 +99,7 @@ export class Candidacy<S> {
   /** Whether this node's report no longer holds, which calls for a new round. */
   isOutdated(hasEpoch: boolean): boolean {
     if (this.reported === undefined) return false;
-    const hasNewVote = !hasEpoch && this.reportedVote !== this.epochLease.vote;
+    const hasNewVote = !hasEpoch && this.reportedVote !== JSON.stringify(this.vote);
     const standing = this.standing();
     // An epoch that has begun before this node caught up does not wait for its disk.
     const { resigns, lagging, storing } = this.reported;
@@ -106,14 +109,11 @@ export class Candidacy<S> {
 
   /** A resignation costs this node its say in a tie, unless the round shows that nobody goes on without it. */
   settleResignation(plan: Plan | undefined, reports: readonly DecodedReport[]): void {
-    const { nodeId, quorum } = this.copy.context;
+    const { nodeId } = this.copy.context;
     const own = reports.find(({ member }) => member.node === nodeId)!;
     const isNeeded = plan !== undefined && dependsOn(plan.start.voters, nodeId);
-    this.continuity.decided(plan?.start.voters);
     this.epochLease.decided(plan, this.copy.log.last.epoch, isNeeded);
-    if (!isNeeded || !own.resigns || !isUnsucceeded(own, reports)) return;
-    this.epochLease.regainTieVote();
-    if (quorum.quorate) this.continuity.joined(plan.start.voters);
+    if (isNeeded && own.resigns && isUnsucceeded(own, reports)) this.epochLease.regainTieVote();
   }
 
   /** Why the operator may not accept a loss on this node now. */

@@ -1,10 +1,20 @@
 import type { Clock } from '../../base/clock.js';
 import type { RingContact } from '../../base/ring.js';
 import { NOTICE_MS, UNLISTED, holderLeaseMs, leaseEndOf } from '../../host/authority/lease-times.js';
-import type { AuthorityLease, ClusterView, TieBreaker } from '../../host/durability.js';
-import { LOWEST_NODE, TieRule, TieVote, blocksOthers, needsDevice, withTieRule } from './authority.js';
+import { mayBePair, type AuthorityLease, type ClusterView, type TieBreaker } from '../../host/durability.js';
+import {
+  LOWEST_NODE,
+  TieRule,
+  TieVote,
+  blocksOthers,
+  needsDevice,
+  needsFencing,
+  provesStop,
+  withTieRule,
+} from './authority.js';
 import type { Plan } from './election.js';
-import type { Voters } from './messages.proto.js';
+import type { StoppedVoter, Voters } from './messages.proto.js';
+import type { PairWatch } from './pair.js';
 import { sameVoters } from './voters.js';
 
 /** An epoch's voters, and those of its members that have been on every ring of this node since. */
@@ -37,6 +47,7 @@ export class EpochLease implements AuthorityLease {
     private readonly clock: Clock,
     private readonly contact: RingContact,
     private readonly cluster: ClusterView,
+    private readonly pair: PairWatch,
     private readonly mayServe: () => boolean,
   ) {}
 
@@ -65,12 +76,18 @@ export class EpochLease implements AuthorityLease {
     return device.isForThisRing ? TieVote.DEVICE : TieVote.DEVICE_PENDING;
   }
 
+  /** The other half of a pair, if it has stopped. */
+  get stoppedVoter(): StoppedVoter | undefined {
+    return mayBePair(this.cluster.rules()) ? this.pair.stopped : undefined;
+  }
+
   /** Whether this node can tell by itself that no other ring has succeeded its last epoch. */
   get isUncontested(): boolean {
     const hasDevice = this.vote === TieVote.DEVICE;
+    const stopped = this.stoppedVoter;
     return this.backings.every(({ voters, survivors }) => {
       const has = (node: number): boolean => survivors.has(node);
-      return blocksOthers(voters, has) || (hasDevice && needsDevice(voters, has));
+      return blocksOthers(voters, has) || (hasDevice && needsDevice(voters, has)) || provesStop(voters, stopped);
     });
   }
 
@@ -95,6 +112,7 @@ export class EpochLease implements AuthorityLease {
     if (this.tieVote === 'offered') this.tieVote = plan === undefined || isNeeded ? 'held' : 'given up';
     this.isInUse = plan?.start.voters.unanimous === true && plan.start.voters.tieRule === TieRule.device;
     if (plan === undefined) return;
+    this.pair.decided(plan, plan.last.epoch === lastEpoch);
     const backing = this.backingOf(plan);
     const { votes } = this.cluster.rules();
     const hasMissedEpochs = !plan.isNewCluster && (this.holders.size === 0 || plan.last.epoch !== lastEpoch);
@@ -117,6 +135,7 @@ export class EpochLease implements AuthorityLease {
     if (this.backings.some(({ survivors }) => [...survivors].some(isLeftOut)))
       this.othersEndAt = Math.max(this.othersEndAt, this.clock.now() + NOTICE_MS);
     this.backings = [backing];
+    this.pair.committed(plan.start.voters);
     this.last = undefined;
     this.tieVote = 'held';
     this.hasLostHolder = false;
@@ -128,10 +147,12 @@ export class EpochLease implements AuthorityLease {
   /** All other nodes may be on another ring. */
   keepOnly(nodes: readonly number[]): void {
     this.hasLostHolder ||= [...this.holders.keys()].some((node) => !nodes.includes(node));
+    this.pair.membersChanged(nodes);
     for (const { voters, survivors } of this.backings) {
       for (const node of survivors) if (!nodes.includes(node)) survivors.delete(node);
-      if (!blocksOthers(voters, (node) => survivors.has(node)))
-        this.last ??= { confirmedAt: this.confirmedAt, lengthMs: this.lengthMs };
+      const has = (node: number): boolean => survivors.has(node);
+      const keepsLease = blocksOthers(voters, has) || (needsFencing(voters, has) && this.pair.isFencedFirst);
+      if (!keepsLease) this.last ??= { confirmedAt: this.confirmedAt, lengthMs: this.lengthMs };
     }
   }
 

@@ -1,28 +1,32 @@
 import type { Condition } from '../../base/conditions.js';
 import type { Fencing } from '../../base/fencing.js';
-import { durabilityOf, hasDisjointQuorums, type AuthorityLease, type Durability } from '../../host/durability.js';
+import { authorityOf, type Authority } from '../../host/authority/authority.js';
 import type { PluginContext, QuorumView } from '../../host/plugin.js';
 import { REPLICATION } from '../conditions.js';
 
 const UNPROTECTED = REPLICATION.raise('partitions-unprotected');
 
 /**
- * Quorum for work that must not run twice. Where two quorate rings need not share a node and nothing fences, a node also needs the lease
- * of the coordination service, as the holder of a lock does. Its expiry has no event, so poll at least every 100 ms, as `QuorumGate` does.
+ * The node's `Authority` in the form that `QuorumGate` takes. While `hasFencing` holds, the caller waits for the fence service before each
+ * takeover, so the provider's flag is enough. The end of a lease has no event, so poll at least every 100 ms, as `QuorumGate` does.
  */
 export class LeasedQuorum implements QuorumView {
+  private readonly authority: Authority;
+
   constructor(
     private readonly context: PluginContext,
     private readonly hasFencing: () => boolean,
-  ) {}
+  ) {
+    this.authority = authorityOf(context);
+  }
 
   get quorate(): boolean {
-    return this.context.quorum.quorate && this.lease?.isHeld !== false;
+    return this.hasFencing() ? this.authority.provider.quorate : this.authority.mayAct;
   }
 
   get wasQuorate(): boolean {
-    const { quorum } = this.context;
-    return (quorum.wasQuorate ?? quorum.quorate) && this.lease?.isHeld !== false;
+    const { provider } = this.authority;
+    return (provider.wasQuorate ?? provider.quorate) && (this.hasFencing() || this.authority.hasDecided);
   }
 
   /** @internal */
@@ -32,19 +36,17 @@ export class LeasedQuorum implements QuorumView {
 
   /** @internal No other ring has gone on in place of this one, although the leases of absent nodes may still run. */
   get hasAuthority(): boolean {
-    return this.quorate && (this.lease ?? this.expectedLease)?.exclusiveAt !== Infinity;
+    return this.hasFencing() ? this.quorate : this.authority.mayDecide;
   }
 
   /** Why a node that the provider calls quorate has no authority. */
   get obstacle(): string | undefined {
-    if (!this.context.quorum.quorate || this.lease?.exclusiveAt !== Infinity) return undefined;
-    const { state, text } = this.durability!.status;
-    return state === 'unavailable' ? `another partition may be active: ${text}` : undefined;
+    return this.authority.provider.quorate && !this.hasFencing() ? this.authority.obstacle : undefined;
   }
 
-  /** Set if the lease is needed and cannot be had, so that only the provider decides. */
+  /** Set if too few nodes can record the voters, so that only the provider decides. */
   get condition(): Condition | undefined {
-    return this.isNeeded && this.lease === undefined ? UNPROTECTED : undefined;
+    return this.authority.isUnprotected && !this.hasFencing() ? UNPROTECTED : undefined;
   }
 
   /** The text of `condition`. */
@@ -54,34 +56,14 @@ export class LeasedQuorum implements QuorumView {
 
   /** Whether work may start: the leases of all absent nodes have ended, at least `delayMs` ago. */
   isExclusive(delayMs = 0): boolean {
-    const lease = this.lease ?? this.expectedLease;
-    return lease === undefined || this.context.clock.now() >= lease.exclusiveAt + delayMs;
+    return this.hasFencing() || this.authority.mayTakeOver(delayMs);
   }
 
   /**
-   * The context for a `ReplicatedEngine`, so that the side that may have done work wins a merge: the one with the lease, and not one
+   * The context for a `ReplicatedEngine`, so that the side that may have done work wins a merge: the one with authority, and not one
    * that has only waited for its startup fencing.
    */
   inContext(): PluginContext {
     return Object.create(this.context, { quorum: { value: this } }) as PluginContext;
-  }
-
-  private get isNeeded(): boolean {
-    return hasDisjointQuorums(this.context.cluster?.rules()) && !this.hasFencing();
-  }
-
-  private get durability(): Durability | undefined {
-    return durabilityOf(this.context.service?.<object>('coordination') ?? {});
-  }
-
-  /** Work that began without it would end as soon as this node's quorum device registers. */
-  private get expectedLease(): AuthorityLease | undefined {
-    const lease = this.durability?.lease;
-    return lease?.isInUse === true && !this.hasFencing() ? lease : undefined;
-  }
-
-  private get lease(): AuthorityLease | undefined {
-    const lease = this.isNeeded ? this.durability?.lease : undefined;
-    return lease?.isSupported === true ? lease : undefined;
   }
 }

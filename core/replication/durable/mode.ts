@@ -1,6 +1,7 @@
 import type { Logger } from '../../base/logger.js';
 import type { Guarantee, MessageReceiver, RingId } from '../../base/ring.js';
 import type { Turns } from '../../base/turns.js';
+import { withProviderQuorum } from '../../host/authority/authority.js';
 import type { ReadRoom } from '../../host/causal/missing-entries.js';
 import { Outbox } from '../../host/outbox.js';
 import type { PluginContext } from '../../host/plugin.js';
@@ -66,10 +67,11 @@ export class DurableMode<S> implements ReplicationMode {
   private readonly outbox: Outbox;
 
   constructor(
-    context: PluginContext,
+    pluginContext: PluginContext,
     private readonly engine: EnginePort<S>,
     limits: Partial<LogLimits> = {},
   ) {
+    const context = withProviderQuorum(pluginContext);
     this.ring = context.ring;
     this.turns = turnsOf(context);
     this.log = context.log;

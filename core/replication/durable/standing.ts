@@ -1,3 +1,4 @@
+import { mayBePair } from '../../host/durability.js';
 import { LOWEST_NODE, TieRule } from './authority.js';
 import type { LocalCopy } from './local-copy.js';
 import type { Report, Voters } from './messages.proto.js';
@@ -18,6 +19,7 @@ export type Standing = Pick<
   | 'lagging'
   | 'storing'
   | 'acceptsLoss'
+  | 'pair'
 > &
   Required<Pick<Report, 'configured'>> & { hasDiverged: boolean; isDisputed: boolean };
 
@@ -26,9 +28,11 @@ export function standingOf<S>(
   isStopping: boolean,
 ): Omit<Standing, 'acceptsLoss' | 'hasDiverged' | 'isDisputed'> {
   const { nodeId, cluster, quorum } = copy.context;
-  const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = cluster!.rules();
+  const rules = cluster!.rules();
+  const { votes, ownVotes, expectedVotes, disjoint, tieBreaker = LOWEST_NODE } = rules;
+  const isUnanimous = disjoint || (mayBePair(rules) && copy.machine.start?.voters.unanimous === true);
   // A majority goes on without a disk. Only unanimous voters have to be replaced.
-  const lagging = copy.isStoring || (disjoint && copy.log.health.state !== 'ok');
+  const lagging = copy.isStoring || (isUnanimous && copy.log.health.state !== 'ok');
   // A node expects one vote so that it can start alone. As the size of the cluster, that would retire every absent voter.
   const total = votes.size === 0 && expectedVotes > 1 ? expectedVotes : 0;
   return {
@@ -44,12 +48,14 @@ export function standingOf<S>(
     stopping: isStopping,
     lagging,
     storing: copy.isStoring,
+    ...(mayBePair(rules) && { pair: { hasFencer: cluster!.absent?.hasFencer === true } }),
   };
 }
 
 /** Whether these voters are the ones that a node's configuration asks for. */
-export function areConfigured(voters: Voters, { configured, disjointQuorums }: Standing): boolean {
-  if (voters.unanimous !== disjointQuorums) return false;
+export function areConfigured(voters: Voters, { configured, disjointQuorums, pair }: Standing): boolean {
+  // The voters of a pair without a provider are unanimous once all members know that rule.
+  if (voters.unanimous !== disjointQuorums && (disjointQuorums || pair === undefined)) return false;
   if (configured.nodes.length === 0) return true;
   return voters.unanimous
     ? voters.nodes.every((node) => configured.nodes.includes(node))

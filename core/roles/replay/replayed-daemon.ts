@@ -160,6 +160,7 @@ export class ReplayedDaemon {
     reloadFinished: ({ error, problem }) => this.progress?.finished(error, problem),
     addresses: (changes) => void (this.daemon.config = changes.reduce(withAddress, this.daemon.config)),
     acceptLoss: ({ service, keep }) => void acceptLoss(this.replay.node.host, service, keep).catch(() => undefined),
+    acknowledge: ({ nodeId }) => void this.replay.node.authority.acknowledge(nodeId),
     skip: ({ service, revision }) => skipEntry(this.replay.node.host, service, revision),
     repair: ({ service, ...options }) =>
       void repairState(this.replay.node.host, service, options).catch(() => undefined),

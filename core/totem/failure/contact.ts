@@ -15,7 +15,8 @@ export class Contact implements RingContact {
   private visitMembers: readonly number[] = [];
   private mayHaveLeases = false;
   private readonly lastConfirmed = new Map<number, number>();
-  private readonly ended = new Set<number>();
+  /** With the answer of `hasEndedAsMember`. */
+  private readonly ended = new Map<number, boolean>();
   private readonly tolerated = new Map<number, number>();
 
   constructor(
@@ -41,6 +42,11 @@ export class Contact implements RingContact {
 
   hasEnded(node: number): boolean {
     return this.ended.has(node) && !this.ring.members.includes(node);
+  }
+
+  /** @internal */
+  hasEndedAsMember(node: number): boolean {
+    return this.ended.get(node) === true;
   }
 
   /** @internal */
@@ -74,7 +80,10 @@ export class Contact implements RingContact {
   }
 
   processEnded(node: number): void {
-    this.ended.add(node);
+    const { clock, parameters, members } = this.ring;
+    // No member leaves a running node out before it has waited this long for it.
+    const isInTime = clock.now() < this.confirmedAt() + (this.leaseMs || parameters.consensusMs);
+    if (!this.ended.has(node)) this.ended.set(node, isInTime && members.includes(node));
   }
 
   /** A node that comes from another ring may have been in contact with the departed nodes there. */

@@ -256,7 +256,8 @@ export class Membership {
       },
     });
     const rules = { votes, ownVotes: this.own.votes, expectedVotes, voting, disjoint: twoNode || device !== undefined };
-    if (twoNode) return { ...rules, tieBreaker: { by: 'fencing' } };
+    const isFenced = (nodeId: number): boolean => this.nodes.get(nodeId)?.fencing.isFenced === true;
+    if (twoNode) return { ...rules, isFenced, tieBreaker: { by: 'fencing' } };
     return { ...rules, ...(device && { tieBreaker: { by: 'device', device } }) };
   }
 

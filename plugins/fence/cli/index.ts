@@ -11,6 +11,7 @@ import {
   printable,
   show,
   tableLines,
+  withControl,
   withExamples,
   withJson,
   withService,
@@ -102,17 +103,15 @@ function addSwitching(fence: Command, context: CommandContext): void {
   withJson(fence.command('ack'))
     .summary('declare that a node is off')
     .description(
-      'Ends the fencing of a node that you have switched off by hand. If it still runs, its work will run twice.',
+      'Ends the wait for a node that you have switched off by hand, also without the fence service. If it still runs, its work ' +
+        'will run twice.',
     )
     .argument('<node>', 'its name or id')
     .option('-y, --yes', 'do not ask on a terminal')
     .action(async (node: string, options: JsonOption & { readonly yes?: true }) => {
       if (!options.yes && io.stdin.isTTY) await confirm(io, node);
-      const { quorate } = await withAgents(context, async (client) => {
-        await client.acknowledge(node, { by: callerOf('fence') });
-        return client.status();
-      });
-      if (!quorate) io.err('This node is not quorate. If other nodes are, they still wait: acknowledge there too.');
+      if (!(await acknowledge(context, node)))
+        io.err('This node is not quorate. If other nodes are, they still wait: acknowledge there too.');
       done(io, options, `${node} counts as fenced`);
     });
 }
@@ -195,6 +194,21 @@ function portProblems(ports: readonly PortStatus[], fencing: FenceStatus): strin
           : [];
       });
   });
+}
+
+/** Returns whether this node is quorate. A node can wait for another one that the fence service does not know as a victim. */
+async function acknowledge(context: CommandContext, node: string): Promise<boolean> {
+  const { status, quorum } = await withControl(context.daemon(), (control) => control.overview());
+  const tellNode = (): Promise<unknown> => withControl(context.daemon(), (control) => control.acknowledge(node));
+  if (!status.services.some(({ service }) => service === 'fence')) await tellNode();
+  else
+    await withAgents(context, (client) =>
+      client.acknowledge(node, { by: callerOf('fence') }).catch((error: unknown) => {
+        if (!(error instanceof SaError && error.code === SaErrorCode.ERR_NOT_EXIST)) throw error;
+        return tellNode().catch(() => Promise.reject(error));
+      }),
+    );
+  return quorum.quorate;
 }
 
 async function confirm(io: CommandIo, node: string): Promise<void> {

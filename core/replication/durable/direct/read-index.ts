@@ -1,5 +1,5 @@
 import type { Timer } from '../../../base/clock.js';
-import { trustsQuorum } from '../authority.js';
+import { predatesProof } from '../authority.js';
 import type { Epoch, EpochContext } from '../epoch.js';
 import type { Voters } from '../messages.proto.js';
 import { isMajority, quorumIndex, type Nodes } from '../voters.js';
@@ -22,7 +22,7 @@ interface Question {
 
 /** Whether no later epoch can be committed without one of these nodes. */
 function confirmsEpoch(voters: Voters, has: Nodes): boolean {
-  return trustsQuorum(voters) ? voters.nodes.every(has) : isMajority(voters, has);
+  return predatesProof(voters) ? voters.nodes.every(has) : isMajority(voters, has);
 }
 
 /** Finds the index that a linearizable read has to see, by asking voters. README.md has the argument. */
