@@ -41,7 +41,7 @@ export function mayBePair({ tieBreaker, lacksProvider, votes }: QuorumRules): bo
 /** @internal Who says that an absent node has stopped. */
 export type StopProof = 'fencing' | 'operator';
 
-/** @internal What this node knows about the nodes that are not on its ring. */
+/** @internal This node's knowledge of the nodes that are not on its ring. */
 export interface AbsentNodes {
   /** Something fences the nodes: the fence service with a method or a watchdog, Pacemaker, or fenced. */
   readonly hasFencer: boolean;
@@ -172,7 +172,7 @@ export interface Durability {
    */
   acceptLoss(done: (error?: string) => void, keep?: boolean): void;
   readonly lease: AuthorityLease;
-  /** @internal What the service waits for, unless that passes by itself. */
+  /** @internal The reason why the service waits, unless that passes by itself. */
   readonly obstacle?: string | undefined;
   prepareStop(done: () => void): void;
   /** @internal */

@@ -78,9 +78,9 @@ export class WatchedCluster {
   }
 
   /** Resolves to whether the write was acknowledged. */
-  write(node: number): Promise<boolean> {
+  write(node: number, timeoutMs = 2000): Promise<boolean> {
     const key = `key/${this.written.length}/${this.simulated.now}`;
-    const written = this.withClient(node, ({ map }) => map.set(key, node));
+    const written = this.withClient(node, ({ map }) => map.set(key, node, { timeoutMs }));
     return written.then(
       () => this.written.push(key) > 0,
       () => false,

@@ -78,6 +78,21 @@ describe('the authority', () => {
         await expectNoLoss();
       });
 
+      it('loses nothing if the lower id leaves the other one out early, and is killed', async () => {
+        await form(file);
+        const { simulated } = cluster;
+        simulated.pause(2);
+        simulated.node(1).reform();
+        await simulated.formed(1);
+        await simulated.run(20);
+        await cluster.write(1, 50);
+        simulated.crash(1);
+        simulated.resume(2);
+        await cluster.run(FAILOVER_MS);
+        await cluster.write(2);
+        await expectNoLoss();
+      });
+
       it('takes no exit for a proof that it has seen only after a pause', async () => {
         await form(file);
         cluster.simulated.pause(2);

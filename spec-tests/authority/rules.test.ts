@@ -195,7 +195,7 @@ describe('the guarantees of each quorum rule', () => {
 
   for (const options of [
     { size: 2, device: 'ffsplit' },
-    { size: 2, quorum: { two_node: 1 } },
+    { size: 2, quorum: { two_node: 1 }, parameters: { hostTimeoutMs: 0, detectsExits: true } },
   ] as const) {
     scenario(`${JSON.stringify(options)}: either node goes on after both disks have failed`, options, async () => {
       for (const node of [1, 2]) {

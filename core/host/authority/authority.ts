@@ -17,7 +17,7 @@ export interface Authority {
   readonly lease: HolderLease;
   /** Whether the last synchronized ring has had `mayDecide`. This ranks its state when partitions merge. */
   readonly hasDecided: boolean;
-  /** What this node waits for, and the remedy. Undefined with `mayDecide`, and during a wait that ends by itself. */
+  /** The reason why this node waits, and the remedy. Undefined with `mayDecide`, and during a wait that ends by itself. */
   readonly obstacle: string | undefined;
   /** For a pair without fencing: the failures after which the survivor will have to wait, and for what. */
   readonly caveat: string | undefined;

@@ -37,7 +37,7 @@ export class Candidacy<S> {
     return this.reported !== undefined && !sameVoters(this.reported.configured, this.standing().configured);
   }
 
-  /** What this node can contribute in a tie. A change of it matters only to a ring without an epoch. */
+  /** This node's contribution to a tie. A change of it matters only to a ring without an epoch. */
   private get vote(): Pick<Report, 'tieVote' | 'unbroken' | 'stopped'> {
     const { epochLease, copy } = this;
     const tieVote = epochLease.vote;

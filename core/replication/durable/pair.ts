@@ -32,6 +32,13 @@ export class PairWatch {
     return { node, mayHaveGoneOn: proof === 'operator' && this.isTieBreaker };
   }
 
+  /** The other voter was left out so early that it would still take this node's exit for a proof. */
+  isTolerated(now: number): boolean {
+    const { contact, other } = this;
+    if (other === undefined || this.presence === 'member' || contact.leaseMs > 0) return false;
+    return this.stopped === undefined && now < (contact.toleratedUntil?.(other) ?? -Infinity);
+  }
+
   /** The other voter can go on only after this node has ended. */
   get isFencedFirst(): boolean {
     return this.absent?.endsWithFencing === true;

@@ -81,8 +81,8 @@ export class Contact implements RingContact {
 
   processEnded(node: number): void {
     const { clock, parameters, members } = this.ring;
-    // No member leaves a running node out before it has waited this long for it.
-    const isInTime = clock.now() < this.confirmedAt() + (this.leaseMs || parameters.consensusMs);
+    // Without leases, a member that leaves a running node out sooner knows that from `toleratedUntil`.
+    const isInTime = clock.now() < this.confirmedAt() + (this.leaseMs || parameters.tokenMs);
     if (!this.ended.has(node)) this.ended.set(node, isInTime && members.includes(node));
   }
 

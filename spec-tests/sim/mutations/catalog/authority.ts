@@ -3,6 +3,7 @@ import { mutationsOf, type Mutation } from '../mutation.js';
 const SAFETY = ['authority: no acknowledged', 'authority: a lock', 'authority: tokens', 'authority: AMF'];
 
 const durable = mutationsOf('authority', 'core/replication/durable', 'authority', SAFETY);
+const host = mutationsOf('authority', 'core/host/authority', 'authority', SAFETY);
 const votequorum = mutationsOf('authority', 'core/services/votequorum', 'authority', SAFETY);
 const liveness = mutationsOf('authority', 'core/replication/durable', 'liveness', ['authority: quorate nodes']);
 const cman = mutationsOf('authority', 'plugins/cman/model', 'authority', SAFETY);
@@ -27,8 +28,8 @@ export const authorityMutations: readonly Mutation[] = [
     'lets-any-voter-break-ties',
     'only the node that the epoch names breaks ties',
     'authority.ts',
-    ' && member.node === voters.tieBreaker',
-    '',
+    '(member.node === voters.tieBreaker ||',
+    '(true ||',
   ),
   durable(
     'keeps-the-tie-vote-after-a-restart',
@@ -67,12 +68,12 @@ export const authorityMutations: readonly Mutation[] = [
     'this.last?.confirmedAt ?? this.contact.confirmedAt()',
     'this.contact.confirmedAt()',
   ),
-  durable(
+  host(
     'amf-outlasts-the-lease',
     'components end with the lease',
-    'leased-quorum.ts',
-    'this.context.quorum.quorate && this.lease?.isHeld !== false',
-    'this.context.quorum.quorate',
+    'node-authority.ts',
+    'this.provider.quorate && this.currentLease.isHeld',
+    'this.provider.quorate',
   ),
   durable(
     'amf-takes-over-early',
@@ -93,8 +94,8 @@ export const authorityMutations: readonly Mutation[] = [
     'relies-on-stopping-voters',
     'a stopping voter always resigns',
     'replica-departures.ts',
-    'voters?.tieRule === TieRule.fencing && voters.nodes.length > 1',
-    'voters?.nodes.length > 1',
+    'return isUnanimous && ',
+    'return isUnanimous && !(voters?.nodes.length > 1) && ',
   ),
   liveness(
     'hands-over-to-a-minority',

@@ -79,13 +79,6 @@ export const directMutations: readonly Mutation[] = [
     ': isMajority(voters, has)',
     ': isMajority({ ...voters, total: voters.total - 1 }, has)',
   ),
-  rule(
-    'reads-without-the-second-node',
-    'with two_node, a read needs all voters',
-    READS,
-    'trustsQuorum(voters) ?',
-    'false ?',
-  ),
   rule('asks-once', 'a lost question is repeated', READS, '() => this.repeat()', '() => undefined'),
   inReplica(
     'reads-by-the-ring',

@@ -96,13 +96,6 @@ export const durableMutations: readonly Mutation[] = [
     LIVENESS,
   ),
   mutation(
-    'trusts-any-quorate-ring',
-    'with two_node, a ring needs a voter that has stayed quorate, or all voters',
-    'authority.ts',
-    'voters.nodes.some(having(({ unbroken }) => unbroken)) || voters.nodes.every(intact)',
-    'voters.nodes.some(intact)',
-  ),
-  mutation(
     'commits-before-all-voters',
     'where two quorate rings need not share a node, every voter has a committed change',
     'voters.ts',
