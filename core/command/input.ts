@@ -1,3 +1,4 @@
+import { printable } from '../base/printable.js';
 import type { CommandIo, StandardInput } from './command-io.js';
 import { failed, usage } from './context.js';
 
@@ -11,6 +12,11 @@ export async function readLine(stdin: StandardInput): Promise<string> {
     if (text.includes('\n') || text.length > MAX_LINE) break;
   }
   return text;
+}
+
+/** For a command with the option `--force`. Throws a CommandError without it. */
+export function needForce(loss: string, { force }: { readonly force?: true | undefined }): void {
+  if (!force) throw failed(printable(`${loss}: if you intend this, add --force`));
 }
 
 /** For a command with the option `--yes`. Rejects with a CommandError unless the user types "yes". */

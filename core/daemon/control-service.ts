@@ -28,6 +28,7 @@ import {
   AcceptLossRequest,
   AcknowledgeRequest,
   DurableStateRequest,
+  ReloadRequest,
   RepairRequest,
   SkipRequest,
   ServiceRequest,
@@ -56,10 +57,10 @@ export interface ControlActions {
   /** The latest log records numbered above `after`, oldest first, as many as fit in one response. */
   log(after: number): LogPage;
   lists(query: ListQuery): Promise<readonly ListView[]>;
-  reload(): Promise<string>;
+  reload(force?: boolean): Promise<string>;
   /** Loads a plugin into the running node; `typedIn` is the operator's working directory. */
   load(specifier: string, typedIn?: string): Promise<string>;
-  unload(service: string): Promise<string>;
+  unload(service: string, force?: boolean): Promise<string>;
   /** Recreates the service's engine; `fresh` also rereads the plugin's file. */
   restart(service: string, fresh: boolean, waitMs?: number, keepsState?: boolean): Promise<string>;
   skip(service: string, revision: number): Promise<string>;
@@ -120,13 +121,15 @@ export class ControlService extends LocalService {
       case ControlRequest.PART:
         return this.responses.sendPart(client, decode(LongResponse, request));
       case ControlRequest.RELOAD:
-        return this.answer(client, id, this.actions.reload());
+        return this.answer(client, id, this.actions.reload(decode(ReloadRequest, request).force));
       case ControlRequest.LOAD: {
         const { specifier, typedIn } = decode(LoadRequest, request);
         return this.answer(client, id, this.actions.load(specifier, typedIn));
       }
-      case ControlRequest.UNLOAD:
-        return this.answer(client, id, this.actions.unload(decode(ServiceRequest, request).service));
+      case ControlRequest.UNLOAD: {
+        const { service, force } = decode(ServiceRequest, request);
+        return this.answer(client, id, this.actions.unload(service, force));
+      }
       case ControlRequest.RESTART: {
         const { service, fresh, waitMs, keepsState } = decode(ServiceRequest, request);
         return this.answer(client, id, this.actions.restart(service, fresh, waitMs, keepsState));

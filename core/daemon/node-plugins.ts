@@ -9,6 +9,14 @@ import { inMemoryReplicaOf } from '../host/in-memory-replica.js';
 import { attempt } from '../base/errors.js';
 import type { PluginImporter } from '../host/import-plugin.js';
 import { locatePlugin } from '../host/locate-plugin.js';
+import {
+  abridged,
+  lossesOfChange,
+  lossesOfLocalUnload,
+  lossesOfUnload,
+  mayHaveLosses,
+  type NextSettings,
+} from '../host/losses.js';
 import type { Plugin } from '../host/plugin.js';
 import { describePlugin, type LoadRequest } from '../host/plugin-instance.js';
 import { keepingStates, statesToKeep } from '../host/restart-state.js';
@@ -169,7 +177,7 @@ export class NodePlugins {
     return text;
   }
 
-  async unload(service: string): Promise<string> {
+  async unload(service: string, force = false): Promise<string> {
     this.refuseIfDeployed(service);
     // A plugin may have taken the place of a built-in service that is younger than it.
     const isPlugin = this.plugins.some((plugin) => plugin.service === service);
@@ -177,9 +185,12 @@ export class NodePlugins {
       throw new Error(`service ${service} is built in and cannot be unloaded; it can be restarted`);
     }
     this.refuseIfNeeded(service);
-    this.daemon.node.host.rehearse([service], []);
+    const { host, nodeId } = this.daemon.node;
+    host.rehearse([service], []);
+    const losses = force ? [] : lossesOfLocalUnload(host, service, nodeId);
+    if (losses.length > 0) throw new Error([...abridged(losses), 'if you intend this, add --force'].join('\n'));
     await this.handOver(service);
-    this.command('unload', { service }, () => this.daemon.node.host.unload(service));
+    this.command('unload', { service }, () => host.unload(service));
     // A reload restores it if the configuration still lists it.
     this.plugins = this.plugins.filter((plugin) => plugin.service !== service);
     return `service ${service} unloaded`;
@@ -254,6 +265,32 @@ export class NodePlugins {
       ),
     );
     return `service ${service} is repaired: it ${await this.outcome(service)}`;
+  }
+
+  /**
+   * What a configuration would stop or discard if all nodes applied it.
+   * @param absent the names of the nodes that will apply it, and cannot be asked
+   */
+  lossesOf(next: ClusterConfig, text: string | undefined, absent: readonly string[] = []): string[] {
+    const { host } = this.daemon.node;
+    const values = new Map(next.entries.map(({ path, value }) => [path, value]));
+    const settings: NextSettings = {
+      get: (key) => values.get(key),
+      keys: (prefix) => [...values.keys()].filter((key) => key.startsWith(prefix)).sort(),
+      text,
+    };
+    const losses = this.plugins.flatMap(({ service, section, place }) => {
+      const hosted = host.service(service);
+      if (hosted === undefined || this.isDeployed(service)) return [];
+      if (section === undefined || next.services.some((other) => sameService(section, other)))
+        return lossesOfChange(hosted, settings);
+      const returns = next.services.some((other) => this.placeOf(other) === place);
+      const known = lossesOfUnload(host, service, returns);
+      const isKept = returns && hosted.durability !== undefined;
+      if (known.length > 0 || absent.length === 0 || isKept || !mayHaveLosses(hosted)) return known;
+      return `${absent.join(', ')} is down, and may have work or data of service ${service}`;
+    });
+    return abridged(losses);
   }
 
   /** Computes the changes for the next configuration without applying them. Rejects if any would fail. */
@@ -365,12 +402,11 @@ export class NodePlugins {
     return this.daemon.node.host.service(service)?.engine.version;
   }
 
-  /** A failure forms a new ring, and only that shows which members still serve the state. */
+  /** A failure or a restart forms a new ring, and only that shows which members still serve the state. */
   private async statesToKeep(service: string, keepsState: boolean | undefined): Promise<string[]> {
     const { host } = this.daemon.node;
     const deadline = performance.now() + SERVING_MS;
-    while (host.service(service)?.state === 'failed' && !host.isSettled && performance.now() < deadline)
-      await delay(POLL_MS);
+    while (keepsState !== false && !host.isSettled && performance.now() < deadline) await delay(POLL_MS);
     return statesToKeep(host, service, keepsState);
   }
 

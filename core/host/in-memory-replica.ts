@@ -29,6 +29,8 @@ export interface InMemoryReplica {
   readonly isDonor: boolean;
   /** `acceptLoss` ends the wait for absent nodes, and returns the reason if it refuses. The SDK of release 0.7.0 lacks it. */
   readonly quorum?: { acceptLoss?(): string | undefined };
+  /** The state has something to keep. Missing up to the SDK of release 0.7.0. */
+  readonly hasData?: boolean;
   /** Called before the engine's `configurationChanged`, which waits for any work that this passes to `Turns.inOrder`. */
   configurationEnds(): void;
   /** These two get the messages and configurations of an isolated engine. */

@@ -13,6 +13,7 @@ import type { Turns } from '../base/turns.js';
 import type { Authority } from './authority/authority.js';
 import type { ClusterView } from './durability.js';
 import { PluginError } from './errors.js';
+import type { Losses } from './losses.js';
 import type { NodeReferences } from './node-references.js';
 import type { PluginMachine } from './plugin-machine.js';
 import type { PluginMonitoring } from './plugin-monitoring.js';
@@ -138,6 +139,11 @@ export interface PluginManifest<Client = unknown> {
   readonly hostCheck?: URL;
   /** For `chorale node remove` and `chorale recover`: finds a node in the plugin's own sections of corosync.conf. */
   readonly nodeReferences?: NodeReferences;
+  /**
+   * What a push, a reload or an unload would stop or discard, so that it needs `--force`. Default: the workloads of an engine with
+   * `drainNode`, and any state.
+   */
+  losses?(...about: Parameters<Losses>): readonly string[];
   /** Creates the client API from a connection to the service. */
   readonly client?: (connection: ServiceConnection) => Client;
   /** By command name: the module whose default export adds it to `chorale` (see `chorale/sdk/cli`). The daemon never imports it. */
@@ -211,6 +217,7 @@ const MANIFEST: Rules = {
   check: optional(ofType('function', 'a function that returns one line per problem')),
   hostCheck: optional(FILE),
   nodeReferences: optional(FUNCTION),
+  losses: optional(FUNCTION),
   client: optional(ofType('function', 'a function that creates the client from a connection')),
   commands: OBJECT,
   monitoring: OBJECT,

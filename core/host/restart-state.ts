@@ -6,12 +6,11 @@ import type { PluginHost } from './plugin-host.js';
 
 /**
  * The services whose new engines have to take over the state in memory when `name` is restarted, since no other node can send it.
- * Without `keepsState` that holds after an exception, which the status tells the operator to repair. Throws if a state would be lost.
+ * Throws if a state would be lost, unless `keepsState` is false.
  */
 export function statesToKeep(host: PluginHost, name: string, keepsState?: boolean): string[] {
   const services = host.restartedWith(name);
-  const { bugs, failure } = host.service(name)!;
-  if (!(keepsState ?? (bugs > 0 || failure !== undefined))) return [];
+  if (keepsState === false) return [];
   const refusal = (service: HostedService, cause: string): Error =>
     new Error(
       `a restart now would empty the state of service ${service.name}: ${cause}. ` +
@@ -20,8 +19,6 @@ export function statesToKeep(host: PluginHost, name: string, keepsState?: boolea
   const mustKeep = (service: HostedService): boolean => {
     const copy = inMemoryReplicaOf(service.engine)?.copyStatus(!service.running);
     if (copy === undefined) {
-      // The exceptions of a low-level engine that still runs were in request handlers, for which nobody is told to restart it.
-      if (failure === undefined && keepsState === undefined) return false;
       if (!mayHaveState(service) || host.runsElsewhere(service.id)) return false;
       throw refusal(service, 'no other member runs the service, and its engine cannot pass a state to the next one');
     }

@@ -8,6 +8,7 @@ import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { problemsOfInitial } from './configuration/initial.js';
 import { nodeReferences } from './configuration/node-references.js';
 import { AmfEngine } from './engine.js';
+import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 import { storePlugin } from './storage/store.js';
@@ -30,6 +31,7 @@ export default definePlugin({
   check: ({ files, settings }) => problemsOfInitial(files, settings),
   nodeReferences,
   ringExtensions: ['membershipHints', 'contact'],
+  losses,
   create: (context) => new AmfEngine(context),
   commands: { amf: moduleFile('./cli/index.js', import.meta.url) },
   monitoring,

@@ -438,6 +438,7 @@ export class CmanEngine implements ServiceEngine, SyncParticipant, ClusterPorts 
         version: configuration.version,
         text: commonPartOf(configuration),
         ...(next.refusal !== undefined && { refusal: next.refusal }),
+        losses: next.losses,
         count: () => this.count(configuration),
         use: (used) =>
           next.use((problem) => {

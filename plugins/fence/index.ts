@@ -7,6 +7,7 @@
 import { definePlugin, moduleFile } from 'chorale/sdk/engine';
 import { sourceOf } from './configuration/source.js';
 import { FenceEngine } from './engine.js';
+import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { SERVICE } from './operations.js';
 import { refuseBesideFenced } from './other-fencers.js';
@@ -32,5 +33,6 @@ export default definePlugin({
   },
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   commands: { fence: moduleFile('./cli/index.js', import.meta.url) },
+  losses,
   monitoring,
 });

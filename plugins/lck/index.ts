@@ -18,5 +18,7 @@ export default definePlugin({
   sdk: 1,
   service: SERVICE,
   create: (context) => new LckEngine(context),
+  losses: ({ resources }: LckEngine, next) =>
+    next !== undefined || resources.size === 0 ? [] : [`service lck has lock resources in use (${resources.size})`],
   monitoring,
 });

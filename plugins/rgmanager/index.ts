@@ -10,6 +10,7 @@ import { InstalledAgents } from './agents/installed.js';
 import { loadConfiguration } from './configuration/load.js';
 import { documentOf } from './configuration/source.js';
 import { ManagerEngine, type Environment } from './engine.js';
+import { losses } from './losses.js';
 import { monitoring } from './monitoring.js';
 import { LocalRunner } from './node/runner.js';
 import { SERVICE } from './operations.js';
@@ -51,5 +52,6 @@ export default definePlugin({
   },
   hostCheck: moduleFile('./cli/host-check.js', import.meta.url),
   commands: { rgmanager: moduleFile('./cli/index.js', import.meta.url) },
+  losses,
   monitoring,
 });

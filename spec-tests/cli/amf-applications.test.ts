@@ -69,10 +69,24 @@ describe("cli: chorale amf add, with Debian's agent", function () {
       .and.include.keys('sinceMs', 'reason');
   });
 
-  it('changes a parameter, and removes the application', async () => {
+  it('does not restart it for a misspelt parameter, nor stop it for a file that lacks it', async () => {
+    const before = (await amf('export')).stdout;
+    expect((await amf('set', 'shop', `statte=${path('b')}`)).stderr).to.match(/no parameter "statte".*--force/s);
+    writeFileSync(path('empty.json'), '{}');
+    expect((await amf('load', path('empty.json'))).stderr).to.match(/shop runs on n1, and would stop.*--force/s);
+    expect([(await amf('export')).stdout, existsSync(path('a'))]).to.deep.equal([before, true]);
+  });
+
+  it('changes a parameter, and removes the application only with --force', async () => {
     expect((await amf('set', 'shop', `state=${path('b')}`)).code).to.equal(0);
     expect([path('a'), path('b')].map(existsSync)).to.deep.equal([false, true]);
-    expect((await amf('remove', 'shop')).code).to.equal(0);
+    expect((await amf('remove', 'shop')).stderr).to.match(/shop runs on n1, and would stop.*--force/s);
+    expect(existsSync(path('b'))).to.equal(true);
+    const { code, stdout } = await amf('remove', 'shop', '--force');
+    expect(stdout)
+      .to.include(`"state": "${path('b')}"`)
+      .and.not.include('hunter2');
+    expect(code).to.equal(0);
     expect(existsSync(path('b'))).to.equal(false);
   });
 

@@ -138,7 +138,9 @@ describe('cli: fence add and amf add in a cluster from init and join', function 
   });
 
   it('removes the last device with its service, and says what that risks', async () => {
-    expect(await succeeds(2, ['fence', 'remove', 'pdu', '--allow-down'])).to.include('no fencing now');
+    const words = ['fence', 'remove', 'pdu', '--allow-down'];
+    expect((await chorale(2, words)).stderr).to.include('n1 would lose its fence device pdu');
+    expect(await succeeds(2, [...words, '--force'])).to.include('no fencing now');
     expect(textOf(1)).not.to.match(/fenc|pdu/);
   });
 });

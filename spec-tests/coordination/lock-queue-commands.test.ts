@@ -100,6 +100,12 @@ describe('chorale lock and chorale queue', () => {
     expect((await chorale('queue', 'drop', 'q', bad!)).code).to.equal(1);
   });
 
+  it('discards the jobs of a queue only with --force', async () => {
+    await chorale('queue', 'add', 'old', 'a', 'b');
+    expect((await chorale('queue', 'clear', 'old')).stderr).to.match(/2 jobs of queue old would be lost.*--force/);
+    expect((await chorale('queue', 'clear', 'old', '--force')).stdout).to.equal('2 jobs removed\n');
+  });
+
   it('ends all processes of the command when the lock is lost', async () => {
     const { child, out, err } = await holder();
     const closed = once(child, 'close');

@@ -57,7 +57,8 @@ describe('chorale service call, keys and timers', () => {
     expect(timer.remainingMs).to.be.within(400_000, 600_000);
     expect(await output('timers', 'seats', '--state', 'failed,due', '-n', '1')).to.match(/^spoilt .* age \d+ \w+\n$/);
     expect(await output('retry', 'seats', '--state', 'pending,failed')).to.include('1 timer started again');
-    expect(await output('drop', 'seats', '--prefix', 'sp')).to.include('1 timer removed');
+    expect((await service('drop', 'seats', '--prefix', 'sp')).stderr).to.match(/1 of the timers .* never run.*--force/);
+    expect(await output('drop', 'seats', '--prefix', 'sp', '--force')).to.include('1 timer removed');
   });
 
   it('explains each mistake, with its exit code', async () => {

@@ -158,9 +158,9 @@ describe('a service that inserts rows into PostgreSQL without an idempotency key
     await rig.init(4, '--from-backup', backup);
     await withRows(4, 'counts');
     expect(await rig.run(4, 'status')).to.include('add node, password, port to service_settings');
-    expect(await rig.run(4, 'service', 'drop', 'rows', '--prefix', 'row/201', '--state', 'pending')).to.include(
-      '100 timers removed',
-    );
+    expect(
+      await rig.run(4, 'service', 'drop', 'rows', '--prefix', 'row/201', '--state', 'pending', '--force'),
+    ).to.include('100 timers removed');
     await pushSettings(4);
     await finish(ROWS + 2100, 4);
     expect(await count()).to.equal(100);

@@ -59,7 +59,7 @@ export class ManagedOperator implements Operator {
     const [text, section] = [this.cluster.machine(node).configuration, 'service {\nname: chorale/evt\n}\n'];
     return this.cluster
       .daemon(node)
-      .push(text.includes(section) ? text.replace(section, '') : text + section, { allowDown: true });
+      .push(text.includes(section) ? text.replace(section, '') : text + section, { allowDown: true, force: true });
   }
 
   deploy(node: number): Promise<void> {
@@ -118,7 +118,7 @@ export class CmanOperator implements Operator {
   /** Under cman, one node's reload applies the next version on all. */
   reload(node: number): Promise<unknown> {
     this.copy((text) => text);
-    return this.cluster.daemon(node).reload();
+    return this.cluster.daemon(node).reload({ force: true });
   }
 
   async push(node: number, edit = (text: string) => text): Promise<void> {
@@ -141,8 +141,9 @@ export class CmanOperator implements Operator {
     );
   }
 
-  remove(node: number): Promise<void> {
-    return this.push(node, (text) => text.replace(CmanOperator.SERVICE, ''));
+  async remove(node: number): Promise<void> {
+    this.copy((text) => text.replace(CmanOperator.SERVICE, ''));
+    await this.cluster.daemon(node).reload({ force: true });
   }
 
   daemonStarted(daemon: SimDaemon): void {
@@ -169,7 +170,7 @@ export class CmanOperator implements Operator {
 
   /** The exit can interrupt the first reload, whose error then says "try again". */
   private async reloadAfterExit(daemon: SimDaemon): Promise<void> {
-    const reload = () => Promise.race([daemon.reload(), daemon.ended]);
+    const reload = () => Promise.race([daemon.reload({ force: true }), daemon.ended]);
     this.remedies++;
     await reload()
       .catch(() => (daemon.isRunning ? reload() : undefined))

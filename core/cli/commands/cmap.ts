@@ -2,10 +2,11 @@ import { Option, type Command } from 'commander';
 import { openCmap, type OpenCmapOptions } from '../../client/cmap/index.js';
 import { entryJson, entryLine, valueText } from './cmap/entries.js';
 import { loadKeys, readKeyFile } from './cmap/load.js';
-import { removeKeys } from './cmap/remove.js';
+import { keysBelow, removeKeys } from './cmap/remove.js';
 import { checkKeyType, inputOf, KEY_TYPES } from './cmap/input.js';
 import { watchKeys, type WatchOptions } from './cmap/watch.js';
 import { failed, followService, usage, withService, type CommandError } from '../../command/context.js';
+import { needForce } from '../../command/input.js';
 import { countOption, done, show, withJson, type JsonOption } from '../../command/options.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 
@@ -100,9 +101,15 @@ function addWriting(cmap: Command, { io, daemon }: CommandContext): void {
       .command('delete')
       .description('delete keys')
       .argument('<key...>', KEY)
-      .option('-p, --prefix', 'treat each key as a prefix'),
-  ).action(async (keys: string[], { prefix, ...json }: JsonOption & { prefix?: true }) => {
-    const deleted = await withService(daemon(), openCmap, (client) => removeKeys(client, keys, prefix === true));
+      .option('-p, --prefix', 'treat each key as a prefix')
+      .option('--force', 'needed if a prefix selects "cluster." keys, which all nodes would lose'),
+  ).action(async (keys: string[], { prefix, force, ...json }: JsonOption & { prefix?: true; force?: true }) => {
+    const deleted = await withService(daemon(), openCmap, async (client) => {
+      const selected = prefix && !force ? await Promise.all(keys.map((key) => keysBelow(client, key))) : [];
+      const { size } = new Set(selected.flat().filter((key) => key.startsWith('cluster.')));
+      if (size > 0) needForce(`all nodes would lose ${size} of the cluster's keys`, { force });
+      return removeKeys(client, keys, prefix === true);
+    });
     const text = deleted.length === 1 ? `${deleted[0]!} is deleted` : `${deleted.length} keys are deleted`;
     done(io, json, text, { keys: deleted });
   });

@@ -68,8 +68,11 @@ export const nodeFamily: CommandFamily = (program, context) => {
       .description(
         'Reloads the configuration file of this node and applies the settings that can change at run time. A file with errors ' +
           'changes nothing. "chorale cfg reload" does this on every node.',
-      ),
-  ).action(async (json: JsonOption) => done(io, json, await withControl(daemon(), (control) => control.reload())));
+      )
+      .option('--force', 'go on although work stops or data is lost'),
+  ).action(async (options: JsonOption & { force?: true }) =>
+    done(io, options, await withControl(daemon(), (control) => control.reload(options))),
+  );
   withJson(
     program
       .command('leave')

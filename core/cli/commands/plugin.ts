@@ -31,10 +31,11 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
     plugin
       .command('unload')
       .description('unload a service from the running node')
-      .argument('<service>', 'service name'),
-  ).action(async (name: string, json: JsonOption) => {
+      .argument('<service>', 'service name')
+      .option('--force', 'go on although work stops or data is lost'),
+  ).action(async (name: string, options: JsonOption & { force?: true }) => {
     const choice = { ...daemon(), timeout: daemon().timeout ?? RESTART_TIMEOUT_S };
-    done(io, json, await withControl(choice, (control) => control.unload(name)));
+    done(io, options, await withControl(choice, (control) => control.unload(name, options)));
   });
   withJson(
     plugin
@@ -42,8 +43,10 @@ export const pluginFamily: CommandFamily = (program, { io, daemon }) => {
       .description('restart a service, which gets its state from the other nodes')
       .argument('<service>', 'service name')
       .option('--fresh', 'reload the plugin from disk, to upgrade it')
-      .option('--keep-state', "go on with this node's state in memory, if no other member serves it")
-      .addOption(new Option('--discard-state', 'start empty in that case').conflicts('keepState')),
+      .option('--keep-state', "go on with this node's state in memory, although another node has had a later one")
+      .addOption(
+        new Option('--discard-state', 'start empty if no other member serves the state').conflicts('keepState'),
+      ),
   ).action(async (name: string, options: JsonOption & { fresh?: true; keepState?: true; discardState?: true }) => {
     const keepsState = options.discardState ? false : options.keepState;
     done(io, options, await restartService(daemon(), name, options.fresh === true, keepsState));

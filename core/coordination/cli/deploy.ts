@@ -57,8 +57,10 @@ export function addDeployment(service: Command, context: CommandContext): void {
     )
     .argument('<service>', 'the name of the service')
     .option('--yes', 'do not ask for confirmation')
-    .action(async (name: string, options: JsonOption & { yes?: true }) => {
-      if (!options.yes) await confirm(io, printable(`Delete service ${name} and all its data on every node?`));
+    .option('--force', 'the same as --yes')
+    .action(async (name: string, options: JsonOption & { yes?: true; force?: true }) => {
+      if (!options.yes && !options.force)
+        await confirm(io, printable(`Delete service ${name} and all its data on every node?`));
       report(context, options, await change(context, { kind: 'remove', service: name }));
     });
 }

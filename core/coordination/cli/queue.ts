@@ -17,6 +17,8 @@ import {
   type CountOption,
   type JsonOption,
 } from '../../command/options.js';
+import { needForce } from '../../command/input.js';
+import { sum } from '../../base/sum.js';
 import { tableLines } from '../../command/table.js';
 import { jsonArgument } from './json-argument.js';
 import { withCluster } from './with-cluster.js';
@@ -194,13 +196,20 @@ function addRepairing(queue: Command, { io, daemon }: CommandContext): void {
     ['drop', 'remove failed jobs', 'Removes jobs that were set aside.', 'removed'],
   ] as const;
   for (const [action, summary, description, result] of actions) {
-    withJson(queue.command(action))
+    const command = withJson(queue.command(action));
+    if (action === 'drop') command.option('--force', 'needed for "all"');
+    command
       .summary(summary)
       .description(description)
       .argument('<queue>', 'the name of the queue')
       .argument('<id>', 'the id of a failed job, or "all"', jobId)
-      .action(async (name: string, id: number | 'all', options: JsonOption) => {
-        const count = await withCluster(daemon(), (cluster) => cluster.queue(name)[action](id));
+      .action(async (name: string, id: number | 'all', options: JsonOption & { force?: true }) => {
+        const count = await withCluster(daemon(), async (cluster) => {
+          if (action === 'retry' || id !== 'all' || options.force) return cluster.queue(name)[action](id);
+          const stats = await cluster.queue(name).stats();
+          if (stats.failed > 0) needForce(`${counted(stats.failed)} of queue ${name} would be lost`, options);
+          return 0;
+        });
         if (count === 0 && id !== 'all') {
           const text = `the queue ${printable(name)} has no failed job ${id}: see "chorale queue failed"`;
           throw failed(text, 'NOT_FOUND');
@@ -212,8 +221,15 @@ function addRepairing(queue: Command, { io, daemon }: CommandContext): void {
     .summary('remove all jobs of a queue')
     .description('Removes all jobs of a queue, whatever their state. Workers finish the jobs that they have.')
     .argument('<queue>', 'the name of the queue')
-    .action(async (name: string, options: JsonOption) => {
-      const count = await withCluster(daemon(), (cluster) => cluster.queue(name).clear());
+    .option('--force', 'needed unless the queue is empty')
+    .action(async (name: string, options: JsonOption & { force?: true }) => {
+      const count = await withCluster(daemon(), async (cluster) => {
+        if (options.force) return cluster.queue(name).clear();
+        const stats = await cluster.queue(name).stats();
+        const jobs = sum(COUNTS.map((state) => stats[state]));
+        if (jobs > 0) needForce(`${counted(jobs)} of queue ${name} would be lost`, options);
+        return 0;
+      });
       done(io, options, `${counted(count)} removed`, { count });
     });
 }

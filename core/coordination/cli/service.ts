@@ -28,7 +28,7 @@ export const serviceFamily: CommandFamily = (program, context) => {
       'Look at the timers that were set aside, and try them again:',
       ['chorale service timers seats --state failed', 'chorale service retry seats --state failed'],
     ],
-    ['Cancel pending work:', ['chorale service drop mail --prefix newsletter/']],
+    ['Cancel pending work:', ['chorale service drop mail --prefix newsletter/ --force']],
   ]);
   addDeployment(service, context);
   addList(service, context);

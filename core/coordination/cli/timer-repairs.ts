@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { printable } from '../../base/printable.js';
 import type { CommandContext } from '../../command/command-io.js';
 import { failed, usage } from '../../command/context.js';
+import { needForce } from '../../command/input.js';
 import { done, withJson, type JsonOption } from '../../command/options.js';
 import type { Cluster } from '../client/index.js';
 import { repairTimers } from '../client/service-contents.js';
@@ -28,31 +29,48 @@ const REPAIRS = [
 export function addRepairs(service: Command, { io, daemon }: CommandContext): void {
   for (const [action, summary, description, result] of REPAIRS) {
     const drops = action === 'drop';
-    withSelection(withJson(service.command(action)))
+    const command = withSelection(withJson(service.command(action)));
+    if (drops) command.option('--force', 'needed for a selection, as opposed to one key');
+    command
       .summary(summary)
       .description(`${description} ${SELECTION}`)
       .argument('<service>', 'the name of the service')
       .argument('[key]', 'the key of one timer')
       .option('--all', 'all timers that were set aside, as with --state failed')
-      .action(async (name: string, key: string | undefined, options: JsonOption & Selection & { all?: true }) => {
-        const { all, prefix, state = all && ['failed'] } = options;
-        if ((key === undefined) === ((prefix ?? state) === undefined))
-          throw usage('give either the key of a timer or --all, --prefix or --state');
-        // An unset variable of a script must not cancel everything.
-        if (prefix === '' && state === undefined)
-          throw usage('--prefix is empty; to select all timers, give --state pending,retrying,failed');
-        const count = await withDefinedService(daemon(), name, async (cluster) => {
-          if (key !== undefined) return repairOne(cluster, name, key, drops);
-          // Unlike the list of all timers, this needs no visit to the pending ones.
-          if (prefix === undefined && String(state) === 'failed') return cluster.failedTimers(name)[action]('all');
-          const { changed, missed } = await repairSelected(cluster, name, { prefix, state }, drops);
-          if (drops && missed > 0) io.err(`${missed} more have ended meanwhile.`);
-          return changed;
-        });
-        done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });
-        if (count === 0 && all && !options.state && !options.json)
-          io.err('--all selects the timers that were set aside. For those with attempts left, give --state retrying.');
-      });
+      .action(
+        async (
+          name: string,
+          key: string | undefined,
+          options: JsonOption & Selection & { all?: true; force?: true },
+        ) => {
+          const { all, prefix, state = all && ['failed'] } = options;
+          if ((key === undefined) === ((prefix ?? state) === undefined))
+            throw usage('give either the key of a timer or --all, --prefix or --state');
+          // An unset variable of a script must not cancel everything.
+          if (prefix === '' && state === undefined)
+            throw usage('--prefix is empty; to select all timers, give --state pending,retrying,failed');
+          const count = await withDefinedService(daemon(), name, async (cluster) => {
+            if (key !== undefined) return repairOne(cluster, name, key, drops);
+            if (drops && !options.force) {
+              let selected = 0;
+              for await (const { entries } of selectTimers(cluster, name, { prefix, state }))
+                selected += entries.length;
+              if (selected > 0) needForce(`${selected} of the timers of service ${name} would never run`, options);
+              return 0;
+            }
+            // Unlike the list of all timers, this needs no visit to the pending ones.
+            if (prefix === undefined && String(state) === 'failed') return cluster.failedTimers(name)[action]('all');
+            const { changed, missed } = await repairSelected(cluster, name, { prefix, state }, drops);
+            if (drops && missed > 0) io.err(`${missed} more have ended meanwhile.`);
+            return changed;
+          });
+          done(io, options, `${count} ${count === 1 ? 'timer' : 'timers'} ${result}`, { count });
+          if (count === 0 && all && !options.state && !options.json)
+            io.err(
+              '--all selects the timers that were set aside. For those with attempts left, give --state retrying.',
+            );
+        },
+      );
   }
 }
 

@@ -21,6 +21,8 @@ export interface DaemonOptions {
   readonly socketPath?: string;
   /** Reads the configuration again for a reload; missing: the file of `config`. */
   readonly readConfig?: () => Promise<ClusterConfig>;
+  /** Reads the text of that configuration; missing: the file of `config`. */
+  readonly readText?: () => Promise<string>;
   /** Loads another configuration in the same way. */
   readonly loadSource?: typeof loadConfig;
   /** Reads the encryption settings again; missing: from the file of `config`. */

@@ -1,8 +1,10 @@
+import { readFile } from 'node:fs/promises';
 import { rethrowViolation } from '../../base/invariant.js';
 import { CsErrorCode, messageOf } from '../../base/errors.js';
 import { loadConfig } from '../../config/load.js';
 import type { ClusterConfig } from '../../config/model.js';
 import { reloadConfig } from '../../config/reload.js';
+import { decodeConfig } from '../../config/text/decode.js';
 import { NODE } from '../../protocol/node-conditions.js';
 import type { Overview } from '../../protocol/overview.js';
 import type { CfgActions, ReloadProgress } from '../../services/cfg/index.js';
@@ -42,6 +44,8 @@ export class Reloader implements Part {
   private outcome = '';
   /** A reload has begun, and may still replace the configuration. */
   isRunning = false;
+  /** The number of unfinished requests that may stop work or discard data. */
+  private forced = 0;
   private reading: Promise<void> = Promise.resolve();
 
   constructor(
@@ -60,14 +64,15 @@ export class Reloader implements Part {
   }
 
   /** Goes through the cfg service, so that votequorum and clients that track `config.*` keys notice. */
-  request(): Promise<string> {
-    return new Promise((resolve, reject) => {
+  request(force = false): Promise<string> {
+    if (force) this.forced++;
+    return new Promise<string>((resolve, reject) => {
       const cfg = cfgOf(this.daemon)!;
       // The service queues reloads, and calls this at the end of ours.
       const done = (error: number, problem = this.outcome): void =>
         error === CsErrorCode.OK ? resolve(this.outcome) : reject(new Error(problem));
       this.access.command('reloadHere', null, () => cfg.reloadHere(done));
-    });
+    }).finally(() => force && this.forced--);
   }
 
   /** Reads and checks the configuration for a service. Calls are answered in order. */
@@ -75,7 +80,7 @@ export class Reloader implements Part {
     this.reading = this.reading.then(async () => {
       const read = await this.check();
       const recorded = { ...read, ...(read.config && { config: withoutKey(read.config) }) };
-      this.access.command('nextRead', recorded, () => done(read.config, read.problem));
+      this.access.command('nextRead', recorded, () => done(read.config, read.problem, read.losses));
     });
   };
 
@@ -97,6 +102,9 @@ export class Reloader implements Part {
       access.command('reloadKey', { wanted: keys.wanted }, () => progress.keyLoaded());
       const loaded = substitute ?? read ?? (await this.read());
       const { config, changes, notApplied, pending } = reloadConfig(daemon.config, loaded, substitute !== undefined);
+      // The nodes have agreed on the other two.
+      const losses = (substitute ?? read) ? undefined : await this.lossesOf(config);
+      if (losses !== undefined) throw new Error(losses);
       await reloadParts(daemon.parts, config, () => access.command('reloadParsed', null, () => progress.parsed()));
       this.loaded = loaded;
       this.pending = pending;
@@ -120,10 +128,19 @@ export class Reloader implements Part {
       config = this.substitute ?? (await this.read());
       const next = reloadConfig(this.daemon.config, config).config;
       for (const part of this.daemon.parts) await part.checkReload?.(next);
-      return { config };
+      const losses = await this.lossesOf(next);
+      return { config, ...(losses !== undefined && { losses }) };
     } catch (error) {
       return { ...(config && { config }), problem: messageOf(error) };
     }
+  }
+
+  /** The reason to refuse a reload that nobody has forced. Each node may be reloading, so none counts on another's copy. */
+  private async lossesOf(next: ClusterConfig): Promise<string | undefined> {
+    if (this.forced > 0) return undefined;
+    const { readText = () => readFile(next.file).then(decodeConfig) } = this.daemon.get(dependencies.options);
+    const losses = this.daemon.get(pluginsPart).plugins.lossesOf(next, await readText().catch(() => undefined));
+    return losses.length === 0 ? undefined : `${losses.join('; ')}. If you intend this, run "chorale reload --force"`;
   }
 
   private async read(): Promise<ClusterConfig> {

@@ -147,7 +147,10 @@ export const pushFamily: CommandFamily = (config, context) => {
   const add = (kind: 'push' | 'rollback'): Command =>
     withJson(config.command(kind))
       .option('--dry-run', 'only check the file on all nodes, and show the differences and their effects')
-      .option('-f, --force', 'accept a file that may separate nodes, has unknown directives or is an older version')
+      .option(
+        '-f, --force',
+        'accept a file that stops work, discards data, may separate nodes, has unknown directives or is an older version',
+      )
       .option('--allow-down', 'proceed although nodes are down; they take over the file when they return')
       .action(async function (this: Command) {
         await (await manage()).pushConfig(kind, this.args[0], this.optsWithGlobals(), context);

@@ -9,7 +9,7 @@ import { dependencies } from '../../daemon/parts/dependencies.js';
 import { portsPart } from '../../daemon/parts/machine.js';
 import { cfgOf, networkPart } from '../../daemon/parts/network.js';
 import type { Composition, Part } from '../../daemon/parts/part.js';
-import { reloadPart } from '../../daemon/parts/reload.js';
+import { pluginsPart, reloadPart } from '../../daemon/parts/reload.js';
 import { validationPart } from '../../daemon/parts/validation.js';
 import { managedConfigOf, type ConfigWork } from './capability.js';
 import { type ConfigHost, localConfigHost } from './config-host.js';
@@ -63,6 +63,7 @@ class Management {
         checkReload: async (next) => {
           for (const part of daemon.parts) await part.checkReload?.(next);
         },
+        lossesOf: (...change) => daemon.get(pluginsPart).plugins.lossesOf(...change),
         validator: () => daemon.get(validationPart),
         reloader: () => daemon.get(reloadPart),
         connectivity: () => ({

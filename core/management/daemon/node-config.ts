@@ -49,6 +49,8 @@ export interface NodeConfigDependencies {
   load(source: ConfigSource): Promise<LoadedConfig>;
   /** Rejects if a reload to this configuration would. */
   checkReload(next: ClusterConfig): Promise<void>;
+  /** What this configuration would stop or discard. */
+  lossesOf(next: ClusterConfig, text: string, absent: readonly string[]): string[];
   validator(): Validator;
   reloader(): Pick<Reloader, 'request' | 'loaded' | 'substitute'>;
   connectivity(): Connectivity;
@@ -362,19 +364,28 @@ export class NodeConfig implements ConfigWork {
   }
 
   /** Notes on the risks of a pushed file. Throws them instead unless the push is forced. */
-  private acceptedRisks({ force }: Change, text: ConfigText, loaded: ClusterConfig, verdict: Verdict): string[] {
+  private acceptedRisks(
+    { force, missed }: Change,
+    text: ConfigText,
+    loaded: ClusterConfig,
+    verdict: Verdict,
+  ): string[] {
     const running = this.dependencies.running();
     const next = withAddressesInUse(loaded, running);
     const known = this.bytes && new ConfigText(this.bytes, running.file).unknownDirectives();
     const unknown = [...text.unknownDirectives()].filter(([path]) => !known?.has(path)).map(([, warning]) => warning);
+    const connectivity = this.dependencies.connectivity();
+    const absent = running.nodes.filter(({ nodeId }) => !connectivity.members.includes(nodeId));
+    const names = absent.map(({ nodeId, name = `node ${nodeId}` }) => name);
     const risks = [
+      ...(missed ? [] : this.dependencies.lossesOf(next, decodeConfig(text.bytes), names)),
       ...verdict.risks,
-      ...risksNow(running, next, this.dependencies.connectivity(), this.host.environment()),
+      ...risksNow(running, next, connectivity, this.host.environment()),
       ...risksAtStart(running, this.stored, next),
     ];
     if (force) return risks;
     if (risks.length + unknown.length === 0) return [];
-    throw new Error([...unknown, ...risks, 'if you intend this, push with --force'].join('\n'));
+    throw new Error([...unknown, ...risks, 'if you intend this, add --force'].join('\n'));
   }
 
   /** The node takes part in no change before it knows which versions it has prepared. */

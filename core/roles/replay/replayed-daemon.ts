@@ -130,7 +130,7 @@ export class ReplayedDaemon {
       keepingStates(host, kept, () => host.restart(service, plugin));
     },
     accessChanged: (changes) => changeAccess(this.daemon, changes),
-    nextRead: ({ config, problem }) => this.readers.shift()?.(config, problem),
+    nextRead: ({ config, problem, losses }) => this.readers.shift()?.(config, problem, losses),
     reloadHere: () => cfgOf(this.daemon)!.reloadHere(() => undefined),
     reloadKey: (key) => {
       // Old recordings do not name the key.

@@ -28,6 +28,7 @@ export type {
 } from '../../host/service-engine.js';
 export type { Synchronous } from '../../base/synchronous.js';
 export type { Departure, DepartureAnswer } from '../../host/departure.js';
+export type { Losses, NextSettings } from '../../host/losses.js';
 export type { NodeReference, NodeReferences } from '../../host/node-references.js';
 export { PluginError } from '../../host/errors.js';
 export type { PluginErrorCode } from '../../host/errors.js';

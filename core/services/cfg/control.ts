@@ -4,6 +4,8 @@ import type { ConfigurationView } from '../../base/configuration.js';
 export interface NextConfiguration extends Pick<ConfigurationView, 'get' | 'keys'> {
   /** The reason why it cannot be applied. */
   readonly refusal?: string;
+  /** @internal It would stop work or discard data, so this node must not propose it. It may follow another node that does. */
+  readonly losses?: string | undefined;
   /** Applies it. On failure `done` gets the reason, and nothing has changed. */
   use(done: (problem?: string) => void): void;
 }

@@ -71,6 +71,7 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
       socketPath: '',
       logging: { loggerOf: this.loggerOf, reopen: () => Promise.resolve() } as Logging,
       readConfig: async () => (await this.load()).config,
+      readText: async () => host.machine.configuration,
       loadSource: (source) => this.load(source as ConfigSource),
     });
     this.bind(dependencies.shutdown, (exitCode, reason) => {
@@ -125,8 +126,8 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
     return hasState() === false ? 'empty' : 'state';
   }
 
-  reload(): Promise<string> {
-    return this.command(() => this.get(reloadPart).request());
+  reload({ force = false } = {}): Promise<string> {
+    return this.command(() => this.get(reloadPart).request(force));
   }
 
   push(text: string, { allowDown = false, force = false } = {}): Promise<void> {

@@ -13,7 +13,7 @@ export interface ConfiguredClusterOptions extends Partial<
 /** The operator's commands for one run of a daemon. Pass each promise to `settled`. It rejects if the daemon refuses, or ends. */
 export interface SimulatedDaemon {
   /** Applies the machine's file, as `chorale reload` does, and resolves to the report. */
-  reload(): Promise<string>;
+  reload(options?: { readonly force?: boolean }): Promise<string>;
   /** Installs a file on all nodes, as `chorale config push` does. */
   push(text: string, options?: { readonly allowDown?: boolean; readonly force?: boolean }): Promise<void>;
   /** Moves the node's work away, as `chorale node drain` does. */

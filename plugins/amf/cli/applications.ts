@@ -15,6 +15,7 @@ import { editConfiguration, groupsIn, type Current, type Edit, type EditOptions 
 import { shortOf } from './names.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { applicationIn, nodesOf, reasonOf, unitsOf, untilGone, untilRunning, type Application } from './outcome.js';
+import { allowStops, stoppedBy } from './removals.js';
 import { set, type SetOptions } from './set.js';
 import { failed, noApplication } from './stack.js';
 
@@ -60,14 +61,19 @@ export function addApplicationCommands(amf: Command, context: CommandContext): v
     )
     .option('--short-names', 'give its OCF agents resource names as "add" does: short, and equal on all nodes')
     .option('--take-over', TAKE_OVER)
-    .option('--force', FORCE)
+    .option('--force', `${FORCE}, or a parameter that the agent does not declare`)
     .action((name: string, words: string[], options: SetOptions) =>
       editConfiguration(name, options, context, (current) => set(name, words, options, current), untilRunning),
     );
-  editing('remove', 'stop and remove an application', 'Stops an application in reverse order, and removes it.').action(
-    (name: string, options: EditOptions) =>
-      editConfiguration(name, options, context, (current) => remove(name, current), untilGone),
-  );
+  editing(
+    'remove',
+    'stop and remove an application',
+    'Removes an application, and prints its definition. With --force, one that runs is stopped first, in reverse order.',
+  )
+    .option('--force', 'stop it if it runs')
+    .action((name: string, options: EditOptions) =>
+      editConfiguration(name, options, context, (current) => remove(name, options, current), untilGone),
+    );
   withJson(amf.command('move').summary('move an application to another node'))
     .description('Stops an application, and starts it on another node. It leaves no constraint behind.')
     .argument('<name>', 'the application')
@@ -80,9 +86,21 @@ export function addApplicationCommands(amf: Command, context: CommandContext): v
     .action((options: JsonOption & { readonly passwords?: true }) => exportFile(options, context));
 }
 
-function remove(name: string, current: Current): Edit {
+function remove(name: string, options: EditOptions, current: Current): Edit {
   groupsIn(current, name);
-  return { document: current.document.withoutApplication(name), summary: [] };
+  const { document, tree } = current;
+  const others = (tree.applications ?? []).filter((one) => one.name !== `safApp=${name}`);
+  const stops = stoppedBy(
+    others.map((one) => shortOf(one.name)),
+    tree,
+  );
+  const definition = document.withoutPasswords().valueAt(['applications', name]);
+  return {
+    document: document.withoutApplication(name),
+    summary: JSON.stringify({ applications: { [name]: definition } }, undefined, 2).split('\n'),
+    warnings: allowStops(stops, options),
+    facts: { definition },
+  };
 }
 
 async function move(

@@ -26,14 +26,26 @@ export function parameterDoubts(
   if (problem !== undefined) return [`the parameters of ${agent} are not checked: ${problem}`];
   const given = Object.entries(parameters).flatMap(([key, value]) => {
     const parameter = known.find(({ name }) => name === key);
-    if (parameter === undefined)
-      return `${agent} has no parameter "${key}"; it has ${known.map(({ name }) => name).join(', ') || 'none'}`;
+    if (parameter === undefined) return noParameter(agent, key, known);
     const [pattern, wanted] = TYPES[parameter.type] ?? [];
     const fits = value === parameter.defaultValue || pattern?.test(value) !== false;
     return fits ? [] : `${agent} declares ${key} as ${wanted}`;
   });
   const missing = known.filter(({ name, isRequired }) => isRequired && !parameters[name]);
   return [...given, ...missing.map(({ name }) => `${agent} needs the parameter "${name}"`)];
+}
+
+/** The parameters that a change gives to a resource, and that its agent does not declare. */
+export function unknownParameters(resource: Resource, before: Resource, findings: AgentFindings): string[] {
+  const { problem, parameters: known } = findings;
+  if (problem !== undefined) return [];
+  return Object.keys(resource.parameters)
+    .filter((key) => !Object.hasOwn(before.parameters, key) && !known.some(({ name }) => name === key))
+    .map((key) => noParameter(resource.agent, key, known));
+}
+
+function noParameter(agent: string, key: string, known: AgentFindings['parameters']): string {
+  return `${agent} has no parameter "${key}"; it has ${known.map(({ name }) => name).join(', ') || 'none'}`;
 }
 
 /** Warnings about the features of this agent that need Pacemaker. */

@@ -36,6 +36,8 @@ export interface Edit {
   readonly warnings?: readonly string[];
   readonly trial?: TrialRequest;
   readonly hasOutsideCopy?: boolean;
+  /** For `--json`. */
+  readonly facts?: object;
 }
 
 /**
@@ -59,7 +61,7 @@ export async function editConfiguration(
       const { edit, plan, notes, trial } = await submit(amf, name, { ...options, awaitsTrial }, context, change);
       const warnings = [...(edit.warnings ?? []), ...notes, ...notStored(plan)];
       for (const warning of warnings) io.err(`Warning: ${printable(warning)}`);
-      const facts = { name, changes: plan.lines, warnings };
+      const facts = { name, changes: plan.lines, warnings, ...edit.facts };
       if (options.dryRun) {
         const lines = [...edit.summary, ...plan.lines, 'Nothing was changed.'];
         return done(io, options, lines.map(printable).join('\n'), { ...facts, done: false });

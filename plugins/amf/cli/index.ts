@@ -27,6 +27,7 @@ import { addApplicationCommands } from './applications.js';
 import { assertInactiveElsewhere, notStored } from './edit.js';
 import { recordingHazard } from './hazards.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
+import { allowStops, stoppedBy } from './removals.js';
 import { addSupervisionCommands } from './supervision.js';
 import { treeLines } from './tree-lines.js';
 import { watchAmf } from './watch.js';
@@ -109,12 +110,15 @@ function addConfiguration(amf: Command, context: CommandContext): void {
       .summary('change the configuration at run time')
       .description(
         'Replaces the whole configuration with a file: openais\'s amf.conf, JSON, or a corosync.conf with a section "amf". ' +
-          'An application that the file lacks is stopped. SUs that need a restart restart one at a time. The cluster stores the configuration.',
+          'It needs --force if the file lacks an application that runs. SUs that need a restart restart one at a time. The cluster stores the configuration.',
       )
       .argument('<file>', 'the configuration')
       .option('--dry-run', 'only show the planned changes')
       .option('--preview', 'the same as --dry-run')
-      .option('--force', 'go on although a new resource is active on a node that is not configured to run it'),
+      .option(
+        '--force',
+        'stop the applications that the file lacks; if there are none, go on although a new resource is active outside its nodes',
+      ),
   ).action(async (file: string, options: LoadOptions) => {
     const preview = options.preview ?? options.dryRun;
     const text = withHostsOfNodes(decodeConfig(await readFile(file)));
@@ -162,13 +166,19 @@ async function sourceOf(
   const configuration = readConfiguration(text, file);
   const hazard = await recordingHazard(configuration, amf);
   if (hazard !== undefined) io.err(`Warning: ${hazard}`);
+  const names = configuration.applications.map(({ name }) => name);
+  const stops = stoppedBy(names, await amf.tree());
+  for (const warning of allowStops(stops, { force, dryRun: dryRun ?? preview })) io.err(`Warning: ${warning}`);
+  // An operator who agrees to a stop has not agreed to a second copy.
+  const skipsProbes = force === true && stops.length === 0;
   const hasAgents = usesAgents(configuration);
   text = withoutOtherSections(text);
   if (hasMaskedPassword(text)) {
     const current = await retried(() => amf.perform(Operations.editable, {}));
     text = Document.of(text, file).withPasswordsOf(Document.of(current.text, current.file), file).text;
   }
-  const obstacle = hasAgents && !force ? await probeElsewhere(amf, text, file, Boolean(dryRun ?? preview)) : undefined;
+  const obstacle =
+    hasAgents && !skipsProbes ? await probeElsewhere(amf, text, file, Boolean(dryRun ?? preview)) : undefined;
   if (obstacle !== undefined)
     io.err(
       `Warning: new resources are not probed outside their nodes, so check that none is active there: ${obstacle}`,
@@ -176,7 +186,7 @@ async function sourceOf(
   return {
     file,
     text,
-    ...(force && hasAgents && { unprobed: configuration.applications.map(({ name }) => name).join() }),
+    ...(skipsProbes && hasAgents && { unprobed: names.join() }),
   };
 }
 

@@ -52,7 +52,7 @@ export function untilRunning(amf: OpenAmf, name: string, context: CommandContext
     const isUsable = units.some((unit) => !tried.has(unit.name) && mayStart(unit, tree));
     if (isUsable || !tree.started) usableAt = performance.now();
     if (isUsable || (tried.size === 0 && performance.now() - usableAt < NO_NODE_MS)) return undefined;
-    const remedy = `AMF keeps it. Correct the cause, or run "chorale amf set ${name}" or "chorale amf remove ${name}"`;
+    const remedy = `AMF keeps it. Correct the cause, or run "chorale amf set ${name}" or "chorale amf remove ${name} --force"`;
     throw failed(`${name} does not run: ${reasonOf(application)}\n${remedy}`);
   });
 }

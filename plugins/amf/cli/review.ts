@@ -1,7 +1,7 @@
 // The members' checks before `add` or `set` changes anything.
 import type { NodeFindings } from '../messages.proto.js';
 import { checkOf, type RunChecks } from './checks.js';
-import { REPLICATION, agentDoubts, missingProgram, parameterDoubts } from './doubts.js';
+import { REPLICATION, agentDoubts, missingProgram, parameterDoubts, unknownParameters } from './doubts.js';
 import { claimOf, sharedIdentity, typeOf } from './identity.js';
 import { byNodes, refuse, type Resource } from './stack.js';
 
@@ -26,7 +26,7 @@ export interface Change {
 
 export interface ReviewOptions {
   readonly dryRun?: true;
-  readonly force?: true;
+  readonly force?: true | undefined;
   readonly takeOver?: true;
 }
 
@@ -43,17 +43,19 @@ type OfNodes = [node: string, text: string][];
 /** They can be mounted on several nodes at once. */
 const SHAREABLE = /^(nfs\d?|cifs|smb\w*|gfs2|ocfs2|glusterfs|ceph|lustre|tmpfs|none|overlay|fuse\..*)$/;
 
-/** Throws if an agent is missing, or if the change could start a second copy or stop what the cluster has not started. */
+/** Throws if an agent is missing, if a misspelt parameter would restart the application, or if the change could start a second copy or stop what the cluster has not started. */
 export async function review(change: Change, members: Members, options: ReviewOptions): Promise<Review> {
   const { resources, before, hosts } = change;
   const all = await members.inspect(resources.map(({ agent }) => agent));
   const own = all.filter(({ node }) => hosts.includes(node));
-  const [missing, doubts]: [OfNodes, OfNodes] = [[], []];
+  const [missing, unknown, doubts]: [OfNodes, OfNodes, OfNodes] = [[], [], []];
   for (const { node, agents } of own) {
     for (const [at, findings] of agents.entries()) {
       if (findings.problem !== undefined && !findings.isInstalled)
         missing.push([node, `${resources[at]!.agent}: ${findings.problem}`]);
       else for (const doubt of parameterDoubts(resources[at]!, findings)) doubts.push([node, doubt]);
+      const old = before.find(({ name }) => name === resources[at]!.name);
+      for (const text of old ? unknownParameters(resources[at]!, old, findings) : []) unknown.push([node, text]);
     }
   }
   const findingsOf = (one: Resource) => all.map(({ agents }) => agents[resources.indexOf(one)]!);
@@ -67,11 +69,13 @@ export async function review(change: Change, members: Members, options: ReviewOp
     ...byNodes(missing),
     ...resources.flatMap((one) => [...duplicatesOf(one, change, identity), ...misusesOf(one, change)]),
   ];
-  refuse(problems, options);
+  refuse([...problems, ...byNodes(unknown)], options);
+  // An operator who insists on a parameter has not agreed to a second copy.
+  const isForced = options.force === true && unknown.length === 0;
   // With other settings, it is still the resource that AMF has been running.
   const fresh = resources.filter((one) => !before.some((old) => identity(one, old)));
   const [copies, programs] = await Promise.all([
-    probe(fresh, change, members, options),
+    probe(fresh, change, members, isForced ? options : { ...options, force: undefined }),
     missingPrograms(change, own, members),
   ]);
   const absent = hosts.filter((host) => !own.some(({ node }) => node === host)).join(', ');
@@ -83,9 +87,9 @@ export async function review(change: Change, members: Members, options: ReviewOp
     ...(absent ? [`${absent} is down or lacks AMF, and is not probed: a copy there is stopped when it returns`] : []),
   ];
   // AMF probes the others when its own copy has stopped, so what it finds then is not the cluster's either.
-  const spared = options.takeOver || options.force ? [] : resources.map(({ name }) => name);
+  const spared = options.takeOver || isForced ? [] : resources.map(({ name }) => name);
   // `set` has not probed the whole stack.
-  return { warnings, spared, hasOutsideCopy: copies.hasOutsideCopy || (options.force === true && before.length > 0) };
+  return { warnings, spared, hasOutsideCopy: copies.hasOutsideCopy || (isForced && before.length > 0) };
 }
 
 /** A resource that another application has too could be active on two nodes. */

@@ -111,7 +111,7 @@ export function byNodes(problems: readonly (readonly [node: string, problem: str
 }
 
 /** Throws if there are problems, unless the operator has given --force. */
-export function refuse(problems: readonly string[], { force }: { readonly force?: true }): void {
+export function refuse(problems: readonly string[], { force }: { readonly force?: true | undefined }): void {
   if (problems.length > 0 && !force)
     throw failed([...problems.map(printable), 'No application was changed. --force skips these checks.'].join('\n'));
 }

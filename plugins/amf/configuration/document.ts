@@ -4,7 +4,7 @@ import { isSameJson } from '../reconfiguration.js';
 import { readAmfConf } from './amf-conf.js';
 import { CLUSTER, type EntityClass } from './directives.js';
 import { readConfiguration } from './index.js';
-import { applyEdits, findNodeAtLocation, getNodePath, modify, parseTree } from './jsonc.js';
+import { applyEdits, findNodeAtLocation, getNodePath, getNodeValue, modify, parseTree } from './jsonc.js';
 import { isMasked } from './masks.js';
 import { readSections } from './sections.js';
 import { formatOf } from './text.js';
@@ -54,6 +54,12 @@ export class Document {
   with(path: Path, value: unknown): Document {
     const formattingOptions = { insertSpaces: true, tabSize: INDENT.length, eol: '\n' };
     return new Document(applyEdits(this.text, modify(this.text, [...path], value, { formattingOptions })));
+  }
+
+  /** Undefined if there is none. */
+  valueAt(path: Path): unknown {
+    const node = findNodeAtLocation(this.root, [...path]);
+    return node && getNodeValue(node);
   }
 
   /** The JSON of a value as it is written, with its comments. */

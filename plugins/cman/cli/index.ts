@@ -103,9 +103,10 @@ function addChanges(cman: Command, { io, daemon }: CommandContext): void {
       .description(
         'Reloads the configuration on all nodes. All apply it at the same moment, or none does: then the error names the node that ' +
           'cannot, and why.',
-      ),
-  ).action(async (json: JsonOption) => {
-    await withControl(daemon(), (control) => control.reload());
+      )
+      .option('--force', 'go on although work stops or data is lost'),
+  ).action(async (json: JsonOption & { readonly force?: true }) => {
+    await withControl(daemon(), (control) => control.reload(json));
     const { configuration } = await asked(daemon(), (client) => client.version());
     done(io, json, `version ${configuration} of the configuration is in use`, { configVersion: configuration });
   });

@@ -10,6 +10,8 @@ export interface Candidate {
   readonly text: string;
   /** Why this node cannot switch to it. */
   readonly refusal?: string;
+  /** Why this node does not propose it. */
+  readonly losses?: string | undefined;
   /** Applies its votes. */
   count(): void;
   /** Applies it to the whole node; `done` receives any error. */
@@ -120,6 +122,7 @@ export class ConfigurationUpdates {
     dependencies.read((next) => {
       if (typeof next === 'string') this.finish(next);
       else if (next.refusal !== undefined) this.finish(next.refusal);
+      else if (next.losses !== undefined) this.finish(next.losses);
       else if (next.text === dependencies.inUse().text) next.use((problem) => this.finish(problem));
       else {
         this.offered = next;

@@ -96,7 +96,7 @@ export function addDeviceCommands(fence: Command, context: CommandContext): void
 function withPushOptions(command: Command): Command {
   return withJson(command)
     .option('--allow-down', 'go on although a node is down')
-    .option('--force', 'push although the file is unsafe');
+    .option('--force', 'push although a node loses a device, or the file is unsafe');
 }
 
 async function add(

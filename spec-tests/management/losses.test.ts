@@ -1,0 +1,199 @@
+// @simulation
+import { rejects } from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { connect } from 'chorale';
+import { B_01_01, defineService } from 'chorale/sdk';
+import { pluginsPart } from '../../core/daemon/parts/reload.js';
+import type { MachineCluster } from '../../core/sim/configured/cluster.js';
+import { Operations } from '../../plugins/amf/operations.js';
+import { AdminOperation } from '../../plugins/amf/states.js';
+import { CmanClient } from '../../plugins/cman/client.js';
+import { CkptLibrary, CreationFlags, OpenFlags } from '../../plugins/ckpt/index.js';
+import { LckLibrary, LockMode, ResourceOpenFlags } from '../../plugins/lck/index.js';
+import { initFile } from '../whole/files.js';
+import { amfOn, operatedCluster } from './operated-cluster.js';
+
+const WAIT_NS = 5_000_000_000n;
+const SHOP = { applications: { shop: { nodes: '*', components: { job: { agent: 'ocf:test:job' } } } } };
+
+describe('management: a change that would stop work or discard data', () => {
+  let cluster: MachineCluster;
+  let running: Set<number>;
+  afterEach(() => cluster.close());
+
+  const form = async (...args: Parameters<typeof operatedCluster>) =>
+    ({ cluster, running } = await operatedCluster(...args));
+  const fileOf = (node: number): string => cluster.machine(node).configuration;
+  const without = (plugin: string): string =>
+    fileOf(1).replace(new RegExp(`service \\{\\s*name: ${plugin}\\s*\\}`), '');
+  const push = (text: string, options = {}) => cluster.settled(cluster.daemon(1).push(text, options));
+  const reload = (options = {}) => cluster.settled(cluster.daemon(1).reload(options));
+  const has = (service: string): boolean[] =>
+    cluster.nodeIds.map((node) => cluster.node(node).host.service(service) !== undefined);
+
+  async function startShop() {
+    await form(initFile(3, 'chorale/amf'));
+    const amf = await amfOn(cluster, 1);
+    await cluster.settled(amf.perform(Operations.configure, { file: 'amf.json', text: JSON.stringify(SHOP) }));
+    await cluster.until(() => running.size === 1, 'the start');
+    await cluster.run(1000);
+    return amf;
+  }
+
+  async function createCheckpoint(): Promise<void> {
+    const ckpt = await cluster.settled(new CkptLibrary(cluster.program(2)).initialize({}, B_01_01));
+    const limits = { checkpointSize: 100, maxSections: 1, maxSectionSize: 100, maxSectionIdSize: 8 };
+    const attributes = { ...limits, creationFlags: CreationFlags.WR_ALL_REPLICAS, retentionDuration: 1000n * WAIT_NS };
+    const flags = OpenFlags.CREATE | OpenFlags.WRITE;
+    await cluster.settled(ckpt.checkpointOpen('orders', attributes, flags, WAIT_NS));
+  }
+
+  it('names the application that a push would stop, and goes on with --force', async () => {
+    await startShop();
+    await rejects(push(without('chorale/amf')), /application shop \(running on n\d\) would stop\n.*--force/);
+    expect([running.size, has('amf')]).to.deep.equal([1, [true, true, true]]);
+    await push(without('chorale/amf'), { force: true });
+    expect(has('amf')).to.deep.equal([false, false, false]);
+  });
+
+  it('refuses other settings for AMF, which restart it on all nodes at once', async () => {
+    await startShop();
+    await rejects(push(fileOf(1).replace('name: chorale/amf', '$&\nnote: new')), /application shop .* would stop/);
+  });
+
+  it('lets AMF go once its application is locked', async () => {
+    const amf = await startShop();
+    await cluster.settled(
+      amf.perform(Operations.administer, { operation: AdminOperation.LOCK, name: 'safSi=shop,safApp=shop' }),
+    );
+    await cluster.until(() => running.size === 0, 'the stop');
+    await cluster.run(1000);
+    await push(without('chorale/amf'));
+    expect(has('amf')).to.deep.equal([false, false, false]);
+  });
+
+  it('refuses an amf section that lacks a running application, and nothing else in that file', async () => {
+    const application = (name: string): string =>
+      `application {\nname: ${name}\nnodes: *\ncomponent {\nname: job\nagent: ocf:test:job\n}\n}\n`;
+    await form(`${initFile(3, 'chorale/amf')}amf {\n${application('shop')}}\n`);
+    await cluster.until(() => running.size === 1, 'the start');
+    await push(`# a comment\n${fileOf(1)}`);
+    const renamed = fileOf(1).replace('name: shop', 'name: shopp');
+    await rejects(push(renamed), /application shop .* would stop/);
+    cluster.machine(1).configuration = renamed;
+    await rejects(reload(), /application shop .* would stop/);
+  });
+
+  it('refuses a reload without the service, also if other nodes have the data', async () => {
+    await form(initFile(3, 'chorale/ckpt'));
+    await createCheckpoint();
+    cluster.machine(1).configuration = without('chorale/ckpt');
+    await rejects(reload(), /service ckpt has data in memory.*chorale reload --force/);
+    await reload({ force: true });
+    expect(has('ckpt')).to.deep.equal([false, true, true]);
+  });
+
+  it('unloads a service with data from every node but the last', async () => {
+    await form(initFile(2, 'chorale/ckpt'));
+    await createCheckpoint();
+    const unload = (node: number, force = false) =>
+      cluster.settled(cluster.daemon(node).get(pluginsPart).plugins.unload('ckpt', force));
+    await unload(1);
+    await cluster.run(3000);
+    await rejects(unload(2), /service ckpt .* in (the )?memory.*\n.*--force/);
+    await unload(2, true);
+    expect(has('ckpt')).to.deep.equal([false, false]);
+  });
+
+  it('keeps the lock service while a lock is held', async () => {
+    await form(initFile(3, 'chorale/lck'));
+    const lck = await cluster.settled(new LckLibrary(cluster.program(3)).initialize({}, B_01_01));
+    const resource = await cluster.settled(lck.resourceOpen('r', ResourceOpenFlags.RESOURCE_CREATE, WAIT_NS));
+    await cluster.settled(resource.lock(LockMode.EX, 0, 0n, WAIT_NS));
+    await rejects(push(without('chorale/lck')), /lock resources in use/);
+    await cluster.settled(lck.finalize());
+    await cluster.run(1000);
+    await push(without('chorale/lck'));
+  });
+
+  it('does not take a node that is down for an empty one', async () => {
+    await form(initFile(3, 'chorale/ckpt'));
+    cluster.powerOff(3);
+    await cluster.formed(1, 2);
+    await rejects(
+      push(without('chorale/ckpt'), { allowDown: true }),
+      /n3 is down, and may have work or data of service ckpt/,
+    );
+    await cluster.start(3);
+    await cluster.formed(1, 2, 3);
+    await cluster.run(3000);
+    await push(without('chorale/ckpt'));
+  });
+
+  it('keeps the fence device of a node, unless another takes its place', async () => {
+    const plugs = [1, 2, 3].map(
+      (id) => `node {\nname: n${id}\nmethod {\nname: m\ndevice {\nname: pdu\nplug: ${id}\n}\n}\n}\n`,
+    );
+    await form(`${initFile(3, 'chorale/fence')}fencing {\ndevice {\nname: pdu\nagent: job\n}\n${plugs.join('')}}\n`);
+    await rejects(push(fileOf(1).replace(plugs[1]!, '')), /: n2 would lose its fence device pdu\n.*--force/);
+    await rejects(push(without('chorale/fence')), /n1 would lose .*n3 would lose/s);
+    await push(fileOf(1).replaceAll('pdu', 'ups'));
+  });
+
+  it("refuses cman's reload without a service that runs, and lets one node force it for all", async () => {
+    const service = '<service name="shop"><script name="job" file="/etc/init.d/job"/></service>';
+    const nodes = [1, 2, 3].map((id) => `<clusternode name="n${id}" nodeid="${id}"/>`).join('');
+    const file = (version: number, services: string): string =>
+      `<cluster name="shop" config_version="${version}"><totem secauth="off"/><clusternodes>${nodes}</clusternodes>
+      <service name="chorale/rgmanager"/><rm fencing="no">${services}</rm></cluster>`;
+    await form(file(1, service));
+    await cluster.until(() => running.size === 1, 'the start');
+    for (const node of cluster.nodeIds) cluster.machine(node).configuration = file(2, '');
+    await rejects(reload(), /service:shop \(start\w+ on n\d\) would be removed/);
+    await rejects(cluster.settled(new CmanClient(await cluster.program(2).connect('cman')).reload()));
+    await cluster.run(3000);
+    expect(running.size).to.equal(1);
+    await reload({ force: true });
+    await cluster.until(() => running.size === 0, 'the stop');
+  });
+
+  describe("with a user's plugin", () => {
+    let directory: string;
+    beforeEach(() => (directory = mkdtempSync(join(import.meta.dirname, '.plugin-'))));
+    afterEach(() => rmSync(directory, { recursive: true }));
+
+    function formWith(code: string) {
+      writeFileSync(
+        join(directory, 'own.mjs'),
+        `import { definePlugin, defineService } from 'chorale/sdk'; export default ${code};`,
+      );
+      return form(initFile(1, './own.mjs'), { directory });
+    }
+    const withLosses = (losses: string): string =>
+      `definePlugin({ name: 'own', version: '1', sdk: 1, service: { id: 55, name: 'own' }, losses: ${losses},
+        create: () => ({ name: 'own', id: 55, priority: 10, version: 0, messages: [] }) })`;
+
+    it('keeps a durable service that has stored something', async () => {
+      await formWith("defineService({ name: 'own', changes: { set: ({ state }) => void state.set('key', 1) } })");
+      const client = await cluster.settled(connect(cluster.program(1)));
+      await cluster.settled(client.service(defineService({ name: 'own', changes: { set() {} } })).set());
+      await rejects(push(without('./own.mjs')), /service own has stored data/);
+    });
+
+    it('asks its manifest', async () => {
+      await formWith(
+        withLosses("(_engine, next) => (next?.get('totem.token') === 4000 ? [] : ['the backup would stop'])"),
+      );
+      await rejects(push(without('./own.mjs')), /the backup would stop/);
+      await rejects(push(`${fileOf(1)}totem {\ntoken: 5000\n}\n`), /the backup would stop/);
+      await push(`${fileOf(1)}totem {\ntoken: 4000\n}\n`);
+    });
+
+    it('takes no answer for a no', async () => {
+      await formWith(withLosses('() => undefined'));
+      await rejects(push(without('./own.mjs')), /service own cannot tell what would end/);
+    });
+  });
+});
