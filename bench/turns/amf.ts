@@ -186,7 +186,7 @@ export const amfWithFencing: Scenario = {
         await until(isAssignedOnNode2);
       }),
       row('fenced, fence.demand; a node outside the fence domain is lost with its components', async (rig) => {
-        await (await rig.control(2)).unload('fence');
+        await (await rig.control(2)).unload('fence', { force: true });
         await rig.keepLongestTurn();
         await rig.stop(2);
         await until(async () => !(await isAssignedOnNode2()));

@@ -184,7 +184,7 @@ const others: Scenario = {
       await control.reload();
       await control.load('chorale/lck');
       await control.restart('lck');
-      await control.unload('lck');
+      await control.unload('lck', { force: true });
     }),
   ],
 };

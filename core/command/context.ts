@@ -173,6 +173,11 @@ function instancesBeside(path: string): string[] {
 
 /** The user who runs a family's command, for a service's history: `anna (chorale FAMILY)`. */
 export function callerOf(family: string): string {
-  const user = process.env['SUDO_USER'] ?? (process.getuid!() === 0 ? 'root' : userInfo().username);
-  return `${user} (chorale ${family})`;
+  return `${userName()} (chorale ${family})`;
+}
+
+/** @internal The user who runs the command, also through sudo. One in a container may have no name. */
+export function userName(): string {
+  const uid = process.getuid?.();
+  return process.env['SUDO_USER'] ?? (uid === 0 ? 'root' : (attempt(() => userInfo().username) ?? `uid ${uid}`));
 }

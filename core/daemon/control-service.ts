@@ -197,7 +197,7 @@ export class ControlService extends LocalService {
 
   private async manage(json: string, client: Client): Promise<string> {
     const request = JSON.parse(json) as ManageRequest;
-    if (!['progress', 'ready', 'check'].includes(request.kind)) this.logCall(client, request.kind);
+    if (!['progress', 'ready', 'check', 'history'].includes(request.kind)) this.logCall(client, request.kind);
     return JSON.stringify(await this.actions.manage(request, this.closed(client)));
   }
 

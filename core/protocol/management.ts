@@ -1,12 +1,21 @@
+import type { PastChange } from './change-history.js';
+
 /** The requests of `ControlRequest.MANAGE`, as JSON. They bypass the ring's services, so that no token reaches a recording. */
 export type ManageRequest =
   /** `gone` are absent nodes, including `nodeId`, that one change removes together, without asking the services. */
-  | { readonly kind: 'remove'; readonly nodeId: number; readonly gone?: readonly number[]; readonly ticket?: string }
+  | {
+      readonly kind: 'remove';
+      readonly nodeId: number;
+      readonly gone?: readonly number[];
+      readonly ticket?: string;
+      readonly user?: string;
+    }
   /** Answered when this node has joined, and all members count for every service. */
   | { readonly kind: 'ready'; readonly ticket?: string }
   /** Asks what the request with this ticket, a text of the client's choice, waits for. */
   | { readonly kind: 'progress'; readonly ticket: string }
   | PushRequest
+  | { readonly kind: 'history'; readonly ticket?: string }
   | { readonly kind: 'tokens'; readonly count: number; readonly lifetimeMs: number }
   | { readonly kind: 'revoke' };
 
@@ -21,7 +30,20 @@ export interface PushRequest {
   readonly force?: boolean;
   /** The dry run is that of a rollback. */
   readonly previous?: boolean;
+  /** @internal The id of the entry of the history that a rollback reverses. Default: the last change of the settings. */
+  readonly reverses?: string;
+  /** @internal The caller, for the history. */
+  readonly user?: string;
   readonly ticket?: string;
+}
+
+/** @internal A difference as one line, which holds no secret. */
+export function differenceText({ key, before, after }: Omit<PushDifference, 'needsRestart'>): string {
+  // Every "service" section has a version, so that key comes and goes with the section.
+  const [, service] = /^service\.(.+)\.ver$/.exec(key) ?? [];
+  if (service !== undefined && (before === null || after === null))
+    return `service ${service}: ${before === null ? 'added' : 'removed'}`;
+  return `${key}: ${before ?? 'unset'} -> ${after ?? 'unset'}`;
 }
 
 /** A setting that a push changes; null means not set. */
@@ -57,6 +79,8 @@ export interface ManageReplies {
   remove: { readonly version: number; readonly isLocal: boolean; readonly notes?: readonly string[] };
   /** @internal */
   ready: { readonly version: number };
+  /** @internal */
+  history: { readonly changes: readonly PastChange[] };
   /** @internal */
   progress: { readonly text: string };
   tokens: { readonly tokens: readonly string[]; readonly address: string; readonly port: number };

@@ -5,6 +5,7 @@ import {
   ApplicationName,
   Callback,
   Change,
+  Changes,
   Checked,
   ComponentName,
   ConfigurationText,
@@ -84,6 +85,7 @@ export const Operations = {
   history: local(50, Nothing, Events),
   // Under the rule `commonPolicy`.
   freeze: ordered(51, Freeze, Outcome),
+  changes: local(60, Nothing, Changes),
 } as const;
 
 export const callback = notice(1, Callback);

@@ -105,6 +105,13 @@ function serveQueries(dependencies: Dependencies): void {
     return {};
   });
   serveLocal(Operations.editable, () => editable(dependencies));
+  serveLocal(Operations.changes, () => {
+    const { storage, context } = dependencies;
+    const { changes, version } = dependencies.state().definition;
+    const isCurrent = context.quorum.quorate && storage.isCurrent && storage.outdatedCause === undefined;
+    const doubt = 'AMF does not have its latest configuration: see "chorale status"';
+    return { json: JSON.stringify(changes), version, ...(!isCurrent && { doubt }) };
+  });
   serveLocal(Operations.trials, () => {
     if (!dependencies.storage.isCurrent)
       throw new SaError('ERR_TRY_AGAIN', 'AMF does not have its latest configuration: see "chorale status"');

@@ -2,6 +2,8 @@
 export const RULES = {
   /** Without the fence service too, a lost node keeps the SGs that `needsFencing`. */
   awaitsConfirmation: 6,
+  /** The definition's record has an entry for each change of its text. */
+  changeHistory: 6,
 } as const;
 
 export type Rule = keyof typeof RULES;

@@ -77,7 +77,7 @@ export const REQUEST_RIGHTS: Readonly<Record<string, Rows>> = {
     read: 'haStateGet track',
     service: 'trackStop',
     operator:
-      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore trials probed history',
+      'serving reported failed late tree progress preview follow checked fenced departing editable settled inspect inspected restore trials probed history changes',
     admin: 'administer configure move freeze',
   },
   fence: {

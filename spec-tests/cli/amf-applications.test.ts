@@ -90,6 +90,24 @@ describe("cli: chorale amf add, with Debian's agent", function () {
     expect(existsSync(path('b'))).to.equal(false);
   });
 
+  it('undoes the removal and then the change before it, and redoes that', async () => {
+    const config = (...words: string[]) => cluster.command(1, 'config', ...words);
+    const active = (): boolean[] => [path('a'), path('b')].map(existsSync);
+    expect((await config('history')).stdout)
+      .to.match(/amf, by \S+ on n1\n +shop components.Dummy.parameters.state: \S+a -> \S+b\n.*\n +shop is removed/)
+      .and.not.include('hunter2');
+    expect((await config('undo')).stdout).to.include('shop runs on n1');
+    expect(active()).to.deep.equal([false, true]);
+    await config('undo');
+    expect(active()).to.deep.equal([true, false]);
+    expect((await config('undo')).stderr).to.match(/shop runs on n1, and would stop.*--force/s);
+    await config('redo');
+    expect(active()).to.deep.equal([false, true]);
+    expect((await amf('export', '--passwords')).stdout).to.include('hunter2');
+    expect((await config('redo', '--force')).stdout).to.include('shop has stopped');
+    expect((await config('redo')).stderr).to.include('nothing to redo');
+  });
+
   it('says that a stop still fails after a repair', async () => {
     const stop = `test ! -e ${path('busy')}`;
     const components = { mount: { instantiate: 'true', terminate: stop, cleanup: stop } };

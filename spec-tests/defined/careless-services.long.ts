@@ -200,7 +200,7 @@ describe("the mistakes of a defined service's author @alone", function () {
     await hanging();
     await succeeds('plugin', 'restart', 'careless');
     await hanging();
-    await succeeds('plugin', 'unload', 'careless');
+    await succeeds('plugin', 'unload', 'careless', '--force');
     await succeeds('plugin', 'load', lab.file('careless.mjs'));
     await hanging();
     await succeeds('node', 'drain', '1');

@@ -64,7 +64,7 @@ describe('a service that is no longer loaded', () => {
     const daemons = await rig.cluster.formed();
     for (const node of [1, 2]) await rig.cluster.command(node, 'plugin', 'load', file);
     expect(await rig.add(1, 'kept')).to.deep.equal([1, 'x']);
-    for (const node of [1, 2]) await rig.run(node, 'plugin', 'unload', 'kept');
+    for (const node of [1, 2]) await rig.run(node, 'plugin', 'unload', 'kept', '--force');
     expect(await rig.refused(2, 'node', 'remove', '1')).to.include('node 1 stores its state without running it');
 
     rmSync(join(rig.cluster.stateDirectory(2), 'kept.node2.durable'), { recursive: true });

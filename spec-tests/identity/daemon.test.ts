@@ -50,7 +50,7 @@ describe('the identity of services and clusters on a daemon', () => {
       'invoices does not use the state of service billing, which had its id 51',
     );
 
-    await chorale('plugin', 'unload', 'invoices');
+    await chorale('plugin', 'unload', 'invoices', '--force');
     const manual = readFileSync(new URL('../../docs/reference/service-ids.md', import.meta.url), 'utf8');
     execFileSync('sh', ['-ec', /```sh\n([^]*?)```/.exec(manual)![1]!], { cwd: cluster.stateDirectory(1) });
     await chorale('plugin', 'load', invoices);

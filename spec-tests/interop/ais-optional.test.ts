@@ -224,12 +224,12 @@ describe('optional services in a ring with a Corosync node', function () {
       await load(2, service);
       await together?.(bindings(2));
       const ring = await lab.oneRing();
-      await control(1, (client) => client.unload(service));
+      await control(1, (client) => client.unload(service, { force: true }));
       await eventually('the word to the program', async () => {
         return (await outcome(handle.dispatch(DispatchFlags.ALL))) === 'SA_AIS_ERR_LIBRARY';
       });
       await find(bindings(2));
-      await control(2, (client) => client.unload(service));
+      await control(2, (client) => client.unload(service, { force: true }));
       expect(await lab.oneRing(), 'no ring is formed to unload').to.equal(ring);
     });
   }

@@ -323,8 +323,8 @@ describe('management: init, join, node and config push on real daemons', () => {
     await push(1, `${textOf(1)}# while down\n`, true);
     expect((await run(CHORALED, ['-c', fileOf(3)], env())).code).to.equal(0);
     await eventually('the update', () => textOf(3).includes('# while down'));
-    await eventually('the end of the old file', () => !existsSync(`${fileOf(3)}.previous`));
-    expect((await chorale(3, 'config', 'rollback')).stderr, 'it would undo both pushes').to.include('try another node');
+    const historyOn = async (id: number) => (await chorale(id, 'config', 'history')).stdout.split('\n').slice(-5);
+    expect(await historyOn(3)).to.deep.equal(await historyOn(1));
   });
 
   it('says that the result is unknown if the daemon dies during a push', async () => {

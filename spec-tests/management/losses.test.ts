@@ -167,7 +167,7 @@ describe('management: a change that would stop work or discard data', () => {
     function formWith(code: string) {
       writeFileSync(
         join(directory, 'own.mjs'),
-        `import { definePlugin, defineService } from 'chorale/sdk'; export default ${code};`,
+        `import { definePlugin, defineService } from '${import.meta.resolve('chorale/sdk')}'; export default ${code};`,
       );
       return form(initFile(1, './own.mjs'), { directory });
     }

@@ -6,11 +6,11 @@ import type { CommandContext, CommandFamily } from '../../command/command-io.js'
 import type { ConvertFlags } from './config/convert.js';
 
 /** `chorale config` needs no daemon except to push, and the file may belong to another host. */
-export function addConfigCommand(program: Command, context: CommandContext, pushFamily: CommandFamily): void {
+export function addConfigCommand(program: Command, context: CommandContext, changesFamily: CommandFamily): void {
   const config = withJson(
     program
       .command('config')
-      .summary('show, compare, push or roll back the configuration')
+      .summary('show, compare, push or undo changes of the configuration')
       .description(
         'Reads a configuration as the daemon does and prints the effective settings, including defaults and computed values. ' +
           'Timeouts are the values in effect, as under "runtime.config." in cmap. Given two files, it prints the differences ' +
@@ -29,7 +29,7 @@ export function addConfigCommand(program: Command, context: CommandContext, push
     .command('serve-confdb', { hidden: true })
     .description('Serves libconfdb in standalone mode, on standard input and output.')
     .action(async () => (await import('./config/serve-confdb.js')).serveConfdb(context));
-  pushFamily(config, context);
+  changesFamily(config, context);
   config
     .command('convert')
     .summary('convert between corosync.conf, cluster.conf and LDIF')

@@ -1,4 +1,5 @@
 import { BUNDLED_COMMANDS } from '../../base/service-table.js';
+import type { ChangeSource } from '../../command/change-source.js';
 import type { CommandFamily } from '../../command/command-io.js';
 import type { RecoveryPlanner } from '../../management/cli/recover.js';
 import { isSupportedPlatform, loadNative } from '../../platform/native.js';
@@ -33,8 +34,8 @@ const FAMILIES: readonly Family[] = [
   }),
   family('config', async () => {
     const { addConfigCommand } = await import('./config.js');
-    const { pushFamily } = await import('../../management/cli/index.js');
-    return (program, context) => addConfigCommand(program, context, pushFamily);
+    const { changesFamily } = await import('../../management/cli/index.js');
+    return (program, context) => addConfigCommand(program, context, changesFamily(changesOf));
   }),
   family('key', async () => (await import('../../management/cli/key.js')).keyFamily),
   family('status top dump reload leave', async () => (await import('./node.js')).nodeFamily),
@@ -65,13 +66,14 @@ const FAMILIES: readonly Family[] = [
   family('completion complete', async () => (await import('./completion.js')).completionFamily),
 ];
 
-/** A bundled plugin takes part in `chorale recover` through the command that has the name of its service. */
-async function recoveryPlannerOf(service: string): Promise<RecoveryPlanner | undefined> {
+/** A bundled plugin takes part in `chorale recover` and in the history through the command that has the name of its service. */
+async function hooksOf(service: string): Promise<{ planRecovery?: RecoveryPlanner; changes?: ChangeSource }> {
   const plugin = new Map(BUNDLED_COMMANDS).get(service);
-  if (plugin === undefined) return undefined;
-  const found: CommandFamily & { planRecovery?: RecoveryPlanner } = await bundledFamily(plugin, service);
-  return found.planRecovery;
+  return plugin === undefined ? {} : { ...((await bundledFamily(plugin, service)) as object) };
 }
+
+const recoveryPlannerOf = async (service: string) => (await hooksOf(service)).planRecovery;
+const changesOf = async (service: string) => (await hooksOf(service)).changes;
 
 /** Commands that can import plugins, or whose code would slow down the start of the others. */
 const UNBUNDLED = ['replay', 'log', 'blackbox', 'restore', 'doctor', 'demo', 'dev', 'proto'];

@@ -4,6 +4,7 @@ import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
 import { MAX_TOKENS } from '../../protocol/management.js';
 import type { CommandContext, CommandFamily } from '../../command/command-io.js';
 import { between, seconds, withExamples, withJson, type JsonOption } from '../../command/options.js';
+import type { FindChanges } from './history.js';
 import type { InitOptions, OpenBackup } from './init.js';
 import type { JoinOptions } from './join.js';
 import type { TokenOptions } from './manage.js';
@@ -142,29 +143,44 @@ function lifetimeOption(): Option {
   return new Option('--ttl <seconds>', 'the lifetime of each token').argParser(seconds).default(TOKEN_LIFETIME_S);
 }
 
-/** `chorale config push` and `chorale config rollback`. */
-export const pushFamily: CommandFamily = (config, context) => {
-  const add = (kind: 'push' | 'rollback'): Command =>
-    withJson(config.command(kind))
-      .option('--dry-run', 'only check the file on all nodes, and show the differences and their effects')
-      .option(
-        '-f, --force',
-        'accept a file that stops work, discards data, may separate nodes, has unknown directives or is an older version',
-      )
-      .option('--allow-down', 'proceed although nodes are down; they take over the file when they return')
-      .action(async function (this: Command) {
-        await (await manage()).pushConfig(kind, this.args[0], this.optsWithGlobals(), context);
+/** `chorale config push`, `history`, `undo` and `redo`. */
+export function changesFamily(findChanges: FindChanges): CommandFamily {
+  const history = () => import('./history.js');
+  return (config, context) => {
+    const changing = (name: string): Command =>
+      withJson(config.command(name))
+        .option('--dry-run', 'only check the change on all nodes, and show the differences and their effects')
+        .option(
+          '-f, --force',
+          'go on although work stops, data is lost or nodes may separate, or with unknown directives or an older version',
+        )
+        .option('--allow-down', 'proceed although nodes are down; they take over the file when they return');
+    const reversing = (action: 'undo' | 'redo'): Command =>
+      changing(action).action(async function (this: Command) {
+        await (await history()).reverse(action, this.optsWithGlobals(), context, findChanges);
       });
-  add('push')
-    .summary('check a file on all nodes, and apply it on all or none')
-    .description(
-      'Sends an edited corosync.conf to the running daemon. Every node checks it and runs it on trial; unless all confirm it on ' +
-        'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes".',
-    )
-    .argument('[file]', "the edited file, or - for standard input (default: the daemon's own)");
-  add('rollback')
-    .summary('undo the last push')
-    .description(
-      "Pushes this node's corosync.conf.previous as a new version. Each further rollback undoes an earlier push, up to ten.",
-    );
-};
+    changing('push')
+      .summary('check a file on all nodes, and apply it on all or none')
+      .description(
+        'Sends an edited corosync.conf to the running daemon. Every node checks it and runs it on trial; unless all confirm it on ' +
+          'a quorate ring, they return to the previous file. The cluster must have "system.manage_config: yes".',
+      )
+      .argument('[file]', "the edited file, or - for standard input (default: the daemon's own)")
+      .action(async function (this: Command) {
+        await (await manage()).pushConfig('push', this.args[0], this.optsWithGlobals(), context);
+      });
+    withJson(config.command('history'))
+      .summary('who has changed which setting or application, and when')
+      .description('Shows the last changes of the settings and of the applications, the oldest first, without secrets.')
+      .action(async function (this: Command) {
+        await (await history()).showHistory(this.optsWithGlobals(), context, findChanges);
+      });
+    reversing('undo')
+      .alias('rollback')
+      .summary('undo the last change of a setting or an application')
+      .description('Reverses the last change of "chorale config history". Each further undo reverses an earlier one.');
+    reversing('redo')
+      .summary('make the last undone change again')
+      .description('Reverses the last undo, unless another change has followed it.');
+  };
+}

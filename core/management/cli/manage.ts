@@ -6,11 +6,18 @@ import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { namedFile, readStream } from '../../platform/named-file.js';
 import { refusalOf } from '../../protocol/refusals.js';
 import { DEFAULT_JOIN_PORT } from '../protocol/join-channel.js';
-import type { ManageReplies, ManageRequest, PushDifference, PushReply } from '../../protocol/management.js';
+import {
+  differenceText,
+  type ManageReplies,
+  type ManageRequest,
+  type PushDifference,
+  type PushReply,
+} from '../../protocol/management.js';
 import { disableAndStopNode } from '../../command/systemd/node-unit.js';
 import { nodeIdOf } from '../../command/cluster-nodes.js';
+import type { ReversalOptions } from '../../command/change-source.js';
 import type { CommandContext } from '../../command/command-io.js';
-import { CommandError, failed, followService, withControl } from '../../command/context.js';
+import { CommandError, failed, followService, userName, withControl } from '../../command/context.js';
 import { CommandExit } from '../../command/exit-codes.js';
 import { done, show, type JsonOption } from '../../command/options.js';
 import { tableLines } from '../../command/table.js';
@@ -88,10 +95,9 @@ export function invitationText({ commands, ttl }: Invitation): string {
   return [head, '', ...commands.map((command) => `  ${command}`)].join('\n');
 }
 
-export interface PushOptions extends JsonOption {
-  readonly allowDown?: true;
-  readonly force?: true;
-  readonly dryRun?: true;
+export interface PushOptions extends ReversalOptions {
+  /** See `PushRequest`. */
+  readonly reverses?: string;
 }
 
 export async function pushConfig(
@@ -100,9 +106,9 @@ export async function pushConfig(
   options: PushOptions,
   context: CommandContext,
 ): Promise<void> {
-  const { allowDown = false, force = false, dryRun } = options;
+  const { allowDown = false, force = false, dryRun, reverses } = options;
   const sent = file === undefined ? {} : { name: file, text: (await readEdited(file)).toString('base64') };
-  const request = { allowDown, force, previous: kind === 'rollback', ...sent };
+  const request = { allowDown, force, previous: kind === 'rollback', ...sent, ...(reverses && { reverses }) };
   const reply: PushReply = await ask({ kind: dryRun ? 'check' : kind, ...request }, context);
   const { version, notes, refusal, differences } = reply;
   const verdict = refusal === undefined ? 'accepted.' : `refused:\n${refusal}`;
@@ -111,7 +117,7 @@ export async function pushConfig(
       ? ['No setting differs.']
       : (differences ?? []).map(differenceLine)),
     dryRun
-      ? `No node was changed. The ${kind} would be ${verdict}`
+      ? `No node was changed. The change would be ${verdict}`
       : `All ${allowDown ? 'running ' : ''}nodes use version ${version} of the configuration.`,
     ...notes.map((note) => `Note: ${note}`),
   ];
@@ -119,13 +125,8 @@ export async function pushConfig(
   if (refusal !== undefined) context.finish(CommandExit.FAILED);
 }
 
-function differenceLine({ key, before, after, needsRestart }: PushDifference): string {
-  const effect = needsRestart ? 'needs a restart' : 'at once';
-  // Every "service" section has a version, so that key comes and goes with the section.
-  const [, service] = /^service\.(.+)\.ver$/.exec(key) ?? [];
-  if (service !== undefined && (before === null || after === null))
-    return printable(`service ${service}: ${before === null ? 'added' : 'removed'} (${effect})`);
-  return printable(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'} (${effect})`);
+function differenceLine(difference: PushDifference): string {
+  return printable(`${differenceText(difference)} (${difference.needsRestart ? 'needs a restart' : 'at once'})`);
 }
 
 async function readEdited(file: string): Promise<Buffer> {
@@ -148,7 +149,8 @@ async function readEdited(file: string): Promise<Buffer> {
 /** The daemon waits for a catch-up or a handover for as long as that takes, so only --timeout limits a change. */
 export async function ask<Request extends ManageRequest>(request: Request, { io, daemon }: CommandContext) {
   const choice = daemon();
-  const work = (control: ControlClient) => manageWithProgress(control, request, choice, io.err);
+  const work = (control: ControlClient) =>
+    manageWithProgress(control, { ...request, user: userName() }, choice, io.err);
   try {
     if (choice.timeout !== undefined) return await withControl(choice, work);
     return await followService(choice, (where) => ControlClient.connect(where), work);

@@ -15,7 +15,7 @@ export interface ConfigWork {
   keepAlternate(version: number): Promise<string | undefined>;
   forgetAlternate(): void;
   discard(version: number): void;
-  read(): Promise<string | undefined>;
+  read(): Promise<{ readonly text: string; readonly history?: string | undefined } | undefined>;
   retire(): void;
 }
 
@@ -42,7 +42,7 @@ export function managedConfigOf(user: CapabilityUser, ports: EventPorts, work?: 
     keepAlternate: (version, done) => call('an alternate configuration', work?.keepAlternate(version), done),
     forgetAlternate: () => work?.forgetAlternate(),
     discard: (version) => work?.discard(version),
-    read: (done) => call('the configuration file', work?.read(), done),
+    read: (done) => call('the configuration file', work?.read(), (file) => done(file?.text, file?.history)),
     retire: () => work?.retire(),
   };
 }

@@ -5,15 +5,9 @@ import { MAX_MANAGED_BYTES } from '../../config/managed.js';
 import { unlessMissing } from '../../state/lock.js';
 import { localConfigHost } from './config-host.js';
 
-/** The number of changes that rollbacks can undo. */
-const HISTORY_LENGTH = 10;
-
-/** The effect of a new version on the history: the replaced file is added, a rollback takes the last one, or nothing can be undone. */
-export type HistoryStep = 'add' | 'take' | 'keep' | 'clear';
-
 /**
  * The configuration file of a managed node, and the files beside it: `FILE.VERSION.prepared` for each version that is prepared,
- * `FILE.VERSION.alternate`, `FILE.edited`, and the history: `FILE.previous`, and before that each `FILE.VERSION.previous`.
+ * `FILE.VERSION.alternate`, `FILE.edited`, `FILE.history`, and for an operator whose daemon does not start, `FILE.previous`.
  * All access is asynchronous, so that a hanging disk does not stall the ring.
  */
 export class ConfigFile {
@@ -38,6 +32,17 @@ export class ConfigFile {
     return this.files.readFile(`${await this.path()}.previous`).catch(unlessMissing);
   }
 
+  /** Without that file: the earlier files that a node kept instead, the oldest first. */
+  async history(): Promise<Buffer | Buffer[]> {
+    const path = await this.path();
+    const stored = await this.files.readFile(`${path}.history`).catch(unlessMissing);
+    if (stored !== undefined) return stored;
+    const previous = await this.previous();
+    // The older files count only with it, since they would otherwise skip a change.
+    if (previous === undefined) return [];
+    return [...(await Promise.all((await this.olderFiles(path)).map((name) => this.files.readFile(name)))), previous];
+  }
+
   /** Writes a version durably. Resolves to its path. */
   async prepare(version: number, bytes: Uint8Array): Promise<string> {
     const path = await this.path();
@@ -47,6 +52,11 @@ export class ConfigFile {
     // Fails now where the rename would fail after the commit: for an immutable file, or one that is a mount point.
     await this.files.link(path, `${prepared}.old`);
     return prepared;
+  }
+
+  /** Writes the history that ends with a prepared version. It has the secrets of all its files. */
+  async prepareHistory(version: number, bytes: Uint8Array): Promise<void> {
+    await this.write(`${preparedPath(await this.path(), version)}.history`, bytes, 0o600);
   }
 
   /** Makes this the content of the file, and of `FILE.previous` once `version` is installed. Keeps other content as `FILE.edited`. */
@@ -75,30 +85,29 @@ export class ConfigFile {
   }
 
   /** Rejects unless the version is installed. Resolves to a warning if only the files beside it could not be updated. */
-  async install(version: number, step: HistoryStep = 'add'): Promise<string | undefined> {
+  async install(version: number): Promise<string | undefined> {
     const path = await this.path();
     const prepared = preparedPath(path, version);
-    // First, so that no crash or error leaves a file with which a rollback would undo several pushes.
-    if (step !== 'keep') await this.withdrawPrevious(path, version, step);
+    // First, because an entry beyond the file is ignored, while a file without its entry would pass for an edit by hand.
+    await this.files.rename(`${prepared}.history`, `${path}.history`).catch(unlessMissing);
     await this.files.rename(prepared, path);
     await this.files.syncDirectory(dirname(path));
     try {
       const replaced = `${prepared}.old`;
       await this.files.restrictIfSecret(replaced);
-      const [older] = await this.olderFiles(path);
-      if (step === 'add') await this.files.rename(replaced, `${path}.previous`);
-      if (step === 'take' && older !== undefined) await this.files.rename(older, `${path}.previous`);
+      await this.files.rename(replaced, `${path}.previous`);
+      for (const old of await this.olderFiles(path)) await this.files.rm(old);
       for (const old of [version, ...(await this.preparedVersions(path))])
         if (old <= version) await this.discard(old, path);
       return undefined;
     } catch (error) {
-      return `version ${version} is installed, but a rollback may have to run on another node: ${messageOf(error)}`;
+      return `version ${version} is installed, but the files beside ${path} are out of date: ${messageOf(error)}`;
     }
   }
 
   async discard(version: number, path?: string): Promise<void> {
     const prepared = preparedPath(path ?? (await this.path()), version);
-    for (const file of [prepared, `${prepared}.old`]) await this.files.rm(file, { force: true });
+    for (const file of [prepared, `${prepared}.old`, `${prepared}.history`]) await this.files.rm(file, { force: true });
   }
 
   /** Renames the file, so that the daemon does not start with it again. Resolves to the new name. */
@@ -107,17 +116,18 @@ export class ConfigFile {
     await this.setAlternates(new Map());
     await this.files.rename(path, `${path}.removed`);
     await this.files.syncDirectory(dirname(path));
-    await this.withdrawPrevious(path, 0, 'clear');
+    for (const old of [`${path}.history`, `${path}.previous`, ...(await this.olderFiles(path))])
+      await this.files.rm(old, { force: true });
     await this.files.restrictIfSecret(`${path}.removed`);
     for (const version of await this.preparedVersions(path)) await this.discard(version, path);
     return `${path}.removed`;
   }
 
   /** Writes atomically and durably, with the owner of the file in use, and its mode unless there are passwords. */
-  private async write(target: string, bytes: Uint8Array): Promise<void> {
+  private async write(target: string, bytes: Uint8Array, mode?: number): Promise<void> {
     const owner = await this.files.stat(this.named);
     const temporary = `${await this.path()}.partial`;
-    await this.files.replaceFile(target, bytes, { temporary, mode: modeFor(bytes, owner.mode), owner });
+    await this.files.replaceFile(target, bytes, { temporary, mode: mode ?? modeFor(bytes, owner.mode), owner });
   }
 
   /** A symbolic link stays, and its target is replaced. */
@@ -125,20 +135,10 @@ export class ConfigFile {
     return this.files.realpath(this.named);
   }
 
-  /** Takes `FILE.previous` away. The older files count only with it, since they would otherwise skip a change. */
-  private async withdrawPrevious(path: string, version: number, step: Exclude<HistoryStep, 'keep'>): Promise<void> {
-    const previous = `${path}.previous`;
-    const continues = step !== 'clear' && (await this.files.stat(previous).catch(unlessMissing)) !== undefined;
-    if (continues && step === 'add') await this.files.rename(previous, `${path}.${version}.previous`);
-    else await this.files.rm(previous, { force: true });
-    for (const old of (await this.olderFiles(path)).slice(continues ? HISTORY_LENGTH - 1 : 0)) await this.files.rm(old);
-    await this.files.syncDirectory(dirname(path));
-  }
-
-  /** The history before `FILE.previous`, the latest first. */
+  /** The files before `FILE.previous` that `FILE.history` replaces, the oldest first. */
   private async olderFiles(path: string): Promise<string[]> {
     return (await this.versionsOf(path, 'previous'))
-      .sort((a, b) => b - a)
+      .sort((a, b) => a - b)
       .map((version) => `${path}.${version}.previous`);
   }
 

@@ -26,6 +26,8 @@ export interface ConfigFileSystem {
 export interface ConfigHost {
   readonly files: ConfigFileSystem;
   environment(): Environment;
+  /** Milliseconds since 1970. */
+  now(): number;
   /** Does not keep the process alive. */
   delay(milliseconds: number): Promise<void>;
   /** Undefined without encryption. Throws if the key cannot be read. */
@@ -36,6 +38,7 @@ export interface ConfigHost {
 export const localConfigHost: ConfigHost = {
   files: { stat, realpath, readFile, readdir, link, rename, rm, replaceFile, syncDirectory, restrictIfSecret },
   environment: thisHost,
+  now: Date.now,
   delay: (milliseconds) => delay(milliseconds, undefined, { ref: false }),
   keyIdOf: ({ keySource, cryptoCipher, cryptoHash }) =>
     keySource && withSecret(keySource, cryptoCipher, (key) => keyIdOf(cryptoCipher, cryptoHash, key)),

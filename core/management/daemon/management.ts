@@ -93,6 +93,7 @@ class Management {
   async manage(request: ManageRequest, gone: AbortSignal): Promise<ManageReplies[keyof ManageReplies]> {
     if (request.kind === 'tokens') return this.invitations.issue(request.count, request.lifetimeMs);
     if (request.kind === 'revoke') return { count: this.invitations.revoke() };
+    if (request.kind === 'history') return { changes: (await this.config.history()).changes };
     const { ticket = '' } = request;
     if (request.kind === 'progress') return { text: this.progress.get(ticket) ?? '' };
     const caller = { gone, progress: (text: string) => void this.progress.set(ticket, text) };
@@ -105,11 +106,12 @@ class Management {
     }
   }
 
-  private async remove({ nodeId, gone }: ManageRequest & { kind: 'remove' }, caller: Caller) {
+  private async remove({ nodeId, gone, user }: ManageRequest & { kind: 'remove' }, caller: Caller) {
     const { nodes, localNode } = this.daemon.config;
     if (!nodes.some((node) => node.nodeId === nodeId))
       throw new Refusal('node-unknown', `there is no node ${nodeId}: see "chorale node list"`);
-    const { version, notes } = await this.change({ kind: 'remove', nodeId, ...(gone && { gone }) }, caller);
+    const origin = this.config.originOf(user);
+    const { version, notes } = await this.change({ kind: 'remove', nodeId, origin, ...(gone && { gone }) }, caller);
     return { version, isLocal: nodeId === localNode.nodeId, notes };
   }
 

@@ -16,20 +16,22 @@ import { claimantOf } from '../../daemon/claimant.js';
 import type { Reloader } from '../../daemon/parts/reload.js';
 import { decodeConfig } from '../../config/text/decode.js';
 import type { NodeReferences } from '../../host/node-references.js';
-import type { PushDifference } from '../../protocol/management.js';
+import { differenceText, type PushDifference } from '../../protocol/management.js';
 import type { ConfigEvent, Outcome, Prepared, Request } from '../engine/contract.js';
 import { ChangeKind, type Change } from '../engine/messages.proto.js';
 import type { EventPort } from '../../daemon/capabilities/event-ports.js';
 import type { ConfigWork } from './capability.js';
-import { ConfigFile, type HistoryStep } from './config-file.js';
+import { ConfigFile } from './config-file.js';
 import type { ConfigHost } from './config-host.js';
 import { editNodelist, isStep, sequelOf, summaryOf } from './edits.js';
+import { FileHistory, type Origin, type Version } from './file-history.js';
 import { changesCipher, dropsLink, risksAtStart, risksNow, type Connectivity } from './risks.js';
 import { judgeEdit, judgePush, type Validator, type Verdict } from './verdict.js';
 
 /** Bounds a node's answer on the ring. */
 const MAX_PROBLEM_LENGTH = 2000;
 const MAX_NOTES = 20;
+const MAX_USER_LENGTH = 64;
 const POLL_MS = 50;
 const RETRY_MS = 1000;
 /** Well within the time that the coordinator waits for a member. */
@@ -70,7 +72,6 @@ export interface Caller {
 interface PreparedFile {
   readonly config: ClusterConfig;
   readonly bytes: Buffer;
-  readonly history: HistoryStep;
 }
 
 /** Does the management engine's work on this node's file, and passes requests to the engine. */
@@ -119,20 +120,26 @@ export class NodeConfig implements ConfigWork {
     return this.bytes?.equals(await this.file.read().catch(() => this.bytes!)) === false;
   }
 
+  history(): Promise<FileHistory> {
+    return this.inTurn(() => this.readHistory());
+  }
+
+  /** The value for `Change.origin`. */
+  originOf(user: string | undefined, of?: string): string {
+    const { nodeId, name = `node ${nodeId}` } = this.dependencies.running().localNode;
+    const author = `${String(user ?? 'a program').slice(0, MAX_USER_LENGTH)} on ${name}`;
+    return JSON.stringify({ timeMs: this.host.now(), author, of } satisfies Origin);
+  }
+
   /** The effect of a pushed file on this node. */
   async preview(bytes: Buffer): Promise<{ differences: PushDifference[]; warnings: readonly string[] }> {
     const { config, warnings } = await this.load((await this.withOwnSettings(bytes)).text);
     const reloaded = effectiveSettings(reloadConfig(this.dependencies.running(), config, true).config);
-    const differences = differentSettings(effectiveSettings(this.stored), effectiveSettings(config))
-      .filter(({ key }) => key !== 'totem.config_version')
-      .map(({ key, before, after }) => ({
-        key,
-        before: asWritten(this.stored, key, before),
-        after: asWritten(config, key, after),
-        needsRestart: reloaded.get(key) !== after || NODE_SETTING_AT_START.test(key),
-      }))
-      .filter(({ before, after }) => before !== after)
-      .map(shownDifference);
+    const next = effectiveSettings(config);
+    const differences = differencesOf(this.stored, config).map((one) => ({
+      ...one,
+      needsRestart: reloaded.get(one.key) !== next.get(one.key) || NODE_SETTING_AT_START.test(one.key),
+    }));
     return { differences, warnings };
   }
 
@@ -163,24 +170,23 @@ export class NodeConfig implements ConfigWork {
   prepare(version: number, change: Change): Promise<Prepared> {
     return this.inTurn(async () => {
       const { file } = this.dependencies.running();
+      const unwritable = (error: unknown): never => {
+        const remedy = `make ${dirname(file)} writable for the daemon, with free space`;
+        throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
+      };
       try {
         const { text, kept } = await this.changed(change);
         text.set('totem.config_version', version);
-        await this.file.prepare(version, text.bytes).catch((error: unknown) => {
-          const remedy = `make ${dirname(file)} writable for the daemon, with free space`;
-          throw new Error(`${file} cannot be replaced: ${messageOf(error)}; ${remedy}`);
-        });
+        await this.file.prepare(version, text.bytes).catch(unwritable);
         const judge = change.kind === ChangeKind.REPLACE ? judgePush : judgeEdit;
         const { config, summary, notApplied, verdict } = await this.check(text, judge, isStep(change, this.stored));
         const notes =
           change.kind === ChangeKind.REPLACE
             ? [...this.acceptedRisks(change, text, config, verdict), ...notApplied, ...kept]
             : [...kept, ...(await this.checkSequel(change, text, config))];
-        this.prepared.set(version, {
-          config,
-          bytes: text.bytes,
-          history: await this.historyStep(version, change, text),
-        });
+        const history = await this.historyWith({ version, bytes: text.bytes }, change);
+        await this.file.prepareHistory(version, history.bytes).catch(unwritable);
+        this.prepared.set(version, { config, bytes: text.bytes });
         return { summary, notes: [...new Set([...notes, ...verdict.notes])].slice(0, MAX_NOTES) };
       } catch (error) {
         await this.file.discard(version).catch(() => undefined);
@@ -193,10 +199,10 @@ export class NodeConfig implements ConfigWork {
 
   install(version: number): Promise<string | undefined> {
     return this.attempt(async () => {
-      const { config, bytes, history } = this.prepared.get(version)!;
+      const { config, bytes } = this.prepared.get(version)!;
       const reloader = this.dependencies.reloader();
       if (this.bytes !== undefined) await this.file.restore(version, this.bytes);
-      const warning = await this.file.install(version, history);
+      const warning = await this.file.install(version);
       if (warning !== undefined) this.dependencies.log.log('warning', warning);
       await this.recordNames(config);
       try {
@@ -253,8 +259,12 @@ export class NodeConfig implements ConfigWork {
     void this.attempt(() => this.file.discard(version));
   }
 
-  read(): Promise<string | undefined> {
-    return this.inTurn(async () => (await this.textInUse()).bytes.toString('base64')).catch(() => undefined);
+  read(): ReturnType<ConfigWork['read']> {
+    return this.inTurn(async () => {
+      const { bytes } = await this.textInUse();
+      const history = await this.readHistory().catch(() => undefined);
+      return { text: bytes.toString('base64'), history: history && JSON.stringify(history.changes) };
+    }).catch(() => undefined);
   }
 
   /** Does not wait for its turn, since a hanging disk may be the reason for the removal. */
@@ -270,15 +280,33 @@ export class NodeConfig implements ConfigWork {
     void this.host.delay(30 * RETIRE_DELAY_MS).then(stop);
   }
 
-  private async historyStep(version: number, { missed, rollback }: Change, text: ConfigText): Promise<HistoryStep> {
-    // The node may have missed a version in between, so a rollback to its file could undo several pushes.
-    if (missed && version > summaryOf(this.stored).version + 1) return 'clear';
-    const isLike = (bytes?: Buffer) =>
-      bytes && attempt(() => new ConfigText(bytes, NEW_FILE).settings) === text.settings;
-    // A node that has missed the change cannot tell a rollback from a push of the same file.
-    if ((rollback || missed) && isLike(await this.file.previous())) return 'take';
-    if (rollback) return 'clear';
-    return isLike(this.bytes) ? 'keep' : 'add';
+  private async historyWith(
+    file: Version,
+    { origin, missed, rollback, history: theirs }: Change,
+  ): Promise<FileHistory> {
+    const history = await this.readHistory();
+    if (missed) return history.caughtUp(file, theirs);
+    const sent = attempt(() => JSON.parse(origin!) as Origin);
+    return history.with(file, sent ?? { timeMs: this.host.now(), ...(rollback && { of: history.undoable }) });
+  }
+
+  private async readHistory(): Promise<FileHistory> {
+    const stored = await this.file.history();
+    const versionOf = (bytes: Buffer) =>
+      Number(attempt(() => new ConfigText(bytes, NEW_FILE).get('totem.config_version'))) || 0;
+    const earlier = Array.isArray(stored) ? stored.map((bytes) => ({ version: versionOf(bytes), bytes })) : stored;
+    const inUse = { version: summaryOf(this.stored).version, bytes: this.bytes ?? (await this.file.read()) };
+    return FileHistory.of(earlier, inUse, (before, after) => this.describe(before, after));
+  }
+
+  private async describe(before: Buffer, after: Buffer): Promise<string[]> {
+    const load = async (bytes: Buffer) => (await this.load(new ConfigText(bytes, NEW_FILE))).config;
+    try {
+      return differencesOf(await load(before), await load(after)).map(differenceText);
+    } catch {
+      // It may name a key file or a host that is gone.
+      return ['the differences are unknown, because one of the files can no longer be loaded'];
+    }
   }
 
   /** A start refuses a state whose record has neither the cluster's name nor the node's. */
@@ -430,6 +458,15 @@ export class NodeConfig implements ConfigWork {
     this.queue = result.catch(() => undefined);
     return result;
   }
+}
+
+/** As they may leave the process. */
+function differencesOf(old: ClusterConfig, next: ClusterConfig): Omit<PushDifference, 'needsRestart'>[] {
+  return differentSettings(effectiveSettings(old), effectiveSettings(next))
+    .filter(({ key }) => key !== 'totem.config_version')
+    .map(({ key, before, after }) => ({ key, before: asWritten(old, key, before), after: asWritten(next, key, after) }))
+    .filter(({ before, after }) => before !== after)
+    .map(shownDifference);
 }
 
 /** Totem's numbers derive from each other, so they are shown as the file has them. */

@@ -11,9 +11,9 @@ import { codeOf, type Outcome, type Request } from '../engine/contract.js';
 import { tooLarge } from './config-file.js';
 import type { NodeConfig } from './node-config.js';
 
-/** Serves `chorale config push` and `chorale config rollback`. */
+/** Serves `chorale config push`, and the undo and redo of one. */
 export async function push(
-  { kind, text: sent, name, allowDown, force = false, previous = kind === 'rollback' }: PushRequest,
+  { kind, text: sent, name, allowDown, force = false, previous = kind === 'rollback', reverses, user }: PushRequest,
   config: NodeConfig,
   request: (request: Request) => Promise<Outcome>,
 ): Promise<PushReply> {
@@ -21,13 +21,12 @@ export async function push(
     throw new Refusal('request-unknown', `this daemon does not know "${kind}": upgrade it`);
   const { file, totem } = config.stored;
   const dryRun = kind === 'check';
-  const old = previous || name?.endsWith('.previous') ? await config.file.previous() : undefined;
-  if (previous && old === undefined)
-    throw new Error(`this node has no earlier file (${file}.previous): try another node, or push a file`);
-  const bytes = previous ? old! : sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64');
+  const reversed = previous ? await reversalOf(reverses, config) : undefined;
+  const bytes = reversed?.bytes ?? (sent === undefined ? await config.file.read() : Buffer.from(sent, 'base64'));
   const written = checkedVersion(bytes, name ?? file);
   // Another copy with the same content is more likely out of date than meant to undo a change.
-  const isRollback = old?.equals(bytes) === true;
+  const isPrevious = name?.endsWith('.previous') === true && (await config.file.previous())?.equals(bytes) === true;
+  const isRollback = reversed !== undefined || isPrevious;
   const version = isRollback || force ? Math.max(written, Number(totem.configVersion)) : written;
   // The nodes report why a file cannot be loaded.
   const { differences, warnings } = await config.preview(bytes).catch(() => ({ differences: [], warnings: [] }));
@@ -38,7 +37,8 @@ export async function push(
     allowDown,
     force,
     dryRun,
-    rollback: isRollback,
+    rollback: reversed?.isUndo === true,
+    origin: config.originOf(user, reversed?.id),
   });
   if (outcome.kind === 'applied')
     return { version: outcome.version, differences, notes: [...warnings, ...outcome.notes] };
@@ -53,6 +53,15 @@ export async function push(
   if (outcome.kind === 'refused' && (await config.isEdited()))
     lines.push(`${file} still has your edits, and the next start would use them: correct or undo them.`);
   throw new Refusal(code, lines.join('\n'));
+}
+
+/** Throws if this node cannot reverse that entry of the history. */
+async function reversalOf(wanted: string | undefined, config: NodeConfig) {
+  const history = await config.history();
+  const id = wanted ?? history.undoable;
+  if (id === undefined) throw new Error('there is nothing to undo: see "chorale config history"');
+  const isUndo = history.changes.find((change) => change.id === id)?.kind !== 'undo';
+  return { id, isUndo, bytes: history.before(id) };
 }
 
 /** The `config_version` of a file that may be sent to all nodes. */

@@ -2,9 +2,8 @@ import type { Clock } from '../../base/clock.js';
 import type { Logger } from '../../base/logger.js';
 import type { ManagedConfig } from './contract.js';
 import type { Send } from './coordinator.js';
-import { Step } from './messages.proto.js';
+import { Step, type Change } from './messages.proto.js';
 import type { RingView } from './ring-view.js';
-import { changeOf } from './rules.js';
 
 const RETRY_MS = 5000;
 
@@ -42,11 +41,11 @@ export class CatchUp {
     this.send(Step.FETCH, { nodeId: sources[this.fetches++ % sources.length]! });
   }
 
-  received(version: number, text: string): void {
+  received(version: number, sent: Change): void {
     const { config } = this;
     if (this.isWriting || version !== this.wanted()) return;
     this.isWriting = true;
-    config.prepare(version, changeOf({ text, trial: true, force: true, missed: true }), (prepared) => {
+    config.prepare(version, { ...sent, trial: true, force: true, missed: true }, (prepared) => {
       this.isWriting = false;
       if ('problem' in prepared) return this.failed(version, prepared.problem);
       if (version !== this.wanted()) return;

@@ -5,7 +5,12 @@ import type { Change, Summary } from './messages.proto.js';
 export const MANAGED_CONFIG = 'managed configuration';
 
 /** A change that an operator or a joining host asks for. */
-export type ChangeRequest =
+export type ChangeRequest = ChangeStep & {
+  /** See `Change.origin`. */
+  readonly origin?: string;
+};
+
+type ChangeStep =
   | {
       readonly kind: 'push';
       /** The file in base64. */
@@ -80,8 +85,8 @@ export interface ManagedConfig {
   keepAlternate(version: number, done: (problem: string | undefined) => void): void;
   forgetAlternate(): void;
   discard(version: number): void;
-  /** The file in base64, or undefined if it differs from the running configuration. */
-  read(done: (text: string | undefined) => void): void;
+  /** The file in base64, or undefined if it differs from the running configuration. See also `Change.history`. */
+  read(done: (text: string | undefined, history?: string) => void): void;
   /** Sets the file aside and stops the daemon. */
   retire(): void;
 }

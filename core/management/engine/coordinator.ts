@@ -78,7 +78,8 @@ export class Coordinator {
       const mayPropose = !isBusy && this.proposal === undefined;
       if (plan?.kind === 'done') this.finish(job, applied(situation!.view, 0, []));
       else if (plan?.kind === 'refused') this.finish(job, plan);
-      else if (plan?.kind === 'propose' && mayPropose) this.propose(job, plan.change, situation!.view);
+      else if (plan?.kind === 'propose' && mayPropose)
+        this.propose(job, withOrigin(plan.change, job.request), situation!.view);
       else if (this.clock.now() >= job.deadline) {
         const other = plan === undefined ? 'the ring is still forming' : 'another change is still running';
         this.finish(job, refused('cluster-busy', (plan?.kind === 'wait' && plan.reason) || `${other}: try again`));
@@ -235,6 +236,10 @@ export class Coordinator {
     this.jobs = this.jobs.filter((other) => other !== job);
     job.done(outcome);
   }
+}
+
+function withOrigin(change: Change, { origin }: ChangeRequest): Change {
+  return origin === undefined ? change : { ...change, origin };
 }
 
 function applied(view: RingView, nodeId: number, notes: readonly string[]): Outcome {

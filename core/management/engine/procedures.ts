@@ -77,7 +77,7 @@ export class Procedures {
   private stepsOf(request: Request, isCancelled: () => boolean): Steps<Outcome> {
     if (request.kind === 'ready') return this.joining(isCancelled);
     if (request.kind === 'push' && !request.dryRun) return this.push(request, isCancelled);
-    if (request.kind === 'remove' && request.gone === undefined) return this.removal(request.nodeId, isCancelled);
+    if (request.kind === 'remove' && request.gone === undefined) return this.removal(request, isCancelled);
     return this.change(request);
   }
 
@@ -111,8 +111,8 @@ export class Procedures {
     return yield* this.withVoters(yield* this.change(request));
   }
 
-  private *removal(nodeId: number, isCancelled: () => boolean): Steps<Outcome> {
-    const request = { kind: 'remove', nodeId } as const;
+  private *removal(request: ChangeRequest & { kind: 'remove' }, isCancelled: () => boolean): Steps<Outcome> {
+    const { nodeId } = request;
     if (this.isLeaving(nodeId)) return yield* this.departure(nodeId, []);
     // A joining node may be the successor. The cluster undoes a join that stalls.
     while (!isCancelled() && this.joiningBeside(nodeId)) yield `${this.joiningBeside(nodeId)} is still joining`;

@@ -119,6 +119,7 @@ function management(daemon: SimDaemon): Part {
   return managementOf(daemon, {
     files: configFilesOf(host.machine, delay),
     environment: () => host.environment,
+    now: () => Math.round(daemon.process.clock.now()),
     delay,
     keyIdOf,
     writeOwner: async () => undefined,

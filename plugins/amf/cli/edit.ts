@@ -1,10 +1,12 @@
-import { done, followService, printable, type CommandContext, type JsonOption } from 'chorale/sdk/cli';
+import { done, followService, printable, userName, type CommandContext, type JsonOption } from 'chorale/sdk/cli';
 import { secretsIn } from 'chorale/sdk/engine';
+import { boundedLines } from 'chorale/sdk/internal';
+import { differencesOf } from '../configuration/differences.js';
 import { Document } from '../configuration/document.js';
 import { readForNodes } from '../configuration/index.js';
 import type { ClusterConfiguration, GroupConfiguration } from '../configuration/types.js';
 import type { AmfTree } from '../index.js';
-import type { Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
+import type { ChangeNote, Editable, Findings, NodeFindings, TrialRequest, TrialState } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { activeElsewhere, type RunChecks } from './checks.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
@@ -13,7 +15,7 @@ import { review, type Change, type Members, type Review, type ReviewOptions } fr
 import { failed, noApplication, refuse, resourcesOf, type Resource } from './stack.js';
 
 /** The name of a configuration that a command has edited, in messages. */
-const FILE = 'the stored configuration';
+export const FILE = 'the stored configuration';
 
 export interface EditOptions extends JsonOption, ReviewOptions {
   readonly wait: boolean;
@@ -36,19 +38,23 @@ export interface Edit {
   readonly warnings?: readonly string[];
   readonly trial?: TrialRequest;
   readonly hasOutsideCopy?: boolean;
+  /** The id of the entry of the history that it undoes or redoes, and the applications that this changes. */
+  readonly reverses?: string;
+  readonly applications?: readonly { readonly name: string; readonly isKept: boolean }[];
   /** For `--json`. */
   readonly facts?: object;
 }
 
 /**
  * Changes the cluster's configuration by compare-and-set: `change` is called again if another change comes first.
+ * @param name the application, unless the change may concern several
  * @param outcome waits for the effect, and describes it
  */
 export async function editConfiguration(
-  name: string,
+  name: string | undefined,
   options: EditOptions,
   context: CommandContext,
-  change: (current: Current) => Edit | Promise<Edit>,
+  change: (current: Current, amf: OpenAmf) => Edit | Promise<Edit>,
   outcome: (amf: OpenAmf, name: string, context: CommandContext) => Promise<string>,
 ): Promise<void> {
   const { io, daemon } = context;
@@ -68,10 +74,14 @@ export async function editConfiguration(
       }
       if (!options.json) for (const line of edit.summary) io.out(printable(line));
       if (options.wait && trial !== undefined) await assertPassed(amf, edit.trial!, trial, context);
-      const text = options.wait ? await outcome(amf, name, context) : 'The change has begun.';
+      const text = options.wait ? await outcome(amf, name!, context) : 'The change has begun.';
       done(io, options, text, { ...facts, stored: plan.notStored === undefined });
     },
   );
+}
+
+export function noteOf(before: Document, after: Document, reverses?: string): ChangeNote {
+  return { user: userName(), lines: boundedLines(differencesOf(before, after)), ...(reverses && { reverses }) };
 }
 
 export function notStored(reply: { readonly notStored?: string }): string[] {
@@ -82,10 +92,10 @@ export function notStored(reply: { readonly notStored?: string }): string[] {
 /** Makes the edit and sends it, after the trial of an earlier change of the application. `trial` is the id of its own. */
 async function submit(
   amf: OpenAmf,
-  name: string,
+  name: string | undefined,
   options: EditOptions & { readonly awaitsTrial: boolean },
   context: CommandContext,
-  change: (current: Current) => Edit | Promise<Edit>,
+  change: (current: Current, amf: OpenAmf) => Edit | Promise<Edit>,
 ) {
   const members = { inspect: inspector(amf), runChecks: checker(amf) };
   let awaited: string | undefined;
@@ -94,21 +104,22 @@ async function submit(
       const current = await currentOf(amf, members);
       const earlier = current.trials.find((one) => one.application === name && one.failure === undefined);
       if (options.awaitsTrial && earlier !== undefined && earlier.id !== awaited) return earlier.id;
-      const edit = await change(current);
+      const edit = await change(current, amf);
       const notes = checkMembers(await members.inspect([]));
       const { trial } = edit;
       const source = {
         file: FILE,
         text: edit.document.text,
         base: current.version,
+        note: noteOf(current.document, edit.document, edit.reverses),
         ...(trial && { trial }),
-        ...(edit.hasOutsideCopy && { unprobed: name }),
+        ...(edit.hasOutsideCopy && { unprobed: name! }),
       };
       const plan = await amf.perform(options.dryRun ? Operations.preview : Operations.configure, source);
       return { edit, notes, plan, trial: trial && current.version };
     });
     if (typeof result !== 'string') return result;
-    await untilTried(amf, name, (awaited = result), context);
+    await untilTried(amf, name!, (awaited = result), context);
   }
 }
 

@@ -4,6 +4,7 @@ import {
   decodeConfig,
   done,
   show,
+  userName,
   withExamples,
   withJson,
   withService,
@@ -20,11 +21,12 @@ import { checkConfiguration, readConfiguration } from '../configuration/index.js
 import { hasMaskedPassword } from '../configuration/masks.js';
 import { withHostsOfNodes, withoutOtherSections } from '../configuration/text.js';
 import { configurationSchema } from '../index.js';
-import type { Editable } from '../messages.proto.js';
+import type { ChangeNote, Editable } from '../messages.proto.js';
 import { Operations } from '../operations.js';
 import { addOperations } from './administer.js';
 import { addApplicationCommands } from './applications.js';
-import { assertInactiveElsewhere, notStored } from './edit.js';
+import { changes } from './changes.js';
+import { assertInactiveElsewhere, noteOf, notStored } from './edit.js';
 import { recordingHazard } from './hazards.js';
 import { openAmf, retried, type OpenAmf } from './open.js';
 import { allowStops, stoppedBy } from './removals.js';
@@ -78,7 +80,7 @@ const amfFamily: CommandFamily = (program, context) => {
   addConfiguration(amf, context);
 };
 
-export default amfFamily;
+export default Object.assign(amfFamily, { changes });
 
 function addShowing(amf: Command, { io, daemon }: CommandContext): void {
   withJson(
@@ -186,8 +188,19 @@ async function sourceOf(
   return {
     file,
     text,
+    note: await noteOfLoad(amf, text, file),
     ...(skipsProbes && hasAgents && { unprobed: names.join() }),
   };
+}
+
+/** A load must work where the configuration in use is unknown, or has no equivalent in JSON. Its entry then names only the file. */
+async function noteOfLoad(amf: OpenAmf, text: string, file: string): Promise<ChangeNote> {
+  try {
+    const current = await amf.perform(Operations.editable, {});
+    return noteOf(Document.of(current.text, current.file), Document.of(text, file));
+  } catch {
+    return { user: userName(), lines: [] };
+  }
 }
 
 /**

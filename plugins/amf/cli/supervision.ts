@@ -31,7 +31,9 @@ export function addSupervisionCommands(amf: Command, context: CommandContext): v
     .argument('<name>', 'the application')
     .action((name: string, options: JsonOption) => setFrozen(name, false, options, context));
   withJson(amf.command('history').summary('when and why applications have failed and moved'))
-    .description('Shows up to 500 past events of the cluster, oldest first.')
+    .description(
+      'Shows up to 500 past events of the cluster, oldest first. "chorale config history" shows who has changed what.',
+    )
     .argument('[name]', 'only this application')
     .action((name: string | undefined, options: JsonOption) => showHistory(name, options, context));
 }
