@@ -132,6 +132,17 @@ describe('the relay on laboratory hosts', function () {
     await lab.oneRing();
   });
 
+  it("is not in force on any member while one has DRBD's module", async () => {
+    const lab = startOutside(3);
+    await lab.oneRing();
+    lab.split([1], [3]);
+    await logged(lab, 1, /to node 3 are relayed/);
+    lab.daemons[1]!.exec('sh', '-ec', 'mount -t tmpfs own /sys/module; mkdir /sys/module/drbd');
+    await logged(lab, 2, /not in force: DRBD runs on node 2/);
+    await logged(lab, 1, /not in force: node 2 .*DRBD/);
+    await eventually('an exclusion', async () => (await lab.daemons[1]!.membership())?.members.length === 2);
+  });
+
   it('is not in force beside Corosync', async () => {
     const cluster = await start([...all('chorale'), 'corosync'], RELAY);
     for (const host of [1, 2, 3]) await logged(cluster.lab, host, /not in force: node 4 is/);

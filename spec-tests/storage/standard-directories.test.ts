@@ -1,13 +1,13 @@
 // @slow
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { CHORALE, CHORALED } from '../cli/processes.js';
 import { needsReleases, releasedDaemon } from '../released/builds.js';
 import { RELEASES } from '../released/releases.js';
+import { spawnSync } from '../support/commands.js';
 import { endProcess } from '../support/end-process.js';
 import { programFile } from '../support/program-file.js';
 
@@ -25,7 +25,8 @@ describe('a daemon whose file names no state directory', () => {
   });
   needsReleases(commit);
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'chorale-directories-'));
+    // Unlike /tmp, this is on a disk.
+    directory = mkdtempSync('/var/tmp/chorale-directories-');
     configure();
     host = spawn('unshare', ['-mnpf', '--kill-child', '--mount-proc', 'bash', '--norc', '-ec', BOOT]);
     await once(host.stdout!, 'data');
@@ -80,6 +81,13 @@ describe('a daemon whose file names no state directory', () => {
     expect(run('new; chorale map set size 9; stop; cat log')).to.match(/keeps its data in .*corosync.*ENOSPC/);
     run('mount -o remount,size=200m /var/lib/chorale; new; test -e /var/lib/chorale/owner_1');
     expect(run('chorale map get color; chorale map get size')).to.equal('red\n9\n');
+  });
+
+  it('stays on a volume until that is mounted at the new path, which would not last', () => {
+    run(`mkdir volume; mount --bind volume /var/lib/corosync; ${STORE}`);
+    expect(run('new; chorale map set size 9; stop; cat log')).to.include('mount that volume at /var/lib/chorale');
+    run('umount /var/lib/corosync; mount --bind volume /var/lib/chorale');
+    expect(run('new; chorale map get color; chorale map get size')).to.equal('red\n9\n');
   });
 
   it('uses one directory that is mounted at both paths', () => {
