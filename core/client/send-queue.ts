@@ -1,5 +1,6 @@
 import { CsError, CsErrorCode } from '../base/errors.js';
 import type { ServiceConnection } from '../protocol/service-connection.js';
+import { abortable } from './service-client.js';
 
 /** Keeps the multicasts that have to wait in call order. */
 export class SendQueue {
@@ -16,6 +17,15 @@ export class SendQueue {
     this.tail = settled;
     return sent;
   }
+}
+
+/** Shared result of the fast path, which avoids allocating a promise. */
+const ACCEPTED = Promise.resolve();
+
+/** Resolves when the last message has left this process. Only then is it accepted, because only then does it outlast an exit. */
+export function accepted(connection: ServiceConnection, signal: AbortSignal | undefined): Promise<void> {
+  const sent = connection.sent?.();
+  return sent === undefined ? ACCEPTED : abortable(sent, signal);
 }
 
 /** Returns false under back-pressure, and throws any other error. */

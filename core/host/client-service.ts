@@ -24,6 +24,8 @@ export interface ClientService {
   isFlowControlled(id: number): boolean;
   /** Request `id` never has a response. */
   isUnanswered(id: number): boolean;
+  /** @internal It has such requests. A library reports them as sent, so a transport keeps them when their client is gone. */
+  readonly hasUnanswered?: boolean;
   /** Under flow control, request `id` is held rather than refused. */
   isKept(id: number): boolean;
   /** See `ServiceEngine.bulk`. Default: false. */

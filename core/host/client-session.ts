@@ -69,6 +69,11 @@ export class ClientSession implements Client, ClientPort {
     return this.service.hasBulk === true;
   }
 
+  /** @internal */
+  get hasUnanswered(): boolean {
+    return this.service.hasUnanswered === true;
+  }
+
   get load(): ChannelLoad | undefined {
     return this.channel.load;
   }
@@ -112,7 +117,9 @@ export class ClientSession implements Client, ClientPort {
   }
 
   exiting(): void {
-    if (this.open) this.service.clientExiting?.(this);
+    if (!this.open) return;
+    this.hub.exiting.add(this);
+    this.service.clientExiting?.(this);
   }
 
   eventList(list: EventList): void {

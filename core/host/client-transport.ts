@@ -65,6 +65,8 @@ export interface ClientPort {
   readonly merging?: RequestMerging | undefined;
   /** See `ClientService.hasBulk`. */
   readonly hasBulk?: boolean;
+  /** @internal See `ClientService.hasUnanswered`. */
+  readonly hasUnanswered?: boolean;
   readonly pid: number;
   /** @internal A request is held only until its turn, which comes whatever the ring does. */
   readonly awaitsTurn?: boolean;

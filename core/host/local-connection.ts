@@ -31,6 +31,8 @@ class LocalWire implements Wire, ClientChannel {
   private readonly answers: { message: Uint8Array; isEvent: boolean }[] = [];
   private held = false;
   private full = false;
+  /** The program has closed the connection before its last multicasts were handled. */
+  private isExiting = false;
   private reason: CsError | undefined;
 
   constructor(
@@ -54,6 +56,9 @@ class LocalWire implements Wire, ClientChannel {
   }
 
   close(): void {
+    this.isExiting = this.requests.length > 0 && this.session.hasBulk === true && this.reason === undefined;
+    this.answers.length = 0;
+    if (this.isExiting) return this.turn.start(0);
     this.turn.stop();
     this.session.close();
   }
@@ -79,11 +84,13 @@ class LocalWire implements Wire, ClientChannel {
   }
 
   private queue(parts: readonly Uint8Array[], isEvent: boolean): void {
+    if (this.isExiting) return;
     this.answers.push({ message: concat(parts), isEvent });
     this.turn.start(0);
   }
 
   private work(): void {
+    if (this.isExiting) this.session.exiting?.();
     if (!this.held) this.offer();
     for (const { message, isEvent } of this.answers.splice(0)) {
       if (isEvent) this.connection.occurred(message);
@@ -101,6 +108,7 @@ class LocalWire implements Wire, ClientChannel {
       done++;
     }
     this.requests.splice(0, done);
+    if (this.isExiting && this.requests.length === 0) return this.session.close();
     if (this.full && this.requests.length < WIRE_MESSAGES) {
       this.full = false;
       this.connection.drained();

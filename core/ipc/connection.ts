@@ -10,6 +10,8 @@ import type { EventList, SharedEvent } from '../protocol/list.js';
 
 /** The request id with which a client asks to be disconnected. */
 const DISCONNECT = -3;
+/** More than the buffers of a connection can hold. A client can keep its shared memory after it has closed its socket. */
+const MAX_LAST_BYTES = 4 * MAX_CLIENT_MESSAGE_BYTES;
 
 /** The server as a connection sees it. */
 export interface ConnectionHost {
@@ -53,10 +55,6 @@ export class Connection implements ClientChannel {
   ready = false;
   /** The client has disconnected; the requests that it sent before are still handled. */
   dying = false;
-  /** Rounds served since the disconnect. */
-  lastRounds = 0;
-  /** Limits how long its last multicasts wait for the ring. */
-  linger: NodeJS.Timeout | undefined;
   open = true;
   isFarBehind = false;
   private port: ClientPort | undefined;
@@ -67,6 +65,10 @@ export class Connection implements ClientChannel {
   private resumed = false;
   /** The client is being disconnected: nothing is read or written any more. */
   private cut = false;
+  /** The size of the requests that were read since the disconnect. */
+  private lastBytes = 0;
+  /** The service knows that the client is gone, and that its last requests wait. */
+  private isExiting = false;
   private flowControl: number = FlowControl.OPEN;
   /** The service wants no more multicasts for now. */
   private isRefused = false;
@@ -107,7 +109,7 @@ export class Connection implements ClientChannel {
 
   /** False as soon as messages are discarded, which precedes the removal of a dropped client. */
   get isWritable(): boolean {
-    return this.open && !this.cut;
+    return this.open && !this.cut && !this.dying;
   }
 
   get queuedBytes(): number {
@@ -122,10 +124,14 @@ export class Connection implements ClientChannel {
   /** Handles pending requests up to the host's limit, and sets `ready` if more could be handled now. */
   serve(): void {
     this.ready = false;
-    if (this.blocked) {
-      this.carrier?.postpone?.();
-      return;
-    }
+    if (this.blocked) this.carrier?.postpone?.();
+    else this.serveRound();
+    if (!this.dying || this.isExiting || this.ready || !this.hasAcceptedRequests) return;
+    this.isExiting = true;
+    this.port!.exiting?.();
+  }
+
+  private serveRound(): void {
     const limit = this.host.requestsAtOnce;
     for (let done = 0; this.open && !this.blocked; done++) {
       if (done >= limit) {
@@ -148,8 +154,8 @@ export class Connection implements ClientChannel {
   }
 
   /** Requests wait for the ring, and the client library may have reported them as sent. */
-  get hasUnsentMulticasts(): boolean {
-    return !this.cut && this.port?.hasBulk === true && (this.held >= 0 || this.carrier?.more === true);
+  get hasAcceptedRequests(): boolean {
+    return !this.cut && this.port?.hasUnanswered === true && (this.held >= 0 || this.carrier?.more === true);
   }
 
   /** A request is held, and `resume` will follow soon. */
@@ -166,7 +172,7 @@ export class Connection implements ClientChannel {
   }
 
   respond(parts: readonly Uint8Array[]): void {
-    if (this.cut || !this.open) return;
+    if (!this.isWritable) return;
     this.counts.responses++;
     if (lengthOf(parts) > this.maxMessage) parts = [responseMessage(0, undefined, CsErrorCode.ERR_TOO_BIG)];
     if (this.carrier !== undefined && this.backlog.responses.length === 0 && this.carrier.respond(parts)) return;
@@ -174,7 +180,7 @@ export class Connection implements ClientChannel {
   }
 
   event(parts: readonly Uint8Array[], joined = false, shared?: SharedEvent): void {
-    if (this.cut || !this.open) return;
+    if (!this.isWritable) return;
     this.counts.events++;
     this.backlog.event(this.carrier, parts, joined, shared);
     // It would stay at the head of the queue for ever.
@@ -183,7 +189,7 @@ export class Connection implements ClientChannel {
   }
 
   eventList(list: EventList): void {
-    if (this.cut || !this.open) return;
+    if (!this.isWritable) return;
     this.counts.events += list.count;
     this.backlog.eventList(this.carrier, list);
   }
@@ -193,12 +199,12 @@ export class Connection implements ClientChannel {
     this.applyThrottle();
   }
 
-  /** The client has closed its socket. */
+  /** The client has closed its socket. Its output is discarded, because a backlog would hold its group, and end in its removal. */
   hungUp(): void {
     if (this.dying) return;
     this.dying = true;
     this.carrier?.hungUp?.();
-    if (this.port?.hasBulk === true) this.port.exiting?.();
+    this.backlog.clear();
   }
 
   resume(): void {
@@ -267,7 +273,6 @@ export class Connection implements ClientChannel {
   close(): void {
     if (!this.open) return;
     this.open = false;
-    clearTimeout(this.linger);
     this.backlog.clear();
     this.held = -1;
     this.port?.close(this.cut && !this.dying);
@@ -286,6 +291,10 @@ export class Connection implements ClientChannel {
     if (length === NO_MESSAGE) return false;
     if (length === BAD_MESSAGE) {
       this.host.drop(this, 'its request is malformed: it has corrupted the shared memory');
+      return false;
+    }
+    if (this.dying && (this.lastBytes += length) > MAX_LAST_BYTES) {
+      this.host.drop(this, 'it has closed its socket, but goes on sending');
       return false;
     }
     const { data, offset } = carrier.request;

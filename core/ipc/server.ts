@@ -56,11 +56,6 @@ const BACKLOG = 128;
 const PATH_MODE = 0o777;
 /** Connections accepted per service and wake-up. */
 const MAX_ACCEPTS = 16;
-/** Rounds for the remaining requests of a disconnected client: enough for a full ring buffer. */
-const MAX_LAST_ROUNDS = 2000;
-/** How long the multicasts of a disconnected client may wait for the ring, which delays the news of its exit. */
-const LINGER_MS = 2000;
-const LOST_MULTICASTS = `it has exited, and the ring did not accept its last requests within ${LINGER_MS} ms, so they are lost`;
 /** Polling interval for a full send queue. */
 const RETRY_MS = 1;
 
@@ -273,17 +268,12 @@ export class LibqbServer implements ConnectionHost {
     return served > 1 && this.timeSlice.isSpent();
   }
 
-  /** Serves a round, and schedules another if requests remain. A disconnected client is removed once it has none or cannot be served. */
+  /** Serves a round, and schedules another if requests remain. A disconnected client is removed after its last request. */
   private serve(connection: Connection): void {
     connection.serve();
     if (!connection.open || connection.awaitsTurn) return;
-    if (connection.dying && !connection.ready && connection.hasUnsentMulticasts) {
-      connection.linger ??= setTimeout(() => this.drop(connection, LOST_MULTICASTS), LINGER_MS);
-    } else if (connection.dying && (!connection.ready || ++connection.lastRounds > MAX_LAST_ROUNDS)) {
-      this.turns.add(connection.socket, connection);
-    } else if (connection.ready) {
-      this.due(connection);
-    }
+    if (connection.ready) this.due(connection);
+    else if (connection.dying && !connection.hasAcceptedRequests) this.turns.add(connection.socket, connection);
   }
 
   due(connection: Connection): void {

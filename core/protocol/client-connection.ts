@@ -1,6 +1,7 @@
 import { deferred, type Deferred } from '../base/deferred.js';
 import { toBytes, type Bytes } from '../base/bytes.js';
 import { CsError } from '../base/errors.js';
+import { Fifo } from '../base/fifo.js';
 import { lostConnection } from './connection-errors.js';
 import { Slab } from '../base/slab.js';
 import type { MessageView } from '../base/message-view.js';
@@ -19,6 +20,8 @@ export interface Wire {
   write(message: Uint8Array, answered: boolean): boolean;
   /** See `ServiceConnection.sendEntry`. */
   writeEntry?(parts: readonly Uint8Array[]): boolean;
+  /** The last message is still in this process, until `ClientConnection.drained`. */
+  readonly isHolding?: boolean;
   /** The maximum message size in bytes; unlimited if missing. */
   readonly maxBytes?: number;
   close(): void;
@@ -54,6 +57,10 @@ export class ClientConnection implements ServiceConnection {
   private wireFull = false;
   /** The promise shared by all callers that wait for the wire. */
   private goingOut: Deferred<void> | undefined;
+  /** Counts the messages that the wire has got from the queue. */
+  private dequeued = 0;
+  /** The callers of `sent`, each with the value of `dequeued` that includes its last message. */
+  private readonly senders = new Fifo<Deferred<void> & { readonly until: number }>();
   private end: { reason: Error | undefined } | undefined;
   private readonly writableWaiters: { resolve: () => void; reject: (reason: Error) => void }[] = [];
   private eventListener: ((message: Uint8Array) => void) | undefined;
@@ -103,6 +110,14 @@ export class ClientConnection implements ServiceConnection {
   goesOut(): Promise<void> | undefined {
     if (!this.wireFull || this.end !== undefined) return undefined;
     return (this.goingOut ??= deferred()).promise;
+  }
+
+  /** @internal */
+  sent(): Promise<void> | undefined {
+    if (this.waiting.length === 0 && this.wire?.isHolding !== true) return undefined;
+    const sender = { ...deferred<void>(), until: this.dequeued + this.waiting.length };
+    this.senders.push(sender);
+    return sender.promise;
   }
 
   onEvent(listener: (message: Uint8Array) => void): void {
@@ -202,6 +217,11 @@ export class ClientConnection implements ServiceConnection {
     this.goingOut = undefined;
   }
 
+  private settleSenders(): void {
+    const gone = this.dequeued - Number(this.wire?.isHolding === true);
+    while (this.senders.length > 0 && this.senders.at(0)!.until <= gone) this.senders.shift()!.resolve();
+  }
+
   private checked(request: Bytes): Uint8Array {
     if (this.end !== undefined) throw this.closedError();
     const message = toBytes(request, 'a request');
@@ -229,6 +249,8 @@ export class ClientConnection implements ServiceConnection {
       this.wireFull = !this.wire.write(item.message, item.resolve !== undefined);
     }
     if (taken > 0) this.waiting.splice(0, taken);
+    this.dequeued += taken;
+    if (this.senders.length > 0) this.settleSenders();
     // Hysteresis: each rejected `send` costs more than many messages.
     if (this.waitingBytes <= LOW_WATERMARK) this.full = false;
     if (!this.full && this.writableWaiters.length > 0)
@@ -243,6 +265,7 @@ export class ClientConnection implements ServiceConnection {
     this.outstanding = undefined;
     for (const item of this.waiting.splice(0)) item.reject(error);
     for (const waiter of this.writableWaiters.splice(0)) waiter.reject(error);
+    while (this.senders.length > 0) this.senders.shift()!.reject(error);
     this.settleGoingOut();
     this.wire?.close();
     // A wire within the daemon leads to the service's engine, which may be unloaded.

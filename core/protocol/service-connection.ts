@@ -46,6 +46,11 @@ export interface ServiceConnection {
    * should await it, because a queued message costs a copy and latency. Missing if the connection cannot know.
    */
   goesOut?(): Promise<void> | undefined;
+  /**
+   * @internal Undefined if all messages so far have left this process, and so outlast `close` and an exit; else resolves when they
+   * have. Rejects with a CsError if the connection ends first. Missing if the connection queues nothing.
+   */
+  sent?(): Promise<void> | undefined;
   /** Sets the only event listener, which receives complete events in order and owns their bytes. Earlier events are queued for it. */
   onEvent(listener: (message: Uint8Array) => void): void;
   /** Offers events to `reader` first, where the connection can; missing if it never can. */

@@ -92,6 +92,10 @@ class OutsidePort implements ClientPort {
     return this.port.hasBulk === true;
   }
 
+  get hasUnanswered(): boolean {
+    return this.port.hasUnanswered === true;
+  }
+
   get awaitsTurn(): boolean {
     return this.port.awaitsTurn === true;
   }

@@ -102,9 +102,11 @@ export class CmanClient {
     return new CmanClient(await connect('cman', options));
   }
 
-  /** Ends the connection, like `cman_finish`. */
+  /** Ends the connection, like `cman_finish`, when the messages of `sendData` have reached the daemon. */
   close(): void {
-    this.connection.close();
+    const close = (): void => this.connection.close();
+    this.listener = undefined;
+    if (this.connection.sent?.()?.then(close, close) === undefined) close();
   }
 
   /** Calls `listener` when the connection has ended. */

@@ -15,18 +15,26 @@ const REQUEST_BYTES = 100_000;
 describe('the connection to an embedded node', () => {
   let channel: ClientChannel;
   let handled: number[];
-  let isClosed: boolean;
+  let [hasRoom, isExiting, isClosed] = [true, false, false];
   /** A service that answers each message with an event. */
   const gate: ClientGate = {
     open: (name, { pid }, opened) => {
       if (name !== 'echo') throw new CsError('ERR_NOT_SUPPORTED', 'no such service');
-      [channel, handled, isClosed] = [opened, [], false];
+      [channel, handled, isExiting, isClosed] = [opened, [], false, false];
       const request = (bytes: Uint8Array): boolean => {
+        if (!hasRoom) return false;
         handled.push(bytes[0]!);
         opened.event([new Uint8Array(EVENT_BYTES).fill(bytes[0]!)]);
         return true;
       };
-      return { service: { name }, pid, request, close: () => void (isClosed = true) };
+      return {
+        service: { name },
+        pid,
+        request,
+        hasUnanswered: true,
+        exiting: () => void (isExiting = true),
+        close: () => void (isClosed = true),
+      };
     },
   };
   const postMessage = (client: PortClient): void =>
@@ -64,6 +72,18 @@ describe('the connection to an embedded node', () => {
     for (let i = 0; i < 10; i++) channel.event([new Uint8Array(EVENT_BYTES)]);
     expect(String(await closed)).to.match(/service echo is disconnected: it does not read .* \d+ bytes are queued/);
     await eventually('the end of the session', () => isClosed);
+  });
+
+  it('keeps the messages of a closed connection until the ring takes them', async () => {
+    const connection = await connect('echo');
+    hasRoom = false;
+    for (const i of [0, 1]) connection.send(Uint8Array.of(i));
+    connection.close();
+    await eventually('the end of the port', () => isExiting);
+    expect(isClosed).to.equal(false);
+    hasRoom = true;
+    channel.resume();
+    expect([handled, isClosed]).to.deep.equal([[0, 1], true]);
   });
 
   it('is refused with the error of the node', async () => {

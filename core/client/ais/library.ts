@@ -211,6 +211,9 @@ export abstract class AisHandle<C extends object> {
     this.handles.destroy(this.handle);
     this.end(badHandle('library handle'));
     this.pending.end();
+    // An asynchronous call has reported its request as accepted, also if that is still queued here.
+    const sent = this.connection.sent?.();
+    if (sent !== undefined) await sent.catch(() => undefined);
     this.connection.close();
   }
 
@@ -403,6 +406,7 @@ export abstract class AisHandle<C extends object> {
   };
 
   private arrived(message: Uint8Array): void {
+    if (this.state === 'finalized') return;
     try {
       if (!isBatch(message)) return void this.#takeEvent(message, 0, message.length);
       this.#batches ??= new BatchWriter(REQUEST_HEADER_BYTES);

@@ -4,7 +4,7 @@ import { MalformedMessage, type MessageView } from '../../base/message-view.js';
 import type { ServiceConnection } from '../../protocol/service-connection.js';
 import { Packet, request } from '../../protocol/packet.js';
 import { reasonOf } from '../event-stream.js';
-import { SendQueue, sendUnlessBusy } from '../send-queue.js';
+import { SendQueue, accepted, sendUnlessBusy } from '../send-queue.js';
 import {
   abortable,
   ServiceClient,
@@ -64,9 +64,6 @@ export interface CpgGroup {
 
 /** A longer message is sent outside a list, which saves the daemon a copy. */
 const MAX_ENTRY_BYTES = 4096;
-
-/** Shared result of the multicast fast path, which avoids allocating a promise. */
-const ACCEPTED = Promise.resolve();
 
 /**
  * A client of the closed process groups (CPG) service. A client belongs to at most one group.
@@ -153,7 +150,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
     try {
       data = toBytes(message, 'a message');
       const goes = !this.waiting.tail && data.length <= FRAGMENT_LIMIT && this.connection.goesOut?.() === undefined;
-      if (goes && this.trySend(data, guarantee)) return ACCEPTED;
+      if (goes && this.trySend(data, guarantee)) return accepted(this.connection, options.signal);
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
@@ -240,6 +237,7 @@ export class CpgClient extends ServiceClient<CpgEvent> {
       await abortable(wait, signal);
     }
     while (!this.trySend(data, guarantee)) await abortable(this.connection.writable(), signal);
+    await accepted(this.connection, signal);
   }
 
   private async sendFragments(data: Uint8Array, guarantee: number, options: CallOptions): Promise<void> {

@@ -3,7 +3,7 @@ import { CsErrorCode } from '../../base/errors.js';
 import type { MessageView } from '../../base/message-view.js';
 import type { RingId } from '../../base/ring.js';
 import { Packet, request, ringIdAt, u32sAt } from '../../protocol/packet.js';
-import { SendQueue, sendUnlessBusy } from '../send-queue.js';
+import { SendQueue, accepted, sendUnlessBusy } from '../send-queue.js';
 import { abortable, ServiceClient, type CallOptions } from '../service-client.js';
 import {
   CONFIGURATION_LIST_AT,
@@ -146,13 +146,14 @@ export class EvsClient extends ServiceClient<EvsEvent> {
     try {
       data = toBytes(message, 'a message');
       if (data.length > DATA_LIMIT) throw this.refusal(CsErrorCode.ERR_TOO_BIG, 'multicast');
-      if (!this.waiting.tail && this.trySend(keys, data, options)) return Promise.resolve();
+      if (!this.waiting.tail && this.trySend(keys, data, options)) return accepted(this.connection, options.signal);
     } catch (thrown) {
       return Promise.reject(thrown as Error);
     }
     return this.waiting.add(async () => {
       options.signal?.throwIfAborted();
       while (!this.trySend(keys, data, options)) await abortable(this.connection.writable(), options.signal);
+      await accepted(this.connection, options.signal);
     });
   }
 

@@ -27,6 +27,7 @@ export abstract class LibqbWire implements Wire {
   private turn: NodeJS.Immediate | undefined;
   protected closed = false;
   readonly maxBytes: number;
+  isHolding = false;
 
   constructor(
     protected readonly connection: ClientConnection,
@@ -38,8 +39,10 @@ export abstract class LibqbWire implements Wire {
   write(message: Uint8Array, answered: boolean): boolean {
     if (this.send(message, answered) || this.closed) return true;
     const held = new Uint8Array(message);
+    this.isHolding = true;
     this.retry = setTimeout(() => {
-      if (this.send(held, answered)) this.connection.drained();
+      this.isHolding = !this.send(held, answered);
+      if (!this.isHolding) this.connection.drained();
       else if (!this.closed) this.retry!.refresh();
     }, RETRY_MS);
     return false;

@@ -15,8 +15,6 @@ const LAST_WINDOW_BYTES = 64 * 1024 * 1024;
 /** The polling interval for a full window, and its maximum for a program that does not read. */
 const RETRY_MS = 1;
 const MAX_RETRY_MS = 16;
-/** The time for which the last requests of a closed connection may wait for the ring. */
-const LINGER_MS = 2000;
 
 export interface PortClient {
   readonly service: string;
@@ -33,8 +31,8 @@ export class PortChannel implements ClientChannel {
   private isEnded = false;
   private retry: NodeJS.Timeout | undefined;
   private retryMs = RETRY_MS;
-  /** Set when the program has closed the connection before its last requests were handled. */
-  private linger: NodeJS.Timeout | undefined;
+  /** The program has closed the connection before its last requests were handled. */
+  private isExiting = false;
   private windowBytes = WINDOW_BYTES;
   private readonly backlog: ClientBacklog;
   private readonly buffer: EventBuffer;
@@ -127,8 +125,8 @@ export class PortChannel implements ClientChannel {
     this.isEnded = true;
     clearTimeout(this.retry);
     this.backlog.clear();
-    if (this.requests.length === 0 || this.session!.hasBulk !== true) return this.session!.close();
-    this.linger = setTimeout(() => this.session!.close(), LINGER_MS).unref();
+    if (this.requests.length === 0 || this.session!.hasUnanswered !== true) return this.session!.close();
+    this.isExiting = true;
     this.session!.exiting?.();
     this.offer();
   }
@@ -145,9 +143,7 @@ export class PortChannel implements ClientChannel {
       done++;
     }
     this.requests.splice(0, done);
-    if (this.linger === undefined || this.requests.length > 0) return;
-    clearTimeout(this.linger);
-    this.session!.close();
+    if (this.isExiting && this.requests.length === 0) this.session!.close();
   }
 
   private queue(answer: PortAnswer): void {

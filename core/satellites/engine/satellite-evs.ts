@@ -19,6 +19,7 @@ export class SatelliteEvs implements ClientService {
   readonly name = 'evs';
   readonly alwaysOpen = false;
   readonly hasBulk = true;
+  readonly hasUnanswered = true;
   readonly requestRoom: ServiceRing;
   private readonly engine: EvsEngine;
   private readonly clients = new Set<Client>();

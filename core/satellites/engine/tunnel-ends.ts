@@ -212,12 +212,13 @@ class TunnelEnd implements ClientChannel {
     if (this.awaitsLink) this.resume();
   }
 
-  /** The program has closed the connection. As for a local one, its multicasts and the requests that await their turn still run. */
+  /** The program has closed the connection. As for a local one, the requests that its library has accepted still run. */
   exited(): void {
     this.mute();
     this.linkHasRoom();
     this.hasExited = true;
     this.closeIfDone();
+    if (this.requests.length > 0) this.port?.exiting?.();
   }
 
   close(dropped = false): void {
@@ -264,7 +265,7 @@ class TunnelEnd implements ClientChannel {
 
   private closeIfDone(): void {
     const { requests, port } = this;
-    if (requests.length > 0 && (port?.hasBulk === true || port?.awaitsTurn === true)) return;
+    if (requests.length > 0 && (port?.hasUnanswered === true || port?.awaitsTurn === true)) return;
     this.close();
     this.over();
   }

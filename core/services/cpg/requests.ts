@@ -123,7 +123,8 @@ export class CpgRequests {
     const key = keyOf(name);
     const pid = request.u32(152);
     const flags = request.u32(160);
-    if (connections.some((other) => other.group?.key === key && other.pid === pid)) return ERR_EXIST;
+    const other = connections.find((one) => one.group?.key === key && one.pid === pid);
+    if (other !== undefined) return other.isExiting ? ERR_TRY_AGAIN : ERR_EXIST;
     const known = table.find(request, 16);
     if (known?.find(nodeId, pid)) return ERR_TRY_AGAIN;
     if (connection.state === 'leave started') return ERR_BUSY;

@@ -14,6 +14,7 @@ export class TestService implements ClientService {
   readonly clients: Client[] = [];
   readonly multicasts: number[] = [];
   hasBulk = false;
+  hasUnanswered = false;
   connected = 0;
   disconnected = 0;
   /** Runs before a request is looked at. */

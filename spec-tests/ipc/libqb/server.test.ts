@@ -330,35 +330,6 @@ describe("libqb's server", function () {
     expect(directories().length).to.equal(1);
   });
 
-  describe('a client that exits while its multicasts wait for the ring', () => {
-    async function sendAndExit(): Promise<RawClient> {
-      Object.assign(fixture.cpg, { hasBulk: true });
-      const client = await connect();
-      fixture.ring.room = false;
-      for (let i = 0; i < 200; i++) client.send(Request.MULTICAST, u32s(i));
-      client.close();
-      clients.splice(0);
-      // The server handles the hang-up before this later connection.
-      return connect();
-    }
-
-    it('stays until they are sent', async () => {
-      const other = await sendAndExit();
-      expect(fixture.cpg.disconnected).to.equal(0);
-      fixture.ring.room = true;
-      fixture.ring.token();
-      await other.until('the end', () => fixture.cpg.disconnected === 1);
-      expect(fixture.cpg.multicasts).to.have.length(200);
-      expect(fixture.log.join()).to.not.include('lost');
-    });
-
-    it('is removed after two seconds, and the log reports the loss', async () => {
-      const other = await sendAndExit();
-      await other.until('the end', () => fixture.cpg.disconnected === 1);
-      expect(fixture.log.join()).to.include('did not accept its last requests within 2000 ms');
-    });
-  });
-
   it('disconnects the clients of a service that goes, and frees its name', async () => {
     const [cpg, votequorum] = [await connect(), await connect('votequorum')];
     fixture.hub.unregister(fixture.cpg, new CsError('ERR_LIBRARY', 'unloaded'));

@@ -29,6 +29,6 @@ export const forwardingMutations = [
   ofUnknown('trusts-the-last-parent', 'tunnel.ts', 'if (!this.isCurrent) throw', 'if (false) throw'),
   ofDefined('opens-any-by-name', 'tunnel-ends.ts', '? DEFINITION in engine', '? isForwarded(engine)'),
   ofLength('sends-any-length', 'tunnel-ends.ts', 'sent.length > MAX_CLIENT_MESSAGE_BYTES', 'false'),
-  ofExit('drops-last-requests', 'tunnel-ends.ts', 'port?.hasBulk === true', 'false'),
+  ofExit('drops-last-requests', 'tunnel-ends.ts', 'port?.hasUnanswered === true', 'false'),
   ofStop('skips-the-handover', 'forwarded-services.ts', "? ':handover'", "? ''"),
 ];
