@@ -74,15 +74,42 @@ describe('close()', () => {
     expect(await two.queues()).to.deep.equal([]);
   });
 
-  scenario('gives up after the shortest graceMs', async ({ one, two, cluster, sleep }) => {
-    for (const client of [one, two]) void client.lead(`${client.nodeId}`, () => new Promise(() => undefined));
+  scenario('gives up after the shortest graceMs', async ({ one, cluster, sleep }) => {
+    void one.lead('a', () => new Promise(() => undefined));
     await sleep(500);
     expect(await failure(one.close({ graceMs: -1 }))).to.match(/^INVALID_ARGUMENT/);
     const began = cluster.now;
     await Promise.all([one.close({ graceMs: Infinity }), one.close({ graceMs: 1000 })]);
     expect(cluster.now - began).to.be.within(1000, 1300);
-    await two.close('SIGTERM' as never);
-    expect(cluster.now - began).to.be.within(6000, 6600);
+  });
+
+  const WORK: Record<string, (client: Cluster, step: () => Promise<void>) => Promise<unknown>> = {
+    'a lock': (client, step) => failure(client.withLock('a', step)),
+    'a leadership': (client, step) => client.lead('a', step),
+    'a job': (client, step) => loop(client, (job) => step().then(() => job.fail())),
+  };
+  for (const [what, run] of Object.entries(WORK)) {
+    scenario(`keeps ${what} for as long as its work runs`, async ({ one, two, sleep }) => {
+      const steps: string[] = [];
+      await one.queue('q').add(1);
+      void run(one, () => sleep(25_000).then(() => void steps.push('first ends')));
+      await sleep(500);
+      const begun = new Promise<void>((resolve) => {
+        void run(two, () => new Promise(() => resolve(void steps.push('second begins'))));
+      });
+      await Promise.all([one.close('SIGTERM' as never), begun]);
+      expect(steps).to.deep.equal(['first ends', 'second begins']);
+    });
+  }
+
+  scenario('does not wait for ever to report a job to a node that is down', async ({ client, cluster }) => {
+    const worker = await client(1, { timeoutMs: 3000 });
+    await worker.queue('q').add(1);
+    const job = (await worker.queue('q').take().next()).value as Job;
+    const [done, began] = [failure(job.done()), cluster.now];
+    cluster.crash(1);
+    await Promise.all([done, worker.close()]);
+    expect(cluster.now - began).to.be.within(3000, 3300);
   });
 
   scenario('ends lead without an error if it interrupts a lock of the leader', async ({ one, two, sleep }) => {

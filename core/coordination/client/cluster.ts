@@ -49,12 +49,9 @@ export interface ClusterEmitter {
 }
 
 export interface CloseOptions {
-  /** The longest wait for jobs, leaders and the work of `withLock`; may be 0 or Infinity. Default: 5000. */
+  /** The longest wait for jobs, leaders and the work of `withLock`. They then pass on, although they may still run. Default: no limit. */
   readonly graceMs?: number | undefined;
 }
-
-/** With the end of the session, this fits into the 10 s after which container runtimes kill a program. */
-const DEFAULT_GRACE_MS = 5000;
 
 /** For commands, which send operations that are no part of the public interface. */
 export const LINKS = new WeakMap<Cluster, SessionClient>();
@@ -188,7 +185,7 @@ export class Cluster extends Emitter implements AsyncDisposable {
   async close(options?: CloseOptions): Promise<void> {
     // As a listener, this method gets the name of a signal, an event or an error.
     if (options?.constructor === Object) checkOptions('close', options, { graceMs: 'milliseconds' });
-    await this.#shutdown.close(options?.graceMs ?? DEFAULT_GRACE_MS);
+    await this.#shutdown.close(options?.graceMs ?? Infinity);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,3 +1,4 @@
+import type { Timer } from '../../base/clock.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { callersOf } from './callers.js';
 
@@ -22,6 +23,8 @@ export class Shutdown {
   private readonly blocked: string[] = [];
   /** Functions that have left a loop over jobs. One that awaits `close` may be past its loop, while the jobs run elsewhere. */
   private readonly pastLoop = new Set<string>();
+  /** The functions that end the wait for a report, with their timers once `close` has been called. */
+  private readonly reports = new Map<() => void, Timer | undefined>();
   private readonly listeners: (() => void)[] = [];
 
   constructor(private readonly link: SessionClient) {}
@@ -41,6 +44,21 @@ export class Shutdown {
     return () => {
       if (this.tasks.delete(task) && this.phase !== 'open') this.advance();
     };
+  }
+
+  /**
+   * Calls `done` once, when the call that reports the outcome of a job has ended. That call has no timeout, so `close` waits for it only
+   * as long as for any other. Otherwise an outage would keep a program alive that has no work left.
+   */
+  afterReport(call: Promise<unknown>, done: () => void): void {
+    const end = (): void => {
+      if (!this.reports.has(end)) return;
+      this.reports.get(end)?.stop();
+      this.reports.delete(end);
+      done();
+    };
+    this.reports.set(end, this.phase === 'open' ? undefined : this.limit(end));
+    call.then(end, end);
   }
 
   loopEnded(runner: string): void {
@@ -68,8 +86,16 @@ export class Shutdown {
   }
 
   private enter(phase: ShutdownPhase): void {
+    if (this.phase === 'open') for (const end of this.reports.keys()) this.reports.set(end, this.limit(end));
     this.phase = phase;
     for (const listener of this.listeners) listener();
+  }
+
+  private limit(end: () => void): Timer {
+    const { clock, timeoutMs } = this.link;
+    const timer = clock.timer(end);
+    if (timeoutMs < Infinity) timer.start(timeoutMs);
+    return timer;
   }
 
   private advance(): void {

@@ -223,7 +223,7 @@ export class Workers {
 
   /** `settled` is called once: when the job is lost, or when the cluster has its outcome. */
   private jobOf({ take, id, attempt, ackTimeoutMs, data }: Delivery, settled: () => void): Job {
-    const { link, open } = this;
+    const { link, open, shutdown } = this;
     const controller = new AbortController();
     const lose = (reason: string): void => {
       const wasOpen = close();
@@ -244,7 +244,7 @@ export class Workers {
       done: async (options) => {
         checkOptions('done', options, WAIT_OPTIONS);
         const call = link.call(QueueOperations.done, { id }, KEEP_SENDING);
-        if (close()) call.then(settled, settled);
+        if (close()) shutdown.afterReport(call, settled);
         await awaitFor(link, call, options);
       },
       fail: async (error = 'the worker gave no reason', options) => {
@@ -252,7 +252,9 @@ export class Workers {
         if (link.isClosed) throw closedError();
         if (!close()) return;
         const request = { take, error: Buffer.from(messageOf(error).slice(0, MAX_ERROR_LENGTH)).toString() };
-        await awaitFor(link, link.call(QueueOperations.giveBack, request, KEEP_SENDING).finally(settled), options);
+        const call = link.call(QueueOperations.giveBack, request, KEEP_SENDING);
+        shutdown.afterReport(call, settled);
+        await awaitFor(link, call, options);
       },
     };
     timer?.start(ackTimeoutMs);
