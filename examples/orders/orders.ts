@@ -9,8 +9,6 @@ export interface Order {
 const charge = defineEffect({
   concurrency: 32,
   timeoutMs: 5000,
-  attempts: Infinity,
-  maxBackoffMs: 60_000,
   async run({ id, settings, signal }, order: string, cents: number) {
     const response = await fetch(`${settings['payment_url']}/charges`, {
       method: 'POST',

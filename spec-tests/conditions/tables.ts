@@ -1,6 +1,7 @@
 import type { ConditionDefinition } from '../../core/base/conditions.js';
 import { CLUSTER_MAP } from '../../core/cluster-map/engine/conditions.js';
 import { DEFINED } from '../../core/coordination/defined/conditions.js';
+import { QUEUES } from '../../core/coordination/engine/queues/conditions.js';
 import { MANAGEMENT } from '../../core/management/engine/conditions.js';
 import { MEMBERSHIP, NETWORK, NODE, WORKLOADS } from '../../core/protocol/node-conditions.js';
 import { REPLICATION } from '../../core/replication/conditions.js';
@@ -23,6 +24,7 @@ export const SECTIONS: Readonly<Record<string, readonly Table[]>> = {
   'Replicated and durable state': [REPLICATION, CLUSTER_MAP],
   AMF: [AMF],
   'Defined services': [DEFINED],
+  'Work queues': [QUEUES],
   Fencing: [FENCE],
   'Several rings': [RINGS],
   'The resource manager': [RGMANAGER],

@@ -1,35 +1,12 @@
 // @slow
-import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { connect } from '../../core/coordination/client/index.js';
-import { SimulatedCluster } from '../../core/sim/cluster.js';
-import { withCoreServices } from '../../core/sim/core-services.js';
-import { Random } from '../../core/sim/random.js';
-import { SimNode } from '../../core/sim/sim-node.js';
-import { needsReleases, releasedDaemon } from '../released/builds.js';
+import { needsReleases } from '../released/builds.js';
+import { MixedCluster, NODES, TODAY, codeOf, type Code } from './mixed-cluster.js';
 import { compactLogs, countThroughFailure, expectAgreement, reconnectPrograms, restart } from './session-order.js';
 
 /** Release 0.7.0, whose snapshots lose the order of sessions. */
 const FAULTY_RELEASE = '96463253';
-const NODES = [1, 2, 3];
-const TODAY = { SimNode, withCoreServices };
-type Code = typeof TODAY;
-
-class MixedCluster extends SimulatedCluster {
-  private readonly random = new Random(1, 'installations');
-
-  /** The node must be down. It keeps its disk. */
-  install(nodeId: number, code: Code): void {
-    const previous = this.simulated(nodeId);
-    const node = new code.SimNode(previous.position, {
-      ...previous.dependencies,
-      random: this.random.split(`node ${nodeId} at ${this.now}`),
-      plugins: () => code.withCoreServices([], nodeId, NODES).map((plugin) => ({ plugin })),
-    });
-    previous.dispose();
-    this.nodes.set(nodeId, Object.assign(node, { disk: previous.disk }));
-  }
-}
 
 describe('the upgrade of nodes of 0.7.0 that hold their sessions in different orders', () => {
   needsReleases(FAULTY_RELEASE);
@@ -49,14 +26,7 @@ describe('the upgrade of nodes of 0.7.0 that hold their sessions in different or
   };
 
   before(async () => {
-    const daemon = pathToFileURL(releasedDaemon(FAULTY_RELEASE));
-    const load = (name: string): Promise<object> => import(new URL(`../sim/${name}.js`, daemon).href);
-    const modules = { ...(await load('sim-node')), ...(await load('core-services')) } as Code;
-    // Its simulator has the core services only on request.
-    released = {
-      ...modules,
-      withCoreServices: (...given) => Reflect.apply(modules.withCoreServices, null, [...given, true]),
-    };
+    released = await codeOf(FAULTY_RELEASE);
   });
 
   beforeEach(async () => {

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { connect, type Cluster } from 'chorale';
 import { defineService, type Effect, type EffectContext, type Plugin, type ServiceContext } from 'chorale/sdk';
 import { SimulatedCluster, type SimulatedClusterOptions } from 'chorale/testing';
+import { timerWarnings } from '../../core/sim/service-timers.js';
 import { failure } from '../coordination/scenario.js';
 
 const changes = {
@@ -53,6 +54,25 @@ describe('an effect', () => {
     await call('start', 2);
     expect(await call('outcome')).to.deep.equal([['key', 'second', 3], 2]);
     expect(ids()[1]).to.match(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-a[\da-f]{3}-[\da-f]{12}$/);
+  });
+
+  it('outlasts an outage of ten minutes with a warning, and is done within a minute after it', async () => {
+    let isDown = true;
+    const run = async (): Promise<string> => (isDown ? Promise.reject(new Error('no answer')) : 'receipt');
+    await form(shop({ run, done: keep, failed: keep }));
+    await call('start');
+    await cluster!.run(600_000);
+    expect(timerWarnings(cluster!.node(1)).join()).to.include('will be tried again');
+    isDown = false;
+    await cluster!.run(60_000);
+    expect([await call('outcome'), timerWarnings(cluster!.node(1))]).to.deep.equal([['receipt'], []]);
+  });
+
+  it("keeps to the service's timerAttempts if that is given", async () => {
+    const limits = { timerAttempts: 2, timerBackoffMs: 10 };
+    await form(shop({ run: () => Promise.reject(new Error('no answer')), failed: keep }, { limits }));
+    await call('start');
+    expect([await call('outcome'), runs.length]).to.deep.equal([['Error: no answer'], 2]);
   });
 
   it('may be a plain function, whose result need not be a value', async () => {

@@ -107,7 +107,7 @@ function addProducing(queue: Command, { io, daemon }: CommandContext): void {
     .argument('[data...]', 'one job per argument (default: one per line of standard input)')
     .addOption(new Option('-t, --type <type>', 'how to read the data').choices(['string', 'json']).default('string'))
     .option('--delay <seconds>', 'deliver the jobs no sooner than after this time', milliseconds)
-    .option('--attempts <number>', 'set a job aside after this many failed attempts (default: 5)', positive)
+    .option('--attempts <number>', 'set a job aside after this many failed attempts (default: no limit)', positive)
     .option('--backoff <seconds>', 'the delay before the second attempt, which then doubles (default: 1)', milliseconds)
     .option('--ack-timeout <seconds>', 'fail an attempt that takes longer (default: no limit)', milliseconds)
     .action(async (name: string, texts: string[], options: AddOptions) => {

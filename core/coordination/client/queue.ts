@@ -1,4 +1,10 @@
-import { MAX_JOBS_PER_CHANGE, QueueOperations } from '../protocol/queues.js';
+import {
+  DEFAULT_ATTEMPTS,
+  ENDLESS_ATTEMPTS,
+  MAX_JOBS_PER_CHANGE,
+  MAX_LOST_WORKERS,
+  QueueOperations,
+} from '../protocol/queues.js';
 import { decodeValue, encodeValue, invalid, type Value } from '../protocol/values.js';
 import type { SessionClient } from '../../client/session/session-client.js';
 import { WAIT_OPTIONS, checkName, checkOptions, type OptionKinds, type WaitOptions } from './options.js';
@@ -6,9 +12,9 @@ import type { Job, Workers } from './workers.js';
 
 /** The rules for retrying a job, which the program that adds it chooses. */
 export interface RetryOptions {
-  /** After this many failed deliveries the job is set aside. Default: 5. */
+  /** After this many failed deliveries the job is set aside. By default it is only after five in a row whose worker has died. */
   readonly maxAttempts?: number | undefined;
-  /** The delay before the second attempt. It doubles with each further one, up to an hour. Default: 1000. */
+  /** The delay before the second attempt. It doubles with each further one, up to a minute, or an hour with a limit of attempts. Default: 1000. */
   readonly backoffMs?: number | undefined;
   /** An attempt fails if its worker takes longer. Default: no limit. */
   readonly ackTimeoutMs?: number | undefined;
@@ -52,7 +58,6 @@ export interface FailedJob<T = Value> {
 }
 
 const RETRY_OPTIONS = { maxAttempts: 'any', backoffMs: 'milliseconds', ackTimeoutMs: 'milliseconds' } as const;
-const DEFAULT_MAX_ATTEMPTS = 5;
 const DEFAULT_BACKOFF_MS = 1000;
 const DEFAULT_ISOLATION_MS = 60_000;
 const MAX_U32 = 2 ** 32 - 1;
@@ -89,7 +94,7 @@ export class Queue<T = Value> {
     const request = {
       queue: this.name,
       delayMs: Math.ceil(delayMs),
-      maxAttempts: Math.min(setting('maxAttempts', DEFAULT_MAX_ATTEMPTS), MAX_U32),
+      maxAttempts: attemptsOf(options?.maxAttempts ?? this.#defaults.maxAttempts),
       backoffMs: setting('backoffMs', DEFAULT_BACKOFF_MS),
       ackTimeoutMs: ackTimeoutMs === Infinity ? 0 : ackTimeoutMs,
       data: encodeValue(data, 'the job'),
@@ -167,6 +172,11 @@ export async function listQueues(link: SessionClient, options: WaitOptions | und
   checkOptions('queues', options, WAIT_OPTIONS);
   const { queues } = await link.call(QueueOperations.list, {}, options);
   return queues.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function attemptsOf(given: number | undefined): number {
+  if (given === undefined) return DEFAULT_ATTEMPTS;
+  return given > DEFAULT_ATTEMPTS - MAX_LOST_WORKERS ? ENDLESS_ATTEMPTS : given;
 }
 
 function checkRetry(call: string, options: RetryOptions | undefined, kinds: OptionKinds): void {

@@ -114,7 +114,7 @@ export interface ServiceLimits {
   readonly heapMb?: number;
   /** The budget of keys, values, timers and idempotency results, unless the nodes set `budget.services.NAME`. Default: 1 GiB. */
   readonly maxBytes?: number;
-  /** A timer is set aside as failed after this many attempts. Default: 5. */
+  /** A timer is set aside as failed after this many attempts. Default: 5, and no limit for an effect. */
   readonly timerAttempts?: number;
   /** The delay before a timer's second attempt. It doubles with each further one, up to an hour. Default: 1000. */
   readonly timerBackoffMs?: number;

@@ -22,11 +22,11 @@ export interface EffectLimits {
   readonly timeoutMs?: number;
   /** The most runs of this effect at a time. Default: 16. */
   readonly concurrency?: number;
-  /** With `Infinity`, only a result or a `PermanentError` ends the attempts. Default: the service's `timerAttempts`. */
+  /** Default: the service's `timerAttempts` if it has that limit. Otherwise only a result or a `PermanentError` ends the attempts. */
   readonly attempts?: number;
   /** The delay before the second attempt. It doubles with each further one. Default: the service's `timerBackoffMs`. */
   readonly backoffMs?: number;
-  /** The longest delay between two attempts. Default: 3,600,000. */
+  /** The longest delay between two attempts. Default: 60,000, or 3,600,000 with a limit of attempts. */
   readonly maxBackoffMs?: number;
 }
 

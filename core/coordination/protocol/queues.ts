@@ -41,3 +41,10 @@ export const MAX_JOBS_PER_CHANGE = 5000;
 export const MAX_ERROR_LENGTH = 200;
 /** The backoff doubles with each attempt up to this, unless its first value is larger. */
 export const MAX_BACKOFF_MS = 3_600_000;
+/** The same for a job without a limit of attempts. */
+export const MAX_ENDLESS_BACKOFF_MS = 60_000;
+/** The `maxAttempts` for Infinity. */
+export const ENDLESS_ATTEMPTS = 2 ** 32 - 1;
+/** The `maxAttempts` of a job that has no limit, except that it is set aside when it has lost `MAX_LOST_WORKERS` in a row. */
+export const DEFAULT_ATTEMPTS = ENDLESS_ATTEMPTS - 1;
+export const MAX_LOST_WORKERS = 5;

@@ -9,15 +9,17 @@ import { limitsOf, type Outline } from '../thread.js';
 export const EFFECT_LIMITS = ['timeoutMs', 'concurrency', 'attempts', 'backoffMs', 'maxBackoffMs'] as const;
 export const EFFECT_HANDLERS = ['done', 'failed'] as const;
 export const MAX_BACKOFF_MS = 3_600_000;
+/** Without a limit of attempts, the backoff only decides how soon the work goes on after an outage. */
+const MAX_ENDLESS_BACKOFF_MS = 60_000;
 /** Stands for `Infinity`, because a deployment stores the limits as JSON. */
 const ENDLESS = Number.MAX_SAFE_INTEGER;
 
 export function effectLimitsOf(code: Outline, name: string): Required<EffectLimits> {
-  const { timerAttempts, timerBackoffMs } = limitsOf(code);
   const given: EffectLimits = own(code.effects, name) ?? {};
-  const { timeoutMs = 30_000, concurrency = 16, attempts = timerAttempts, backoffMs = timerBackoffMs } = given;
-  const { maxBackoffMs = MAX_BACKOFF_MS } = given;
-  return { timeoutMs, concurrency, attempts: Math.min(attempts, ENDLESS), backoffMs, maxBackoffMs };
+  const { timeoutMs = 30_000, concurrency = 16, backoffMs = limitsOf(code).timerBackoffMs } = given;
+  const attempts = Math.min(given.attempts ?? code.limits?.timerAttempts ?? ENDLESS, ENDLESS);
+  const { maxBackoffMs = attempts < ENDLESS ? MAX_BACKOFF_MS : Math.max(backoffMs, MAX_ENDLESS_BACKOFF_MS) } = given;
+  return { timeoutMs, concurrency, attempts, backoffMs, maxBackoffMs };
 }
 
 /** The effects without their functions, for an engine on another thread. */

@@ -54,6 +54,7 @@ export class JobTable {
   /** The size of all jobs in a snapshot. */
   storedBytes = 0;
   idleWorkers = 0;
+  failedJobs = 0;
 
   /** Adds a job, or replaces the one with its id. */
   put(job: Job): void {
@@ -65,6 +66,7 @@ export class JobTable {
     this.storedBytes += storedSize(job);
     queue.in(job.state).add(job.id);
     if (job.state === JobState.READY) queue.order.push(job.id);
+    if (job.state === JobState.FAILED) this.failedJobs++;
     const { session, take } = job;
     if (job.state === JobState.ACTIVE)
       this.workers.set(session, take, { queue: job.queue, session, take, job: job.id });
@@ -126,6 +128,7 @@ export class JobTable {
     if (queue.order.length > 2 * ready.size + HEAP_SLACK) queue.order.replace(ready);
     this.bytes -= job.data.length;
     this.storedBytes -= storedSize(job);
+    if (job.state === JobState.FAILED) this.failedJobs--;
     if (job.state === JobState.ACTIVE) this.workers.delete(job.session, job.take);
   }
 }

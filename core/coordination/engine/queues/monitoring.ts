@@ -1,11 +1,23 @@
+import type { Condition } from '../../../base/conditions.js';
+import { duration } from '../../../base/duration.js';
 import { first } from '../../../base/first.js';
 import { printable } from '../../../base/printable.js';
 import type { PluginList, PluginMetric } from '../../../host/plugin-monitoring.js';
 import type { SessionEngine } from '../../../replication/sessions/session-engine.js';
+import { QUEUES } from './conditions.js';
 import { JobState, type JobTable } from './job-table.js';
 import { QueuePart } from './queue-part.js';
 
 const tableOf = (engine: SessionEngine): JobTable => engine.part(QueuePart).host.state;
+
+const DELAYED_MS = 5 * 60_000;
+
+export function* queueConditions(engine: SessionEngine): Iterable<Condition> {
+  const { failedJobs } = tableOf(engine);
+  const { oldestMs } = engine.part(QueuePart).ages;
+  if (failedJobs > 0) yield QUEUES.raise('jobs-failed', { jobs: failedJobs === 1 ? '1 job' : `${failedJobs} jobs` });
+  if (oldestMs > DELAYED_MS) yield QUEUES.raise('jobs-delayed', { time: duration(oldestMs) });
+}
 
 /** The queues for `chorale list` and the web page. */
 export const queueList: PluginList<SessionEngine> = {

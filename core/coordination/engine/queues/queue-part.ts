@@ -4,7 +4,6 @@ import { sortInSteps } from '../../../base/sort-in-steps.js';
 import type { Steps } from '../../../base/turns.js';
 import { isWorkerFailure } from '../../../migrations/log-rules/recorded-texts.js';
 import {
-  MAX_BACKOFF_MS,
   MAX_ERROR_LENGTH,
   MAX_IDLE_WORKERS,
   MAX_JOBS,
@@ -28,6 +27,7 @@ import {
 import { MAX_VALUE_BYTES, invalid, limitExceeded } from '../../protocol/values.js';
 import { concatenated, encodeEach } from '../../../replication/records.js';
 import { LATER } from '../../../replication/replicated-engine.js';
+import type { Rules } from '../../../replication/rules.js';
 import { FOOTPRINT, type Footprint } from '../../../replication/sessions/footprint.js';
 import type {
   ChangeContext,
@@ -40,8 +40,11 @@ import type {
 import { DueTimers } from '../due-timers.js';
 import { firstWhere } from '../map/sorted-keys.js';
 import { checkName } from '../names.js';
+import type { Rule } from '../rules.js';
+import { JobAges } from './job-ages.js';
 import { JobDelays } from './job-delays.js';
 import { JobState, JobTable, RECORD_BYTES, type Job, type Worker } from './job-table.js';
+import { retryOf } from './retries.js';
 
 const MIB = 1024 * 1024;
 /** A page of failed jobs ends at either limit. */
@@ -61,11 +64,16 @@ export class QueuePart implements Part<JobTable> {
     size: () => this.host.state.storedBytes,
     growth: (operation, request) => (operation === QueueOperations.add.id ? RECORD_BYTES + request.length : 0),
   };
+  readonly ages: JobAges;
   private readonly delays: JobDelays;
   /** A worker cannot acknowledge during an outage, so these do not run then. A restart of its node ends the attempt anyway. */
   private readonly ackTimeouts: DueTimers;
 
-  constructor(readonly host: PartHost<JobTable>) {
+  constructor(
+    readonly host: PartHost<JobTable>,
+    private readonly rules: Rules<Rule>,
+  ) {
+    this.ages = new JobAges(host.clock);
     const announce = (due: readonly [id: string, version: number][]): void =>
       host.command(QueueOperations.due, { jobs: due.map(([id, version]) => ({ id: Number(id), version })) });
     this.delays = new JobDelays(host, `${this.id}:`, new DueTimers(host, announce));
@@ -141,7 +149,7 @@ export class QueuePart implements Part<JobTable> {
   private *dismissAll(session: Session, error: string): Steps {
     // The idle workers go first, so that none of them gets a job of the others.
     const workers = yield* sortInSteps(yield* this.host.state.workers.of(session.id), (a, b) => a.job - b.job);
-    yield* each(workers, (worker) => this.dismiss(worker, error, undefined));
+    yield* each(workers, (worker) => this.dismiss(worker, error, undefined, true));
   }
 
   expired(id: string): void {
@@ -151,6 +159,7 @@ export class QueuePart implements Part<JobTable> {
   replaced(): void {
     this.delays.reset();
     this.ackTimeouts.reset();
+    this.ages.retain(this.host.state.jobs);
     for (const job of this.host.state.jobs.values()) this.schedule(job);
   }
 
@@ -190,20 +199,18 @@ export class QueuePart implements Part<JobTable> {
   }
 
   /** Without an error, the worker has not seen its job, so the attempt does not count. */
-  private dismiss(worker: Worker, error: string | undefined, time: bigint | undefined): void {
+  private dismiss(worker: Worker, error: string | undefined, time: bigint | undefined, isLost = false): void {
     const { state } = this.host;
     const job = state.jobs.get(worker.job);
     if (job === undefined) state.removeIdle(worker);
     else if (error === undefined) this.move(job, { state: JobState.READY, attempts: job.attempts - 1 });
-    else this.fail(job, error, time);
+    else this.fail(job, error, time, isLost);
   }
 
-  private fail(job: Job, reason: string, time: bigint | undefined): void {
-    const { attempts, maxAttempts, backoffMs } = job;
-    const error = shortened(reason);
-    if (attempts >= maxAttempts) return this.move(job, { state: JobState.FAILED, error });
-    const delayMs = Math.min(backoffMs * 2 ** Math.min(attempts - 1, 32), Math.max(backoffMs, MAX_BACKOFF_MS));
-    this.move(job, { ...after(delayMs, time), error });
+  private fail(job: Job, reason: string, time: bigint | undefined, isWorkerLost = false): void {
+    const { maxAttempts, delayMs } = retryOf(job, isWorkerLost, this.rules.has('endlessJobs'));
+    const next = delayMs === undefined ? { state: JobState.FAILED } : after(delayMs, time);
+    this.move(job, { ...next, maxAttempts, error: shortened(reason) });
   }
 
   private move(old: Job, change: Partial<Job>): void {
@@ -232,10 +239,12 @@ export class QueuePart implements Part<JobTable> {
 
   private delete(job: Job): void {
     this.host.state.delete(job);
+    this.ages.deleted(job);
     if (waits(job)) this.timersOf(job).stop(`${job.id}`);
   }
 
   private schedule(job: Job): void {
+    this.ages.changed(job);
     if (!waits(job)) return;
     const delayMs = job.state === JobState.ACTIVE ? job.ackTimeoutMs : job.delayMs;
     this.timersOf(job).start(`${job.id}`, delayMs, job.version);
