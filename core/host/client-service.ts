@@ -22,6 +22,8 @@ export interface ClientService {
   readonly alwaysOpen: boolean;
   /** Request `id` multicasts, so it is held or refused while the send queue is full or services synchronize. */
   isFlowControlled(id: number): boolean;
+  /** @internal Request `id` can have an effect on other nodes, although it is not flow-controlled. */
+  isReplicated?(id: number): boolean;
   /** Request `id` never has a response. */
   isUnanswered(id: number): boolean;
   /** @internal It has such requests. A library reports them as sent, so a transport keeps them when their client is gone. */

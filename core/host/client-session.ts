@@ -7,7 +7,7 @@ import { BATCH, CAN_BATCH_AT, MAX_BATCHED_BYTES } from '../protocol/batches.js';
 import { REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { MERGED_AT, aligned, type EventList, type RequestMerging, type SharedEvent } from '../protocol/list.js';
 import { lengthOf } from '../protocol/operations.js';
-import { SERVICE_BY_NAME } from '../protocol/sessions.js';
+import { Requests, SERVICE_BY_NAME } from '../protocol/sessions.js';
 import type { ClientHub } from './client-hub.js';
 import { RequestFailure, type ClientService } from './client-service.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from './client-transport.js';
@@ -15,6 +15,12 @@ import { RequestPostponed, type Client } from './service-engine.js';
 
 /** A service's message may be this much longer than the request that causes it. */
 const MESSAGE_OVERHEAD_BYTES = 256;
+
+const SENT_BY_SESSIONS: ReadonlySet<number> = new Set([
+  Requests.changes.id,
+  Requests.broadcast.id,
+  Requests.fragment.id,
+]);
 
 /** The part of a grant that concerns a connection. A satellite learns the name of a defined service only from the first request. */
 export function rulesOf(grant: Grant, service: string): Grant {
@@ -72,6 +78,17 @@ export class ClientSession implements Client, ClientPort {
   /** @internal */
   get hasUnanswered(): boolean {
     return this.service.hasUnanswered === true;
+  }
+
+  /** @internal */
+  get hasSessions(): boolean {
+    return this.service.hasSessions === true;
+  }
+
+  /** @internal */
+  sends(id: number): boolean {
+    if (this.hasSessions) return SENT_BY_SESSIONS.has(id);
+    return this.service.isFlowControlled(id) || this.service.isReplicated?.(id) === true;
   }
 
   get load(): ChannelLoad | undefined {

@@ -67,6 +67,10 @@ export interface ClientPort {
   readonly hasBulk?: boolean;
   /** @internal See `ClientService.hasUnanswered`. */
   readonly hasUnanswered?: boolean;
+  /** @internal See `ClientService.hasSessions`. */
+  readonly hasSessions?: boolean;
+  /** @internal Request `id` can have an effect on other nodes, so it must not overtake a multicast of its process. */
+  sends?(id: number): boolean;
   readonly pid: number;
   /** @internal A request is held only until its turn, which comes whatever the ring does. */
   readonly awaitsTurn?: boolean;

@@ -26,6 +26,8 @@ export interface Carrier extends EventBuffer {
   done(): void;
   /** `next` may return a request. */
   readonly more: boolean;
+  /** The number of unread requests that the client has reported as sent; Infinity if it is unknown. */
+  readonly waiting: number;
   /** The number of unread requests, if known; Infinity if they are enough for a token visit. */
   readonly unread?: number;
   /** The requests that the poller reported are not read now, and it will not report them again. Missing if `more` stays true anyway. */

@@ -3,6 +3,7 @@ import { CsErrorCode } from '../base/errors.js';
 import { MAX_CLIENT_MESSAGE_BYTES, REQUEST_HEADER_BYTES, responseMessage } from '../protocol/client-message.js';
 import { lengthOf } from '../protocol/operations.js';
 import type { ChannelLoad, ClientChannel, ClientPort, Credentials } from '../host/client-transport.js';
+import { OrderedRequests, type MulticastOrder, type Multicaster } from '../host/multicast-order.js';
 import { ClientBacklog, type BacklogPool } from '../host/queues/client-backlog.js';
 import { BAD_MESSAGE, NO_MESSAGE, type Carrier } from './carrier.js';
 import { FlowControl } from '../protocol/libqb/layout.js';
@@ -18,7 +19,7 @@ export interface ConnectionHost {
   /** A request of any connection is being handled. */
   handling: boolean;
   readonly pool: BacklogPool;
-  readonly multicasters: { serveProcess(pid: number): void };
+  readonly order: MulticastOrder;
   /** Requests handled per client and round. */
   readonly requestsAtOnce: number;
   /** The connection has queued messages: schedule a `flush`. */
@@ -50,7 +51,7 @@ export interface ConnectionStatus extends ChannelLoad {
 }
 
 /** The server's side of one client's connection to one service. It never blocks on the client. */
-export class Connection implements ClientChannel {
+export class Connection implements ClientChannel, Multicaster {
   /** Requests remain that exceeded the last round's limit. */
   ready = false;
   /** The client has disconnected; the requests that it sent before are still handled. */
@@ -58,11 +59,14 @@ export class Connection implements ClientChannel {
   open = true;
   isFarBehind = false;
   private port: ClientPort | undefined;
+  private requests: OrderedRequests | undefined;
   private carrier: Carrier | undefined;
   private readonly backlog: ClientBacklog;
   /** Length of the request that waits for the ring, or -1, and whether it may be retried. */
   private held = -1;
   private resumed = false;
+  /** The part of `counts.requests` that is not held. */
+  private handled = 0;
   /** The client is being disconnected: nothing is read or written any more. */
   private cut = false;
   /** The size of the requests that were read since the disconnect. */
@@ -99,6 +103,11 @@ export class Connection implements ClientChannel {
   attach(port: ClientPort, carrier: Carrier): void {
     this.port = port;
     this.carrier = carrier;
+    this.requests = new OrderedRequests(this.host.order, port, () => {
+      this.resumed = true;
+      this.host.due(this);
+    });
+    if (port.hasBulk === true) this.host.order.add(port.pid, this);
     carrier.attach(port.merging);
     this.flush();
   }
@@ -132,7 +141,13 @@ export class Connection implements ClientChannel {
   }
 
   private serveRound(): void {
-    const limit = this.host.requestsAtOnce;
+    const { host } = this;
+    const limit = host.requestsAtOnce;
+    if (!this.requests!.isEmpty) {
+      host.handling = true;
+      this.requests!.submit();
+      host.handling = false;
+    }
     for (let done = 0; this.open && !this.blocked; done++) {
       if (done >= limit) {
         this.ready = this.held >= 0 || this.carrier!.more;
@@ -140,7 +155,17 @@ export class Connection implements ClientChannel {
       }
       if (!this.next()) break;
     }
-    if (this.open && this.carrier!.fault !== undefined) this.host.drop(this, this.carrier!.fault);
+    if (this.open && this.carrier!.fault !== undefined) host.drop(this, this.carrier!.fault);
+    if (this.port?.hasBulk === true) host.order.advanced(this.port.pid);
+  }
+
+  mark(): number | undefined {
+    const waiting = this.carrier?.waiting ?? 0;
+    return this.held >= 0 || waiting > 0 ? this.counts.requests + waiting : undefined;
+  }
+
+  hasPassed(mark: number): boolean {
+    return this.handled >= mark || this.mark() === undefined;
   }
 
   /** A request is in shared memory, though the poller may not have reported it yet. */
@@ -155,7 +180,11 @@ export class Connection implements ClientChannel {
 
   /** Requests wait for the ring, and the client library may have reported them as sent. */
   get hasAcceptedRequests(): boolean {
-    return !this.cut && this.port?.hasUnanswered === true && (this.held >= 0 || this.carrier?.more === true);
+    return !this.cut && this.port?.hasUnanswered === true && this.hasWork;
+  }
+
+  private get hasWork(): boolean {
+    return this.held >= 0 || this.carrier?.more === true || this.requests?.isEmpty === false;
   }
 
   /** A request is held, and `resume` will follow soon. */
@@ -209,6 +238,7 @@ export class Connection implements ClientChannel {
 
   resume(): void {
     this.resumed = true;
+    this.requests?.resume();
     if (!this.open || this.cut) return;
     if (!this.host.handling) this.serve();
     else this.ready = true;
@@ -233,7 +263,7 @@ export class Connection implements ClientChannel {
     if (value !== FlowControl.OPEN) this.counts.flowControlCount++;
     this.flowControl = value;
     this.carrier?.setFlowControl(this.flowControlWord);
-    this.ready = this.carrier !== undefined && !this.blocked && (this.held >= 0 || this.carrier.more);
+    this.ready = this.carrier !== undefined && !this.blocked && this.hasWork;
     if (this.ready) this.host.due(this);
   }
 
@@ -278,6 +308,8 @@ export class Connection implements ClientChannel {
     this.port?.close(this.cut && !this.dying);
     this.carrier?.close();
     this.carrier = undefined;
+    this.requests?.close();
+    this.host.order.delete(this.credentials.pid, this);
   }
 
   /** Handles one request; returns false if there is none. */
@@ -305,9 +337,7 @@ export class Connection implements ClientChannel {
     this.counts.requests += carrier.merged || 1;
     this.backlog.throttle.requested(length);
     this.applyThrottle();
-    // Over sockets, all connections read into one buffer.
-    if (carrier.shared && this.port?.hasBulk !== true) this.host.multicasters.serveProcess(this.credentials.pid);
-    if (this.open) this.offer(length);
+    this.offer(length);
     return true;
   }
 
@@ -317,12 +347,13 @@ export class Connection implements ClientChannel {
     this.resumed = false;
     host.handling = true;
     const { bytes, data, offset } = carrier.request;
-    const done = this.port!.request(bytes, data, offset, length, carrier.shared);
+    const done = this.requests!.request(bytes, data, offset, length, carrier.shared);
     host.handling = false;
     // The request may have closed the connection and unmapped its memory.
     if (!this.open) return;
     if (done) {
       this.held = -1;
+      this.handled = this.counts.requests;
       carrier.done();
     } else if (this.held < 0) {
       this.held = length;

@@ -2,6 +2,7 @@ import { unlinkSync } from 'node:fs';
 import { CsError, attempt, isStarting, messageOf } from '../base/errors.js';
 import type { Logger } from '../base/logger.js';
 import type { ClientGate, ClientPort, Credentials } from '../host/client-transport.js';
+import { MulticastOrder } from '../host/multicast-order.js';
 import { RateLimit } from '../base/log-limits.js';
 import { BacklogPool, type BacklogLimits } from '../host/queues/client-backlog.js';
 import { TimeSlice } from '../host/turns/time-slice.js';
@@ -19,7 +20,6 @@ import { makeDirectory, removeDirectory, removeLeftovers } from './directories.j
 import { CONNECTION_RESPONSE_BYTES, ConnectionType, writeConnectionResponse } from '../protocol/libqb/handshake.js';
 import type { Cpus } from '../platform/cpus.js';
 import { Handshakes, type ConnectionRequest } from './handshakes.js';
-import { Multicasters } from './multicasters.js';
 import { RecentClients } from './recent-clients.js';
 import { RateControl } from './rate-control.js';
 import { ShmCarrier } from './shm-carrier.js';
@@ -80,7 +80,7 @@ export class LibqbServer implements ConnectionHost {
   readonly pool: BacklogPool;
   /** Counts connections. The log names each `refused` client; a `dropped` one was disconnected for misbehaving. */
   readonly counters = { accepted: 0, closed: 0, refused: 0, dropped: 0 };
-  readonly multicasters = new Multicasters((connection) => this.serve(connection));
+  readonly order = new MulticastOrder();
   private readonly scratch = requestBuffer(new Uint8Array(MAX_CLIENT_MESSAGE_BYTES));
   private readonly native = loadNative();
   private readonly poller: NativeIpcPoller;
@@ -364,7 +364,6 @@ export class LibqbServer implements ConnectionHost {
     this.connections.set(connection, { directory, sockets });
     for (const one of sockets) this.bySocket.set(one, connection);
     this.counters.accepted++;
-    if (port.hasBulk === true) this.multicasters.add(connection);
     connection.attach(port, carrier);
   }
 
@@ -398,7 +397,6 @@ export class LibqbServer implements ConnectionHost {
     this.backlogs.delete(connection);
     this.ready.delete(connection);
     this.recent.forget(connection);
-    this.multicasters.delete(connection);
     this.counters.closed++;
     for (const socket of entry.sockets) this.bySocket.delete(socket);
     connection.close();

@@ -84,6 +84,10 @@ export class ShmCarrier implements Carrier {
     return this.isHungUp ? this.reader.hasUnread : this.reader.waiting > 0;
   }
 
+  get waiting(): number {
+    return this.isHungUp && this.more ? Infinity : this.reader.waiting;
+  }
+
   /** A client posts the semaphore once for a batch, and may have exited before that. */
   hungUp(): void {
     this.isHungUp = true;

@@ -104,6 +104,10 @@ export class SocketCarrier implements Carrier {
     }
   }
 
+  get waiting(): number {
+    return Atomics.load(this.words, ControlWord.REQUESTS);
+  }
+
   /** Copies the request, because other connections reuse the scratch buffer. */
   keep(): void {
     this.request = requestBuffer(this.request.bytes.slice(0, this.length));

@@ -96,6 +96,14 @@ class OutsidePort implements ClientPort {
     return this.port.hasUnanswered === true;
   }
 
+  get hasSessions(): boolean {
+    return this.port.hasSessions === true;
+  }
+
+  sends(id: number): boolean {
+    return this.port.sends?.(id) === true;
+  }
+
   get awaitsTurn(): boolean {
     return this.port.awaitsTurn === true;
   }

@@ -21,6 +21,7 @@ import { claimantOf } from '../daemon/claimant.js';
 import { createDaemonNode, type Daemon } from './compose.js';
 import { embeddedNode } from './embedded.js';
 import { embeddedConfig } from '../daemon/embedded/config.js';
+import { MulticastOrder } from '../host/multicast-order.js';
 import { onUncaughtError } from '../host/stray-errors.js';
 import { backlogPoolOf } from '../daemon/backlog-limits.js';
 import { PortChannel } from '../daemon/embedded/port-channel.js';
@@ -124,11 +125,12 @@ async function finish(last: FromNode): Promise<void> {
 async function serve(daemon: Daemon): Promise<FromNode> {
   const log = logging!.loggerOf('IPC');
   const pool = backlogPoolOf(daemon.node, daemon.config);
+  const order = new MulticastOrder();
   const asked = new Promise<void>((leave) =>
     parentPort!.on('message', (message: ToNode) => {
       if (message.kind === 'leave') return leave();
       ports.add(message.port.once('close', () => ports.delete(message.port)));
-      new PortChannel(message, pool, log).open(daemon.node.clients);
+      new PortChannel(message, pool, order, log).open(daemon.node.clients);
     }),
   );
   onUncaughtError({ log: logging!.loggerOf('MAIN'), host: daemon.node.host });

@@ -5,20 +5,33 @@ import { silentLogger } from '../../core/base/logger.js';
 import { connectToThread } from '../../core/client/embedded/port-wire.js';
 import { PortChannel, type PortClient } from '../../core/daemon/embedded/port-channel.js';
 import type { ClientChannel, ClientGate } from '../../core/host/client-transport.js';
+import { MulticastOrder } from '../../core/host/multicast-order.js';
 import { BacklogPool } from '../../core/host/queues/client-backlog.js';
 import { eventually } from '../support/wait.js';
 
 const EVENT_BYTES = 600_000;
 /** More than a client that is behind may send at once. */
 const REQUEST_BYTES = 100_000;
+const CALL = 7;
 
 describe('the connection to an embedded node', () => {
   let channel: ClientChannel;
   let handled: number[];
+  let asked = 0;
   let [hasRoom, isExiting, isClosed] = [true, false, false];
   /** A service that answers each message with an event. */
   const gate: ClientGate = {
     open: (name, { pid }, opened) => {
+      if (name === 'calls') {
+        const sends = (id: number): boolean => id !== 0 && ++asked > 0;
+        return {
+          service: { name },
+          pid,
+          sends,
+          request: (bytes) => handled.push(bytes[0]!) > 0,
+          close: () => undefined,
+        };
+      }
       if (name !== 'echo') throw new CsError('ERR_NOT_SUPPORTED', 'no such service');
       [channel, handled, isExiting, isClosed] = [opened, [], false, false];
       const request = (bytes: Uint8Array): boolean => {
@@ -31,14 +44,16 @@ describe('the connection to an embedded node', () => {
         service: { name },
         pid,
         request,
+        hasBulk: true,
         hasUnanswered: true,
         exiting: () => void (isExiting = true),
         close: () => void (isClosed = true),
       };
     },
   };
+  const order = new MulticastOrder();
   const postMessage = (client: PortClient): void =>
-    new PortChannel(client, new BacklogPool({ queueBytes: 1_900_000 }), silentLogger).open(gate);
+    new PortChannel(client, new BacklogPool({ queueBytes: 1_900_000 }), order, silentLogger).open(gate);
   const connect = (service: string) => connectToThread({ postMessage } as unknown as Worker, service);
 
   it('holds the messages of a client that does not read, and loses none', async () => {
@@ -84,6 +99,21 @@ describe('the connection to an embedded node', () => {
     hasRoom = true;
     channel.resume();
     expect([handled, isClosed]).to.deep.equal([[0, 1], true]);
+  });
+
+  it('keeps a call behind the multicasts that its program has posted to another port', async () => {
+    const [caller, sender] = [await connect('calls'), await connect('echo')];
+    hasRoom = false;
+    caller.send(new Uint8Array(16));
+    sender.send(Uint8Array.of(1));
+    caller.send(new Uint8Array(16).fill(CALL));
+    await eventually('the call to be read', () => asked > 0);
+    expect(handled).to.not.include(CALL);
+    hasRoom = true;
+    channel.resume();
+    await eventually('the call', () => handled.includes(CALL));
+    expect(handled.filter(Boolean)).to.deep.equal([1, CALL]);
+    for (const connection of [caller, sender]) connection.close();
   });
 
   it('is refused with the error of the node', async () => {

@@ -1,6 +1,6 @@
 import { loadNative } from '../../platform/native.js';
 import { IPC_READY, READY_FIELDS, type NativeIpcPoller } from '../../platform/native-ipc.js';
-import { Wakeups, type WakeupTime } from '../../protocol/libqb/wakeups.js';
+import { Wakeups, type PeerWakeup, type WakeupTime } from '../../protocol/libqb/wakeups.js';
 
 /** Receives a socket's IPC_READY bits. */
 export type SocketListener = (ready: number) => void;
@@ -22,6 +22,12 @@ export class ClientPoller {
     this.native = new (loadNative().IpcPoller)((count) => this.wake(count));
     this.native.start(background);
     this.wakeups = new Wakeups(this.native, ONCE_PER_TURN);
+  }
+
+  /** Call before a request: the daemon must learn of the multicasts on other connections first, also on those of the other poller. */
+  keepOrder(peer: PeerWakeup): void {
+    if (this.background) shared.get(false)?.wakeups.flush();
+    this.wakeups.keepOrder(peer);
   }
 
   watch(socket: number, listener: SocketListener): void {

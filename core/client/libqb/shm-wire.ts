@@ -55,7 +55,7 @@ export class ShmWire extends LibqbWire {
 
   protected trySend(message: Uint8Array): boolean {
     if (this.rings.requests.flowControl !== FlowControl.OPEN) return false;
-    this.offered.poller.wakeups.keepOrder(this.wakeup);
+    this.offered.poller.keepOrder(this.wakeup);
     this.parts[0] = message;
     if (!this.writer.write(this.parts)) return false;
     this.offered.poller.wakeups.sendByte(this.wakeup);

@@ -1,8 +1,9 @@
-import type { MessagePort } from 'node:worker_threads';
+import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { concat } from '../../base/bytes.js';
 import { CsError, adviceOf } from '../../base/errors.js';
 import type { Logger } from '../../base/logger.js';
 import type { ClientChannel, ClientGate, ClientPort } from '../../host/client-transport.js';
+import { OrderedRequests, type MulticastOrder, type Multicaster } from '../../host/multicast-order.js';
 import { ClientBacklog, type BacklogPool } from '../../host/queues/client-backlog.js';
 import type { EventBuffer } from '../../host/queues/event-queue.js';
 import type { EventList, SharedEvent } from '../../protocol/list.js';
@@ -23,9 +24,14 @@ export interface PortClient {
 }
 
 /** The node's end of a connection from its own program. It treats a slow reader as the daemon does. */
-export class PortChannel implements ClientChannel {
+export class PortChannel implements ClientChannel, Multicaster {
   private session: ClientPort | undefined;
   private readonly requests: PortRequest[] = [];
+  private ordered: OrderedRequests | undefined;
+  /** Counts the requests that have left `requests`. */
+  private handled = 0;
+  /** Another call waits for this many. Its program may read no events meanwhile, so they are not throttled. */
+  private awaited = 0;
   private answers: PortAnswer[] = [];
   private isHeld = false;
   private isEnded = false;
@@ -40,6 +46,7 @@ export class PortChannel implements ClientChannel {
   constructor(
     private readonly client: PortClient,
     pool: BacklogPool,
+    private readonly order: MulticastOrder,
     private readonly log: Logger,
   ) {
     this.backlog = new ClientBacklog(pool, {
@@ -65,12 +72,29 @@ export class PortChannel implements ClientChannel {
       this.answers.length = 0;
       return this.end(error);
     }
+    this.ordered = new OrderedRequests(this.order, this.session, () => setImmediate(this.released));
+    if (this.session.hasBulk === true) this.order.add(process.pid, this);
     port.on('message', (request: PortRequest) => {
       if (this.isEnded) return;
       this.requests.push(request);
       if (this.requests.length === 1) this.offer();
     });
     port.once('close', () => this.portClosed());
+  }
+
+  /** Node.js reads the ports in any order, so this one may have messages that were posted before the other call. */
+  mark(): number | undefined {
+    const { requests } = this;
+    for (let got; !this.isEnded && (got = receiveMessageOnPort(this.client.port)) !== undefined;)
+      requests.push(got.message as PortRequest);
+    if (requests.length === 0) return undefined;
+    this.awaited = this.handled + requests.length;
+    this.offer();
+    return requests.length > 0 ? this.awaited : undefined;
+  }
+
+  hasPassed(mark: number): boolean {
+    return this.handled >= mark || this.requests.length === 0;
   }
 
   respond(parts: readonly Uint8Array[]): void {
@@ -87,13 +111,14 @@ export class PortChannel implements ClientChannel {
 
   resume(): void {
     this.isHeld = false;
+    this.ordered?.resume();
     this.offer();
   }
 
   end(reason: CsError): void {
     this.windowBytes = LAST_WINDOW_BYTES;
     this.backlog.events.flush(this.buffer);
-    this.requests.length = 0;
+    this.forgetRequests();
     this.queue({ kind: 'ended', code: reason.code, advice: adviceOf(reason) });
     this.isEnded = true;
   }
@@ -125,7 +150,7 @@ export class PortChannel implements ClientChannel {
     this.isEnded = true;
     clearTimeout(this.retry);
     this.backlog.clear();
-    if (this.requests.length === 0 || this.session!.hasUnanswered !== true) return this.session!.close();
+    if (this.isIdle || this.session!.hasUnanswered !== true) return this.close();
     this.isExiting = true;
     this.session!.exiting?.();
     this.offer();
@@ -133,17 +158,43 @@ export class PortChannel implements ClientChannel {
 
   private offer(): void {
     const { throttle } = this.backlog;
+    const ordered = this.ordered!;
     let done = 0;
+    ordered.submit();
     for (const { bytes, answered, wantsDrained } of this.requests) {
-      if (this.isHeld || (!answered && throttle.isClosed && !this.isEnded)) break;
-      this.isHeld = !this.session!.request(bytes, new DataView(bytes.buffer), 0, bytes.length);
+      const isThrottled = !answered && throttle.isClosed && !this.isEnded && this.handled + done >= this.awaited;
+      if (this.isHeld || isThrottled) break;
+      this.isHeld = !ordered.request(bytes, new DataView(bytes.buffer), 0, bytes.length);
       if (this.isHeld) break;
       throttle.requested(bytes.length);
       if (wantsDrained) this.queue({ kind: 'drained' });
       done++;
     }
     this.requests.splice(0, done);
-    if (this.isExiting && this.requests.length === 0) this.session!.close();
+    this.handled += done;
+    if (this.session!.hasBulk === true) this.order.advanced(process.pid);
+    if (this.isExiting && this.isIdle) this.close();
+  }
+
+  private readonly released = (): void => {
+    this.isHeld = false;
+    this.offer();
+  };
+
+  private get isIdle(): boolean {
+    return this.requests.length === 0 && this.ordered!.isEmpty;
+  }
+
+  private close(): void {
+    this.isExiting = false;
+    this.forgetRequests();
+    this.session!.close();
+  }
+
+  private forgetRequests(): void {
+    this.requests.length = 0;
+    this.ordered?.close();
+    this.order.delete(process.pid, this);
   }
 
   private queue(answer: PortAnswer): void {

@@ -238,16 +238,16 @@ function tunnelledService(name: string, tunnel: Tunnel): ClientService {
   /** The clients that have yet to name their service. */
   const unnamed = new WeakSet<Client>();
   const denied = new WeakMap<Client, DeniedService>();
-  // The library of such a service may report a request as sent while it still waits for the link.
-  const hasUnanswered = name !== SERVICE_BY_NAME && !isImplied(name);
   return {
     name,
     alwaysOpen: false,
     isFlowControlled: () => false,
     isUnanswered: () => false,
     isKept: () => true,
-    hasBulk: hasUnanswered,
-    hasUnanswered,
+    // Only the parent knows which requests are.
+    isReplicated: () => true,
+    // The library of such a service may report a request as sent while it still waits for the link.
+    hasUnanswered: name !== SERVICE_BY_NAME && !isImplied(name),
     get hasSessions() {
       return tunnel.find(name)?.hasSessions === true;
     },

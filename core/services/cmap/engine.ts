@@ -7,7 +7,7 @@ import type { Configuration, MessageReceiver } from '../../base/ring.js';
 import { Refusals, ringHandlers } from '../handlers.js';
 import { Outbox } from '../../host/outbox.js';
 import { ringMessage, textAt } from '../../protocol/packet.js';
-import { TrackEvent, ValueType } from '../../protocol/cmap.js';
+import { RequestId, TrackEvent, ValueType } from '../../protocol/cmap.js';
 import { ClientWrites } from './client-writes.js';
 import type { Icmap, KeyMap } from './icmap.js';
 import { CmapRequests } from './requests.js';
@@ -53,6 +53,8 @@ export class CmapEngine implements ServiceEngine, SyncParticipant {
   readonly requests: readonly RequestHandler[];
   /** Each request checks its key. */
   readonly grantedRequests = 'all';
+  /** @internal */
+  readonly replicated: ReadonlySet<number> = new Set([RequestId.SET, RequestId.DELETE, RequestId.ADJUST]);
   readonly sync?: SyncParticipant;
   readonly map: Icmap;
   /** @internal */

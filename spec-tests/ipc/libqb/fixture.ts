@@ -28,6 +28,10 @@ export class TestService implements ClientService {
     return id === Request.MULTICAST || id === Request.READ_ONCE;
   }
 
+  isReplicated(id: number): boolean {
+    return id === Request.ECHO;
+  }
+
   isUnanswered(id: number): boolean {
     return id === Request.MULTICAST || id === Request.READ_ONCE;
   }

@@ -293,6 +293,24 @@ describe("libqb's server", function () {
     expect(counts[1]).to.equal(100);
   });
 
+  it('keeps that request while the ring is full, and only for the multicasts before it', async () => {
+    const { cpg, ring, server } = fixture;
+    cpg.hasBulk = true;
+    ring.room = false;
+    const [sender, caller] = [await connect(), await connect('votequorum')];
+    const counts: number[] = [];
+    fixture.services[1]!.beforeRequest = () => counts.push(cpg.multicasts.length);
+    for (let number = 0; number < 3; number++) sender.send(Request.MULTICAST, u32s(number));
+    caller.send(Request.ECHO, u32s(0));
+    await caller.until('the request to be read', () => server.status[1]!.requests === 1);
+    sender.send(Request.MULTICAST, u32s(3));
+    cpg.beforeRequest = () => (ring.room = cpg.multicasts.length < 2);
+    ring.room = true;
+    ring.token();
+    await caller.response();
+    expect(counts).to.deep.equal([3]);
+  });
+
   it('lets a kept multicast go when the ring has got room during synchronization, after it', async () => {
     const client = await connect();
     fixture.ring.room = false;
