@@ -29,12 +29,25 @@ type Marks = readonly (readonly [Multicaster, number])[];
 
 const NO_MARKS: Marks = [];
 
+interface Waiter {
+  readonly pid: number;
+  readonly isReleased: boolean;
+  due(): void;
+}
+
+function havePassed(marks: Marks): boolean {
+  return marks.every(([multicaster, mark]) => multicaster.hasPassed(mark));
+}
+
 /** The multicasters of one transport, and the requests that wait for them, by process. */
 export class MulticastOrder {
   private readonly multicasters = new Map<number, Set<Multicaster>>();
-  private readonly waiting = new Set<OrderedRequests>();
+  private readonly waiting = new Set<Waiter>();
+  /** It has had a multicaster. */
+  isUsed = false;
 
   add(pid: number, multicaster: Multicaster): void {
+    this.isUsed = true;
     // The kernel reports 0 for all processes outside the daemon's namespace.
     if (pid > 0) this.multicasters.set(pid, (this.multicasters.get(pid) ?? new Set<Multicaster>()).add(multicaster));
   }
@@ -48,11 +61,26 @@ export class MulticastOrder {
   /** Call when requests of a multicaster have been handled. */
   advanced(pid: number): void {
     if (this.waiting.size === 0) return;
-    for (const requests of this.waiting) {
-      if (requests.pid !== pid || !requests.isReleased) continue;
-      this.waiting.delete(requests);
-      requests.due();
+    for (const waiter of this.waiting) {
+      if (waiter.pid !== pid || !waiter.isReleased) continue;
+      this.waiting.delete(waiter);
+      waiter.due();
     }
+  }
+
+  /** Resolves when the multicasts that the process has made so far are handled. */
+  async handled(pid: number): Promise<void> {
+    const marks = this.hasMulticasters(pid) ? this.marksOf(pid) : NO_MARKS;
+    if (havePassed(marks)) return;
+    await new Promise<void>((due) =>
+      this.wait({
+        pid,
+        due,
+        get isReleased() {
+          return havePassed(marks);
+        },
+      }),
+    );
   }
 
   hasMulticasters(pid: number): boolean {
@@ -68,12 +96,12 @@ export class MulticastOrder {
     return marks;
   }
 
-  wait(requests: OrderedRequests): void {
-    this.waiting.add(requests);
+  wait(waiter: Waiter): void {
+    this.waiting.add(waiter);
   }
 
-  forget(requests: OrderedRequests): void {
-    this.waiting.delete(requests);
+  forget(waiter: Waiter): void {
+    this.waiting.delete(waiter);
   }
 }
 
@@ -115,7 +143,7 @@ export class OrderedRequests {
   }
 
   get isReleased(): boolean {
-    return this.inTurn.at(0)?.marks.every(([multicaster, mark]) => multicaster.hasPassed(mark)) === true;
+    return this.inTurn.length > 0 && havePassed(this.inTurn.at(0)!.marks);
   }
 
   /** As `ClientPort.request`. */

@@ -106,6 +106,23 @@ describe('embedded nodes', () => {
     expect(readdirSync(directory)).to.deep.equal([]);
   });
 
+  it("send their program's multicasts before they stop", async () => {
+    const [port, key] = [reservePort(), 'sixteen or more characters'];
+    const member = (name: string) => start({ name, nodes, port, key, totem, stateDir: join(directory, name) });
+    const [a, b] = await Promise.all([member('a'), member('b')]);
+    for await (const members of a.members.watch()) if (members.length === 2) break;
+    const [sender, reader] = [await openCpg(a.node), await openCpg(b.node)];
+    for (const client of [reader, sender]) await client.join('orders');
+    let delivered = 0;
+    reader.listen(({ kind }) => (delivered += Number(kind === 'message')));
+    const hasLeft = (async () => {
+      for await (const event of reader.events()) if (event.kind === 'membership' && event.left.length > 0) break;
+    })();
+    for (let i = 0; i < 2000; i++) await sender.multicast(new Uint8Array(1000));
+    await Promise.all([a.close(), hasLeft]);
+    expect(delivered).to.equal(2000);
+  });
+
   it('form an encrypted cluster that survives the loss of a node and a restart of all', async () => {
     const port = reservePort();
     const key = 'sixteen or more characters';
