@@ -22,6 +22,8 @@ export interface ChangeBatch {
 /** Follows a checkpoint with `for await`: its present sections, then their changes. Leaving the loop stops the tracking. */
 export class CkptChanges implements AsyncIterable<ChangeBatch> {
   private isStopped = false;
+  /** The error that has ended the loop. */
+  private failure: unknown;
   /** Something may be left to fetch. */
   private isDue = true;
   private resume: (() => void) | undefined;
@@ -35,7 +37,10 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
     private readonly checkpoint: CkptCheckpoint,
   ) {}
 
-  /** Ends with `stop`, the checkpoint's `close` or the library's `finalize`. Throws ERR_LIBRARY if the service is lost. */
+  /**
+   * Ends with `stop`, the checkpoint's `close` or the library's `finalize`. Throws ERR_NOT_EXIST when the checkpoint is unlinked, and
+   * ERR_LIBRARY if the service is lost.
+   */
   [Symbol.asyncIterator](): AsyncIterator<ChangeBatch> {
     return this.batches;
   }
@@ -49,7 +54,7 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
     await this.checkpoint.statusGet().catch((error: SaError) => {
       if (error.spec !== 'SA_AIS_ERR_NOT_EXIST') throw error;
     });
-    if (this.isStopped) throw badHandle('tracking');
+    if (this.isStopped) throw this.failure ?? badHandle('tracking');
     await new Promise<void>((resolve, reject) => {
       this.waiting.push({ resolve, reject });
       this.wake();
@@ -104,6 +109,7 @@ export class CkptChanges implements AsyncIterable<ChangeBatch> {
       }
     } catch (error) {
       if (this.isStopped) return;
+      this.failure = error;
       for (const { reject } of this.waiting.splice(0)) reject(error);
       // BAD_HANDLE means that the program has finalized the library handle.
       if (!(error instanceof SaError && error.spec === 'SA_AIS_ERR_BAD_HANDLE')) throw error;

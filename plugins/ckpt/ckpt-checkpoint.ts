@@ -210,7 +210,7 @@ export class CkptCheckpoint {
 
   /**
    * Follows the checkpoint: its present sections, then every change. ERR_ACCESS without READ; ERR_EXIST while this handle is
-   * tracked.
+   * tracked; ERR_NOT_EXIST if the checkpoint is unlinked.
    */
   async track(): Promise<CkptChanges> {
     this.check(OpenFlags.READ);

@@ -41,6 +41,8 @@ export class Follower {
   /** Sections that are created during a scan are dirty, and must not prolong it. */
   private scanLeft = 0;
   private isReset = false;
+  /** As of the last reset. The name no longer means this checkpoint, so the follower gets none of its sections. */
+  isUnlinked = false;
   /** The client knows that it has something to fetch. */
   private isAwake = false;
 
@@ -58,6 +60,7 @@ export class Follower {
   }
 
   note(id: string, change: Dirty): void {
+    if (this.isUnlinked) return;
     const earlier = this.dirty.get(id);
     this.deletedBytes += (Number(change.deleted) - Number(earlier?.deleted ?? false)) * (ENTRY_BYTES + id.length);
     if (this.deletedBytes > MAX_DELETED_BYTES) return this.reset();
@@ -76,7 +79,8 @@ export class Follower {
     this.dirty.clear();
     this.deletedBytes = 0;
     this.scan = this.checkpoint.sections.values();
-    this.scanLeft = this.checkpoint.sections.size;
+    this.isUnlinked = this.checkpoint.unlinked;
+    this.scanLeft = this.isUnlinked ? 0 : this.checkpoint.sections.size;
     this.isReset = true;
     this.wake();
   }

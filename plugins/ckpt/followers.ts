@@ -17,8 +17,9 @@ export class Followers {
   /** @param notify tells a client that a handle has changes to fetch */
   constructor(private readonly notify: (owner: OwnerId, handle: number) => void) {}
 
-  /** Does nothing if the handle is tracked. */
+  /** Does nothing if the handle is tracked. Throws ERR_NOT_EXIST for an unlinked checkpoint. */
   start(owner: OwnerId, handle: number, copies: boolean, checkpoint: Checkpoint): void {
+    if (checkpoint.unlinked) throw unlinkedError();
     const handles = this.byOwner.get(owner) ?? new Map<number, Follower>();
     if (handles.has(handle)) return;
     const follower = new Follower(owner, handle, copies, checkpoint, () => this.notify(owner, handle));
@@ -31,6 +32,8 @@ export class Followers {
   at(owner: OwnerId, handle: number): Follower {
     const follower = this.byOwner.get(owner)?.get(handle);
     if (follower === undefined) throw new SaError('ERR_NOT_EXIST', 'this handle is not tracked');
+    // The callback of a C program has no error, so it gets a reset instead.
+    if (follower.copies && follower.isUnlinked) throw unlinkedError();
     return follower;
   }
 
@@ -51,6 +54,10 @@ export class Followers {
 
   has(checkpoint: Checkpoint): boolean {
     return this.byCheckpoint.has(checkpoint);
+  }
+
+  unlinked(checkpoint: Checkpoint): void {
+    for (const follower of this.byCheckpoint.get(checkpoint) ?? []) follower.reset();
   }
 
   /** A section was created, overwritten or deleted. An expiry has no writer. */
@@ -79,8 +86,8 @@ export class Followers {
       this.link(follower);
       if (equal.get(old) === checkpoint || hasSameContent(old, checkpoint)) equal.set(old, checkpoint);
       // A scan iterates over the old sections.
-      if (equal.get(old) !== checkpoint || (follower.isScanning && checkpoint.sections !== old.sections))
-        follower.reset();
+      const isScanVoid = follower.isScanning && checkpoint.sections !== old.sections;
+      if (equal.get(old) !== checkpoint || isScanVoid || follower.isUnlinked !== checkpoint.unlinked) follower.reset();
     }
   }
 
@@ -95,6 +102,10 @@ export class Followers {
       if (follower.copies || !isOwn) follower.note(id, change);
     }
   }
+}
+
+function unlinkedError(): SaError {
+  return new SaError('ERR_NOT_EXIST', 'the checkpoint is unlinked; open its name again');
 }
 
 /** The history leaves out expiries, which can only remove sections. */

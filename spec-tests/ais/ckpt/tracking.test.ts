@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { SA_TIME_END } from 'chorale/sdk';
 import { Checkpoint } from '../../../plugins/ckpt/checkpoint.js';
 import { Follower, MAX_DELETED_BYTES } from '../../../plugins/ckpt/follower.js';
+import { Followers } from '../../../plugins/ckpt/followers.js';
 import type { ChangeBatch, CkptChanges } from '../../../plugins/ckpt/index.js';
 import { PART_BYTES } from '../../../plugins/ckpt/operations.js';
 import { runBusyFollower } from './busy-follower-run.js';
@@ -104,6 +105,47 @@ describe('CKPT: tracking', () => {
     expect(summary(await next(changes))).to.equal('a=1');
     void changes[Symbol.asyncIterator]().next();
     await all.settled(caughtUp);
+  });
+
+  it('fails with NOT_EXIST once the name may mean another checkpoint', async () => {
+    const { all, writer, process, reader, next } = await opened();
+    await all.create(writer, 'a', '1');
+    const changes = await all.settled(reader.track());
+    await next(changes);
+    const loop = changes[Symbol.asyncIterator]().next();
+    expect(await all.outcome(() => Promise.all([loop, process.ckpt.checkpointUnlink('C')]))).to.equal('NOT_EXIST');
+    expect(await all.outcome(() => changes.caughtUp())).to.equal('NOT_EXIST');
+    expect(await all.outcome(() => reader.track())).to.equal('NOT_EXIST');
+    const reopened = await process.open('C', LARGE);
+    expect(summary(await next(await all.settled(reopened.track())))).to.equal('reset');
+  });
+
+  it('tells a follower of an unlink on the other side of a partition', async () => {
+    const { all, process, reader, next } = await opened();
+    const changes = await all.settled(reader.track());
+    await next(changes);
+    const { cluster } = all.ais;
+    cluster.partition([1], [2]);
+    await cluster.formed(1);
+    await all.settled((await all.process(1)).ckpt.checkpointUnlink('C'));
+    cluster.partition();
+    await cluster.formed(1, 2);
+    expect(await all.outcome(() => changes[Symbol.asyncIterator]().next())).to.equal('NOT_EXIST');
+    expect(await all.outcome(() => process.ckpt.finalize())).to.equal('OK');
+  });
+
+  it('gives a follower without a copy, as in C, a reset at an unlink and nothing after it', () => {
+    const checkpoint = new Checkpoint('id', 'C', LARGE);
+    checkpoint.createSection('a', bytes('1'), SA_TIME_END, 0n);
+    let notices = 0;
+    const followers = new Followers(() => notices++);
+    followers.start('owner', 1, false, checkpoint);
+    checkpoint.unlinked = true;
+    followers.unlinked(checkpoint);
+    expect(followers.at('owner', 1).take()).to.deep.include({ reset: true, sections: [], more: false });
+    followers.sectionChanged(checkpoint, 'a');
+    expect(notices).to.equal(1);
+    expect(() => followers.start('owner', 1, false, checkpoint)).to.throw('unlinked');
   });
 
   it('ends with stop, close and finalize, and fails with the service', async () => {

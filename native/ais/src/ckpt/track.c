@@ -68,8 +68,8 @@ static SaAisErrorT set_all(SaCkptHandleT handle, bool is_tracked) {
     SaAisErrorT error = SA_AIS_OK;
     for (const SaUint64T *next = handles; *next != 0 && error == SA_AIS_OK; next++) {
         error = set_as_all(*next);
-        /* Another thread has closed that checkpoint. */
-        if (error == SA_AIS_ERR_BAD_HANDLE) error = SA_AIS_OK;
+        /* Another thread has closed that checkpoint, or it is unlinked. */
+        if (error == SA_AIS_ERR_BAD_HANDLE || error == SA_AIS_ERR_NOT_EXIST) error = SA_AIS_OK;
     }
     free(handles);
     return error;
