@@ -61,3 +61,8 @@ export interface StoredStates {
 export function diskDirectoryOf(service: string, nodeId: number): string {
   return `${service}.node${nodeId}.durable`;
 }
+
+/** @internal The same for the capability `snapshotDisk`, where a service in memory has its state while it is stopped. */
+export function snapshotDirectoryOf(service: string, nodeId: number): string {
+  return `${service}.node${nodeId}.stopped`;
+}

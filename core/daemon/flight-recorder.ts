@@ -69,6 +69,8 @@ export interface DaemonCommands {
   /** A durable service is about to get new code. */
   checkpoint: { readonly service: string };
   prepareUnload: { readonly service: string };
+  storeStates: { readonly services: readonly string[] };
+  cancelRetirement: { readonly service: string };
   /** A plugin's own asynchronous work has failed. */
   uncaught: UncaughtError;
   /** A graceful shutdown begins. */

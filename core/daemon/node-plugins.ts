@@ -189,7 +189,7 @@ export class NodePlugins {
     host.rehearse([service], []);
     const losses = force ? [] : lossesOfLocalUnload(host, service, nodeId);
     if (losses.length > 0) throw new Error([...abridged(losses), 'if you intend this, add --force'].join('\n'));
-    await this.handOver(service);
+    await this.prepareRemoval([service]);
     this.command('unload', { service }, () => host.unload(service));
     // A reload restores it if the configuration still lists it.
     this.plugins = this.plugins.filter((plugin) => plugin.service !== service);
@@ -344,14 +344,12 @@ export class NodePlugins {
   /** As `changesFor`, and lets the services that end hand their work over. `apply` or `abort` has to follow. */
   async prepare(next: ClusterConfig): Promise<PluginChanges> {
     const changes = await this.changesFor(next);
-    for (const { service } of changes.gone) await this.handOver(service);
+    await this.prepareRemoval(changes.gone.map(({ service }) => service));
     return changes;
   }
 
-  /** An engine that has handed its work over takes none again. */
   abort({ gone }: PluginChanges): void {
-    for (const { service } of gone.filter((one) => this.handsOver(one.service)))
-      this.command('restart', { service }, () => this.daemon.node.host.restart(service));
+    this.undoRemoval(gone.map(({ service }) => service));
   }
 
   /** Atomic; throws a PluginError. */
@@ -425,6 +423,37 @@ export class NodePlugins {
     if (!this.handsOver(service)) return;
     const { host } = this.daemon.node;
     await new Promise((done) => this.command('prepareUnload', { service }, () => done(host.prepareUnload(service))));
+  }
+
+  /** The services whose state in memory is stored at an unload. */
+  private storing(services: readonly string[]): string[] {
+    const { host } = this.daemon.node;
+    return services.filter((name) => host.service(name) && inMemoryReplicaOf(host.service(name)!.engine)?.storesState);
+  }
+
+  /** Rejects if a state cannot be stored. The services then go on. */
+  private async prepareRemoval(names: readonly string[]): Promise<void> {
+    for (const service of names) await this.handOver(service);
+    const services = this.storing(names);
+    if (services.length === 0) return;
+    const failures = await new Promise<readonly string[]>((done) =>
+      this.command('storeStates', { services }, () => done(this.daemon.node.host.storeStates(services))),
+    );
+    if (failures.length === 0) return;
+    this.undoRemoval(names);
+    throw new Error(`${failures.join('; ')}. Nothing is unloaded: free space or repair the disk, and try again`);
+  }
+
+  private undoRemoval(names: readonly string[]): void {
+    const { host } = this.daemon.node;
+    for (const service of this.storing(names))
+      this.command('cancelRetirement', { service }, () => host.service(service)!.cancelRetirement());
+    // An engine that has handed its work over takes none again.
+    for (const service of names.filter((name) => this.handsOver(name))) {
+      // The other holders may be restarting too.
+      const kept = this.storing([service]);
+      this.command('restart', { service, kept }, () => keepingStates(host, kept, () => host.restart(service)));
+    }
   }
 
   /** Waits at most `CHECKPOINT_MS`, because the disk may hang. */

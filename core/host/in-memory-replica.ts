@@ -23,6 +23,14 @@ export interface CopyComparisons {
   repair(options: RepairOptions, done: (error?: string) => void): void;
 }
 
+/** The last step of an engine that a planned stop or an unload ends. */
+export interface Retirement {
+  /** The present wait, as a clause; undefined at the end. */
+  readonly step: string | undefined;
+  /** Why this node has not stored the state, although no other holder stays. */
+  readonly failure: string | undefined;
+}
+
 /** The members of a `ReplicatedEngine` in memory that the host uses, beside the hooks that a subclass may define. */
 export interface InMemoryReplica {
   /** Other members are fetching the state from this engine. If it is unloaded now, the ring is re-formed. */
@@ -41,6 +49,15 @@ export interface InMemoryReplica {
   keptState(): unknown;
   /** Lets an engine that has not started begin with the state of its predecessor. */
   inherit(kept: unknown): void;
+  /** `retire` has an effect. */
+  readonly storesState?: boolean;
+  /**
+   * Postpones all further requests, and stores its state if no other holder stays. Calls `done` at the end. Undefined if the
+   * engine stores nothing. With `isPatient`, a failing disk gets some time.
+   */
+  retire?(isPatient: boolean, done: () => void): Retirement | undefined;
+  /** The unload for which the engine has retired does not take place. */
+  cancelRetirement?(): void;
   /** Missing up to the SDK of release 0.7.0. */
   readonly copies?: CopyComparisons;
 }

@@ -4,6 +4,7 @@ import { nodeList } from '../base/node-list.js';
 import { CatchUpWatch } from './catch-up-watch.js';
 import { describeObstacles, type Departure, type ServiceAnswer } from './departure.js';
 import type { HostedService } from './hosted-service.js';
+import type { Retirement } from './in-memory-replica.js';
 
 const POLL_MS = 25;
 /** The wait for anything that shows no progress: an election, a ring that forms, a hook without a timeout of its own. */
@@ -47,8 +48,11 @@ export interface StoppingNode {
   checkDeparture(departure: Departure): readonly ServiceAnswer[];
 }
 
-/** A `whole` stop can be divided into `workloads` and the `rest`. With `unload`, the given services end, and the node stays. */
-type StopExtent = 'whole' | 'workloads' | 'rest' | 'unload';
+/**
+ * A `whole` stop can be divided into `workloads` and the `rest`. With the other two the node stays: the given services hand their
+ * work over before an `unload`, or only `store` their states.
+ */
+type StopExtent = 'whole' | 'workloads' | 'rest' | 'unload' | 'store';
 
 /** Yields what it waits for, and is resumed at the next poll. */
 type Steps = Generator<string, void>;
@@ -62,17 +66,18 @@ export class PlannedStop {
   private logAt: number;
   /** All waits for the quorum disks share one limit. */
   private deviceWaitedMs = 0;
+  private readonly failures: string[] = [];
 
+  /** @param done gets a sentence for each state that could not be stored */
   constructor(
     private readonly node: StoppingNode,
     private readonly progress: (text: string) => void,
-    private readonly done: () => void,
+    private readonly done: (failures: readonly string[]) => void,
     private readonly extent: StopExtent,
   ) {
-    this.steps =
-      extent === 'unload'
-        ? this.onAllServices((service, done) => service.awaitHook('prepareUnload', done), stopTimeoutOf)
-        : this.run();
+    if (extent === 'unload')
+      this.steps = this.onAllServices((service, done) => service.awaitHook('prepareUnload', done), stopTimeoutOf);
+    else this.steps = extent === 'store' ? this.storeStates() : this.run();
     this.timer = node.clock.timer(() => this.proceed());
     this.progressAt = this.logAt = node.clock.now() + PROGRESS_MS;
   }
@@ -80,7 +85,7 @@ export class PlannedStop {
   proceed(): void {
     const { clock, log, nodeId } = this.node;
     const step = this.steps.next();
-    if (step.done === true) return this.done();
+    if (step.done === true) return this.done(this.failures);
     this.timer.start(POLL_MS);
     const now = clock.now();
     if (now < this.progressAt) return;
@@ -88,10 +93,7 @@ export class PlannedStop {
     this.progress(step.value);
     if (now < this.logAt) return;
     this.logAt = now + LOG_MS;
-    log.log(
-      'notice',
-      `Node ${nodeId} waits before it stops${this.extent === 'unload' ? ' a service' : ''}: ${step.value}`,
-    );
+    log.log('notice', `Node ${nodeId} waits before it stops${this.nodeStays ? ' a service' : ''}: ${step.value}`);
   }
 
   private *run(): Steps {
@@ -110,7 +112,7 @@ export class PlannedStop {
     yield* this.awaitDeviceVotes();
     // A node may have returned meanwhile.
     yield* this.awaitCopies(0);
-    this.logLosses();
+    const losses = this.check().filter(({ losesState }) => losesState);
     // Last, because workloads may need the durable services, and their leases.
     yield* this.onAllServices(
       (service, done) => service.resign(done),
@@ -119,6 +121,11 @@ export class PlannedStop {
     // A node that has just returned may owe its quorum to this one until its quorum device votes.
     if (this.hasNewMembers(members)) yield* this.awaitCopies(STEP_MS);
     if (this.hasNewMembers(asked)) yield* this.awaitDeviceVotes();
+    yield* this.storeStates(losses);
+  }
+
+  private get nodeStays(): boolean {
+    return this.extent === 'unload' || this.extent === 'store';
   }
 
   private hasNewMembers(before: readonly number[]): boolean {
@@ -239,13 +246,33 @@ export class PlannedStop {
     }
   }
 
-  /** A durable state stays on this node's disk. */
-  private logLosses(): void {
+  /** @param losses the answers that announce a loss. It occurs if the service is neither durable nor stores its state now */
+  private *storeStates(losses: readonly ServiceAnswer[] = []): Steps {
     const { log, nodeId } = this.node;
-    const inMemory = this.node.services().flatMap(({ durability, name }) => (durability === undefined ? name : []));
-    for (const { service, obstacle, losesState } of this.check()) {
-      if (losesState && inMemory.includes(service))
-        log.log('error', `The state of service ${service} is lost when node ${nodeId} stops: ${obstacle!}`);
+    const pending = new Map<HostedService, Retirement>();
+    let isWaiting = false;
+    for (const service of this.node.services()) {
+      const retirement = service.retire(!this.nodeStays, () => void (isWaiting && this.timer.start(0)));
+      const loss = losses.find((answer) => answer.service === service.name)?.obstacle;
+      if (retirement !== undefined) pending.set(service, retirement);
+      else if (loss !== undefined && service.durability === undefined)
+        log.log('error', `The state of service ${service.name} is lost when node ${nodeId} stops: ${loss}`);
+    }
+    for (isWaiting = true; ;) {
+      for (const [service, { step, failure }] of pending) {
+        if (service.running && step !== undefined) continue;
+        pending.delete(service);
+        const cause = step === undefined ? failure : `the service has failed in ${service.failure}`;
+        if (cause === undefined) continue;
+        this.failures.push(`node ${nodeId} cannot store the state of service ${service.name}: ${cause}`);
+        if (!this.nodeStays)
+          log.log(
+            'error',
+            `The state of service ${service.name} is lost, because node ${nodeId} cannot store it: ${cause}`,
+          );
+      }
+      if (pending.size === 0) return;
+      yield [...pending].map(([{ name }, { step }]) => `${name}: ${step}`).join('; ');
     }
   }
 }

@@ -133,6 +133,7 @@ export function createInstance(
       entropy,
       store: id < DEPLOYMENTS_SERVICE_ID ? store : scopedStore(store, name),
       ...(disk && { disk }),
+      snapshotDisk: capabilities['snapshotDisk']?.(user) as ServiceDisk | undefined,
       machine,
       log,
       ring,
@@ -230,6 +231,7 @@ export function dryRunOf(node: PluginEnvironment): PluginEnvironment {
   const capabilities = {
     ...node.capabilities,
     disk: () => IDLE_DISK,
+    snapshotDisk: () => undefined,
     recordDisk: () => IDLE_DISK,
     replicaObserver: () => undefined,
   };

@@ -54,6 +54,8 @@ export interface PluginContext {
   readonly store: Store;
   /** The service's own directory, where a durable engine has its log. Missing if the node was built without the capability `disk`. */
   readonly disk?: ServiceDisk;
+  /** @internal The directory for the state of an engine in memory while it is stopped. Missing without the capability of that name. */
+  readonly snapshotDisk?: ServiceDisk | undefined;
   /** The machine's name, address and wall clock. */
   readonly machine: PluginMachine;
   readonly log: Logger;

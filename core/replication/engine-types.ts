@@ -79,6 +79,8 @@ export interface EngineIdentity {
   readonly requireQuorum?: boolean | 'configured';
   /** @internal The default of `safe` for the engine's operations. */
   readonly safe?: boolean;
+  /** @internal The last holder stores the state in memory at a planned stop or an unload. It needs `requireQuorum`. */
+  readonly isStored?: boolean;
   /**
    * The state is kept on disk, and a change takes effect when a majority of the nodes has stored it. Only one side of a partition can
    * change it, so `merge` is never called. `DurableEngine` sets this option.

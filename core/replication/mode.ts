@@ -77,6 +77,8 @@ export interface EnginePort<S> extends Pick<ExpiriesOptions, 'rank' | 'announce'
   mergeInSteps(branches: readonly Branch<S>[]): Iterator<void, S> | undefined;
   rejoinRules(): RejoinRules<S> | undefined;
   quorumLost(): void;
+  /** The state is from a stored snapshot, so all of its owners have ended. */
+  allOwnersGone(): void;
   /** The participants have the same state. */
   activate(activation: Activation): void;
   onOperation(message: Uint8Array, sender: number, sequence: number): void;

@@ -174,7 +174,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
     const durable = identity.durable === true ? new DurableMode(context, port, logLimits) : undefined;
     this[DURABLE] = durable;
     this[DURABILITY] = durable?.replica;
-    const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp, requireQuorum));
+    const mode = (this.#mode = durable ?? new MemoryMode(context, port, catchUp, requireQuorum, identity.isStored));
     this.#quorum = mode instanceof MemoryMode ? mode.quorum : undefined;
     this[REPLICA_CHECK] = mode instanceof MemoryMode ? (departure) => mode.checkDeparture(departure) : undefined;
     this[IN_MEMORY_REPLICA] = mode instanceof MemoryMode ? mode : undefined;
@@ -632,6 +632,7 @@ export abstract class ReplicatedEngine<S> implements ServiceEngine, SyncParticip
       mergeInSteps: (branches) => synchronous(this.mergeInSteps?.(branches), 'mergeInSteps'),
       rejoinRules: () => (rejoinRules ??= this.createRejoinRules?.()),
       quorumLost: () => synchronous(this.onQuorumLost?.(), 'onQuorumLost'),
+      allOwnersGone: () => this.#ownersGone(() => true, false),
       activate: (activation) => {
         this.#admit(activation);
         this.expiries.participantsChanged();

@@ -51,7 +51,7 @@ export class StateTransfer<S> {
     private readonly engine: EnginePort<S>,
     private readonly source: Pick<
       MemoryMode<S>,
-      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions'
+      'sequence' | 'expiries' | 'isUntouched' | 'mayCatchUp' | 'resends' | 'quorum' | 'exceptions' | 'stored'
     > & { readonly copies: Pick<CopyCheck<S>, 'divergence' | 'hello' | 'transferBegins'> },
   ) {}
 
@@ -176,6 +176,7 @@ export class StateTransfer<S> {
       ...(quorum && { history: quorum.history }),
       ...(this.source.exceptions && { reportsExceptions: true }),
       ...this.source.copies.hello,
+      ...this.source.stored?.hello,
       catchesUp: true,
       fetches: true,
       ranksByAge: true,

@@ -154,7 +154,15 @@ class RunningDaemon extends Composition implements Daemon {
   }
 
   leave(): Promise<void> {
-    return (this.leaving ??= this.leaveRing().then(() => this.stop({ exitCode: 0 })));
+    return (this.leaving ??= this.leaveRing().then(() => this.stop(this.plannedEnd)));
+  }
+
+  /** A lost state must not pass for a clean stop. */
+  private get plannedEnd(): DaemonEnd {
+    const failures = this.node.host.storeFailures;
+    return failures.length === 0
+      ? { exitCode: 0 }
+      : { exitCode: ExitCode.STATE_DIRECTORY, reason: failures.join('\n') };
   }
 
   handOver(): Promise<void> {

@@ -47,7 +47,9 @@ export class SimDisk implements Disk {
       done();
     };
     if (this.wrong === 'full') {
-      done(new Error('the simulated disk is full'));
+      // An empty file takes no block.
+      if (bytes.length === 0) write();
+      else done(new Error('the simulated disk is full'));
     } else if (this.volume.fails('write')) {
       done(new Error('EIO: the simulated disk has failed to write'));
     } else if (this.wrong === undefined) {

@@ -13,6 +13,7 @@ import type { NodeObserver, ProcessInfo } from './observer.js';
 import type { Random } from './random.js';
 import type { Scheduler } from './scheduler.js';
 import { SimDisk } from './sim-disk.js';
+import { SNAPSHOT_SUFFIX } from './sim-volume.js';
 import { SimFrameMemory } from './sim-frame-memory.js';
 import type { VirtualHosts } from './virtual-hosts.js';
 import { VirtualClock } from './virtual-clock.js';
@@ -145,6 +146,7 @@ export class SimNode {
           run: (task, input, done) => clock.timer(() => user.run('a task', () => done(runTask(task, input)))).start(1),
         }),
         disk: (user) => this.disk.volume.diskOf(user, clock),
+        snapshotDisk: (user) => this.disk.volume.diskOf({ ...user, service: user.service + SNAPSHOT_SUFFIX }, clock),
         recordDisk: (user) => this.disk.records.diskOf(user, clock),
         replicaObserver: (user) =>
           copyChecks?.observerOf(

@@ -8,6 +8,9 @@ import type { DiskTrouble } from './sim-disk.js';
 /** The longest latency of a slow disk. */
 const SLOWEST_MS = 400;
 
+/** Follows a service's name in the directory of its capability `snapshotDisk`. */
+export const SNAPSHOT_SUFFIX = '.stopped';
+
 /** The errors of a disk that is otherwise healthy. */
 export interface DiskErrors {
   /** The probability that a request fails. */

@@ -44,6 +44,7 @@ export const SUBJECTS: Readonly<Record<string, string>> = {
   'core/replication/durable': 'durable authority identity coordination procedures whole',
   'core/replication/sessions': 'coordination defined stream',
   'core/replication/storage': 'storage durable stored-state',
+  'core/replication/stored': 'ais/stored whole',
   'core/rings': 'rings wide gateways',
   'core/roles': 'daemon choraled embedded recorder whole',
   'core/satellites': 'satellite satellites node-kinds',

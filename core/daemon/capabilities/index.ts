@@ -35,9 +35,13 @@ export function daemonCapabilities(
 /** The capabilities of a replayed node: they have no external effects, and their events come from the recording through the same ports. */
 export function replayedCapabilities(map: Icmap, ports: EventPorts): Capabilities {
   const noop = (): void => undefined;
+  const disk: Capabilities[string] = (user): ServiceDisk => ({
+    submit: (_request, done) => void ports.once(user, 'a disk request', done),
+  });
   return {
     ...internalCapabilities(map),
-    disk: (user): ServiceDisk => ({ submit: (_request, done) => void ports.once(user, 'a disk request', done) }),
+    disk,
+    snapshotDisk: disk,
     recordDisk: (user) => recordDiskOf(user, ports),
     power: (user): Power => ({
       open: () => {

@@ -13,7 +13,7 @@ import type { StateLock } from '../../state/lock.js';
 import { EventPorts } from '../capabilities/event-ports.js';
 import { daemonCapabilities, replayedCapabilities } from '../capabilities/index.js';
 import { localRecordDisks } from '../capabilities/record-disks.js';
-import { localDisks } from '../capabilities/service-disks.js';
+import { localDisks, localSnapshotDisks } from '../capabilities/service-disks.js';
 import { LocalMachine } from '../machine/local-machine.js';
 import { LocalPower } from '../machine/local-power.js';
 import { MachineStore } from '../machine/machine-store.js';
@@ -83,6 +83,7 @@ export const capabilitiesPart = definePart(
     const usesStateDir = daemon.get(dependencies.options).disk === undefined;
     const [{ stateDir }, { nodeId }] = [daemon.config.system, daemon.config.localNode];
     const disk = usesStateDir ? localDisks(stateDir, nodeId, ports, stateLock?.hold) : () => IDLE_DISK;
+    const snapshotDisk = usesStateDir && localSnapshotDisks(stateDir, nodeId, ports, stateLock?.hold);
     const recordDisk = usesStateDir ? localRecordDisks(stateDir, nodeId, ports) : () => IDLE_DISK;
     // Each change of a managed file with plugins runs the validator, and a fork would then delay the token.
     const { manageConfig } = daemon.config.system;
@@ -92,6 +93,7 @@ export const capabilitiesPart = definePart(
       capabilities: {
         ...daemonCapabilities(daemon.map, new LocalPower(daemon.log), ports, helper),
         disk,
+        ...(snapshotDisk && { snapshotDisk }),
         recordDisk,
       },
     };

@@ -33,7 +33,7 @@ import { NewFiles } from './new-files.js';
 
 /** The entries of the state directory that belong to an earlier cluster, and must not be merged into the state of this one. */
 const CLUSTER_STATE =
-  /^(?!.*\.bak$)(.*\.durable|owner_\d+|ev_tracking|fence\.node\d+\.(ring|watchdogs|ports)|clustermap\..*)$/;
+  /^(?!.*\.bak$)(.*\.durable|.*\.node\d+\.(stopped|snapshot|unstored)|owner_\d+|ev_tracking|fence\.node\d+\.(ring|watchdogs|ports)|clustermap\..*)$/;
 
 export interface HostOptions extends JsonOption {
   readonly name?: string;

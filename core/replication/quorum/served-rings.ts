@@ -10,6 +10,7 @@ const NO_RING: ServedRing = { seq: 0, members: [], runs: [] };
  */
 export class WitnessedRing {
   private ring: ServedRing | undefined;
+  private isStopping = false;
   private readonly key: string;
 
   constructor(private readonly context: PluginContext) {
@@ -20,11 +21,23 @@ export class WitnessedRing {
     return (this.ring ??= this.load());
   }
 
-  /** Undefined: the ring has nothing to lose. */
-  set(ring = NO_RING): void {
-    if (ring.seq === this.value.seq && ring.isDispensable === this.value.isDispensable) return;
-    this.ring = ring;
-    this.context.store.save(this.key, ServedRing.encode(ring));
+  /** Undefined: the ring has nothing to lose. The number of the last one stays, because it voids older snapshots. */
+  set(ring?: ServedRing): void {
+    const { value } = this;
+    if (ring === undefined) {
+      if (value.members.length > 0) this.save({ seq: value.seq, members: [], runs: value.runs });
+    } else if (ring.seq !== value.seq || ring.isDispensable !== value.isDispensable) this.save(ring);
+  }
+
+  /** See `ServedRing.hasStopped`. */
+  markStop(): void {
+    this.isStopping = true;
+    if (this.value.members.length > 0) this.save(this.value);
+  }
+
+  private save(ring: ServedRing): void {
+    this.ring = this.isStopping ? { ...ring, hasStopped: true } : ring;
+    this.context.store.save(this.key, ServedRing.encode(this.ring));
   }
 
   private load(): ServedRing {
@@ -50,8 +63,10 @@ export function lastServed(hellos: ReadonlyMap<number, Hello>): ServedRing | und
 /** A ring that has served after every state of the members. */
 export interface LostRing {
   readonly seq: number;
-  /** Its members that are absent now. Their clients may still hold locks. */
+  /** Its members that are absent now, or do not run the service. Their clients may still hold locks. */
   readonly absent: readonly number[];
+  /** A member has stopped as planned, so the absent ones may have too, and stored the state. */
+  readonly mayBeStored: boolean;
   /** Its state had something to keep, or a member's older state has something that it has deleted. */
   readonly hasData: boolean;
   /** An operator has accepted the loss of its changes. */
@@ -63,7 +78,7 @@ export function areDispensable(hellos: ReadonlyMap<number, Hello>): boolean {
   return [...hellos.values()].every(({ history, lineage }) => history?.isDispensable ?? lineage === '');
 }
 
-export function lostRingOf(hellos: ReadonlyMap<number, Hello>, members: readonly number[]): LostRing | undefined {
+export function lostRingOf(hellos: ReadonlyMap<number, Hello>): LostRing | undefined {
   const all = [...hellos.values()];
   const served = lastServed(hellos);
   const witnessed = latest(all.map(({ history }) => history?.witnessed));
@@ -78,13 +93,14 @@ export function lostRingOf(hellos: ReadonlyMap<number, Hello>, members: readonly
   };
   if (served?.members.every(knowsNoLater) === true) return undefined;
   const { seq } = witnessed;
-  const absent = witnessed.members.filter((node) => !members.includes(node));
+  const absent = witnessed.members.filter((node) => !hellos.has(node));
   if (absent.length === 0) return undefined;
   const hadData = all.some(
     ({ history }) => history?.witnessed?.seq === seq && history.witnessed.isDispensable !== true,
   );
   const isAccepted = all.some(({ history }) => history?.acceptedSeq === seq);
-  return { seq, absent, hasData: hadData || !areDispensable(hellos), isAccepted };
+  const mayBeStored = all.some(({ history }) => history?.witnessed?.hasStopped === true);
+  return { seq, absent, mayBeStored, hasData: hadData || !areDispensable(hellos), isAccepted };
 }
 
 function latest(rings: readonly (ServedRing | undefined)[]): ServedRing | undefined {

@@ -16,7 +16,18 @@ const SETTING = 'ais.require_quorum';
 /** The lease has no events. An election usually ends within a few short intervals. */
 const POLL_MS = { first: 5, last: 100 };
 
+/** The participants' stored snapshots: see `StoredState`. */
+export interface Snapshots {
+  /** Why they keep this ring from serving. */
+  readonly obstacle: string | undefined;
+  /** Called repeatedly while nothing else does. */
+  mayOffer(): void;
+  /** Returns false unless this node has given up an unusable one. */
+  acceptLoss(): boolean;
+}
+
 export interface ServiceQuorumListener {
+  snapshots(): Snapshots | undefined;
   /** The state may have changed since the engine started empty. */
   isTouched(): boolean;
   /** Multicasts a safe message, whose delivery calls `confirmed`. */
@@ -105,13 +116,15 @@ export class ServiceQuorum {
 
   get conditions(): Condition[] {
     const { ring, engine } = this;
-    if (!this.isRequired || ring === undefined) return [];
+    if (ring === undefined) return [];
     const { name } = engine;
-    const cause = this.isOpen || !this.authority.provider.quorate ? undefined : this.cause;
+    const cause = this.isOpen || (this.isRequired && !this.authority.provider.quorate) ? undefined : this.cause;
     const nodes = nodeList(ring.unguarded);
     return [
       ...(cause === undefined ? [] : [REPLICATION.raise('memory-state-unavailable', { name, cause })]),
-      ...(ring.unguarded.length > 0 ? [REPLICATION.raise('quorum-not-required', { name, nodes })] : []),
+      ...(this.isRequired && ring.unguarded.length > 0
+        ? [REPLICATION.raise('quorum-not-required', { name, nodes })]
+        : []),
     ];
   }
 
@@ -146,12 +159,29 @@ export class ServiceQuorum {
   /** Ends the wait for absent nodes, on all members. Returns the reason if it refuses. */
   acceptLoss(): string | undefined {
     const { awaited, context } = this;
+    const snapshots = this.listener.snapshots();
+    if (snapshots?.acceptLoss() === true) return undefined;
+    if (snapshots?.obstacle !== undefined) return snapshots.obstacle;
     if (!this.isRequired || awaited.length === 0) return 'it waits for no node';
     if (!this.authority.mayDecide) return this.authority.obstacle ?? 'the ring is still forming; repeat the command';
     this.acceptedSeq = this.ring!.lost!.seq;
     // The other members learn of it from the hello.
     context.synchronizeAgain?.();
     return undefined;
+  }
+
+  /** The engine is about to stop, and the last holder will store the state. */
+  planStop(): void {
+    const { ring } = this;
+    if (!this.isRequired) return;
+    if (
+      ring?.hasServed === true &&
+      ring.hasState &&
+      !this.hasStateToKeep &&
+      this.witnessed.value.seq === ring.record.seq
+    )
+      this.witnessed.set((ring.record = { ...ring.record, isDispensable: true }));
+    this.witnessed.markStop();
   }
 
   /** The messages from here on may have reached only a minority. */
@@ -161,14 +191,14 @@ export class ServiceQuorum {
   }
 
   /** All members know their roles. A joiner or a donor is activated later. */
-  transferEnded({ ringId, members, participants, branches, hellos }: TransferResult<unknown>): void {
+  transferEnded({ ringId, participants, branches, hellos }: TransferResult<unknown>): void {
     if (this.ring === undefined) this.authority.follow(() => this.check());
     const runs = branches[0]?.nodes.map((node) => hellos.get(node)!.run) ?? [];
     const nodes = [...participants.keys()];
     this.ring = {
       record: { seq: ringId.seq, members: nodes, runs, isDispensable: areDispensable(hellos) },
       isUsed: branches.length > 0,
-      lost: lostRingOf(hellos, members),
+      lost: lostRingOf(hellos),
       unguarded: nodes.filter((node) => hellos.get(node)!.history?.requiresQuorum !== true),
       hasState: false,
       hasServed: false,
@@ -205,9 +235,10 @@ export class ServiceQuorum {
 
   /** Why the service cannot serve on this ring. */
   private get cause(): string | undefined {
-    if (!this.isRequired) return undefined;
+    const stored = this.listener.snapshots()?.obstacle;
+    if (!this.isRequired) return stored;
     const { awaited, engine } = this;
-    const { obstacle } = this.authority;
+    const { obstacle = stored } = this.authority;
     if (obstacle !== undefined || awaited.length === 0) return obstacle;
     const remedy = `to go on without those changes, run on any member: chorale accept-loss ${engine.name}`;
     return `${nodeList(awaited)} may have later changes; start or reconnect it, or, ${remedy}`;
@@ -219,14 +250,17 @@ export class ServiceQuorum {
     if (ring?.lost?.hasData !== true || ring.lost.isAccepted || ring.hasServed) return [];
     const listed = context.cluster?.rules().votes;
     const isListed = (node: number): boolean => listed === undefined || listed.size === 0 || listed.has(node);
-    const fencing = context.service?.<Fencing>('fence');
+    // Fencing does not erase a disk.
+    const fencing = ring.lost.mayBeStored ? undefined : context.service?.<Fencing>('fence');
     return ring.lost.absent.filter((node) => isListed(node) && fencing?.stateOf(node) !== 'fenced');
   }
 
   private check(): void {
     const { ring, context, authority } = this;
     const isCurrent = ring !== undefined && !ring.hasEnded;
+    const snapshots = this.listener.snapshots();
     if (!this.isRequired) {
+      if (snapshots?.obstacle !== undefined) return this.awaitSnapshots(snapshots, isCurrent);
       if (isCurrent && authority.provider.quorate) this.serves(ring);
       return this.open();
     }
@@ -234,6 +268,7 @@ export class ServiceQuorum {
     if (!isCurrent) return;
     // A provider may count the votes after this service is activated.
     if (context.ring.synchronizing) return this.checkAfterToken();
+    if (snapshots?.obstacle !== undefined) return this.awaitSnapshots(snapshots, authority.mayDecide);
     // No member knows what the clients of a lost ring hold, so their leases have to end first.
     const isLacking =
       ring.lost !== undefined && !ring.hasServed && (this.awaited.length > 0 || !authority.mayTakeOver());
@@ -242,9 +277,7 @@ export class ServiceQuorum {
     if (isLacking || !mayServe) {
       if (isLacking || !authority.mayAct) this.lose();
       else this.close();
-      this.timer.start(this.pollMs);
-      this.pollMs = Math.min(POLL_MS.last, 1.25 * this.pollMs);
-      return;
+      return this.checkLater();
     }
     if (!ring.hasServed) this.logLoss(ring);
     this.serves(ring);
@@ -253,6 +286,18 @@ export class ServiceQuorum {
     if (!this.engine.clients.hasHeldEvents || this.confirmation === 'delivered') return this.open();
     this.confirmation = 'sent';
     this.listener.confirm(++this.lastConfirmation);
+  }
+
+  /** @param mayDecide the ring includes a member of every ring that has served, so it knows which snapshots are void */
+  private awaitSnapshots(snapshots: Snapshots, mayDecide: boolean): void {
+    this.close();
+    if (mayDecide) snapshots.mayOffer();
+    this.checkLater();
+  }
+
+  private checkLater(): void {
+    this.timer.start(this.pollMs);
+    this.pollMs = Math.min(POLL_MS.last, 1.25 * this.pollMs);
   }
 
   private logLoss({ lost }: CurrentRing): void {

@@ -166,6 +166,8 @@ export class ReplayedDaemon {
       void repairState(this.replay.node.host, service, options).catch(() => undefined),
     checkpoint: ({ service }) => this.replay.node.host.service(service)!.checkpoint(() => undefined),
     prepareUnload: ({ service }) => void this.replay.node.host.prepareUnload(service),
+    storeStates: ({ services }) => void this.replay.node.host.storeStates(services),
+    cancelRetirement: ({ service }) => this.replay.node.host.service(service)!.cancelRetirement(),
     uncaught: (error) => this.replay.node.host.failUncaught(error),
     stopWorkloads: () => void this.replay.node.host.stopWorkloads(),
     plannedStop: () => void this.replay.node.host.prepareStop(),

@@ -14,6 +14,7 @@ import type { Logging } from '../../log/logging.js';
 import { ChoraleNode, type NodeBindings } from '../../node/node.js';
 import { NOT_MANAGED } from '../../protocol/management.js';
 import type { SimConnections } from '../connections.js';
+import { SNAPSHOT_SUFFIX } from '../sim-volume.js';
 import type { SimulatedDeployments } from '../deployments.js';
 import type { SimMachine } from '../machine/machine.js';
 import type { ServiceCodes } from '../service-code.js';
@@ -88,7 +89,8 @@ export class SimDaemon extends Composition implements SimulatedDaemon {
 
   /** The services that have files in the state directory. */
   get storedServices(): string[] {
-    return [...new Set([...this.host.machine.disk.volume.contents().keys()].map((path) => path.split('/')[0]!))];
+    const directories = [...this.host.machine.disk.volume.contents().keys()].map((path) => path.split('/')[0]!);
+    return [...new Set(directories)].filter((name) => !name.endsWith(SNAPSHOT_SUFFIX));
   }
 
   /** Never resolves once the daemon has ended, so its asynchronous work ends with it. */

@@ -78,6 +78,7 @@ export interface Mutation {
     | 'memory-copies'
     | 'joins'
     | 'ais-quorum'
+    | 'planned-stops'
     | 'stale-writer'
     | 'names'
     | 'pin'

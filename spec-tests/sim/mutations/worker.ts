@@ -81,6 +81,7 @@ const SCENARIOS: Record<
   'causal-episodes': async (seed) => (await import('../../host/causal-episodes.js')).runCausalEpisode(seed),
   'durable-hops': async (seed) => (await import('../../durable/durable-hops-run.js')).runHops(seed),
   'ais-quorum': async (seed) => (await import('../../ais/ais-quorum-run.js')).runAisQuorum(seed),
+  'planned-stops': async (seed) => (await import('../../ais/stored/stops-run.js')).runStops(seed),
   joins: async (seed) => (await import('../../sdk/join-run.js')).runJoin(seed),
   names: async (seed) => (await import('../../identity/names-run.js')).runNames(seed),
   pin: async (seed) => (await import('../../identity/pin-run.js')).runPin(seed),

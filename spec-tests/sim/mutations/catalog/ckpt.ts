@@ -62,8 +62,8 @@ export const checkpointMutations: readonly Mutation[] = [
     'merge-untold',
     'a follower is reset by a merge',
     'followers.ts',
-    'if (equal.get(old) !== checkpoint || (',
-    'if (false && (',
+    'if (equal.get(old) !== checkpoint || isScanVoid ||',
+    'if (',
   ),
   busy(
     'caught-up-early',
